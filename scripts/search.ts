@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { builtInSocket, endBuiltInEngine } from '../src/core/docker/connection/built-in-engine';
+import { builtInSocket, stopBuiltInEngine } from '../src/core/docker/connection/built-in-engine';
 import { listTopologyContainers } from '../src/core/docker/containers/list-containers';
 import { LABEL } from '../src/core/docker/labels';
 import { listTopologyVolumes } from '../src/core/docker/volumes/volumes';
@@ -305,7 +305,7 @@ live(async (atEnd, ending) => {
       return copies.map(builtInSocket);
     };
     const stop = async (): Promise<void> => {
-      await Promise.all([engine.stop(), ...copies.map((copy) => endBuiltInEngine(copy, true))]);
+      await Promise.all([engine.stop(), ...copies.map((copy) => stopBuiltInEngine(copy, true))]);
     };
     atEnd(stop);
     try {

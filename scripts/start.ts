@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_IMAGE, NEWEST_REDIS } from '../src/core/model/images/official-images';
+import { DEFAULT_IMAGE, NEWEST_REDIS_IMAGE } from '../src/core/model/images/official-images';
 import { ensureChromium } from '../test/lab/editor/chromium';
 import { ensureEditor } from '../test/lab/editor/install';
 import { type EditorServer, startServer } from '../test/lab/editor/server';
@@ -21,15 +21,15 @@ type AtEnd = (undo: () => Promise<void>) => void;
 
 /** Any image that is already present will do for the sample; if there is none, the default is pulled. */
 async function imageForSample(say: Say): Promise<string> {
-  const image = (await presentImage([DEFAULT_IMAGE, NEWEST_REDIS, ...LAB_IMAGES])) ?? DEFAULT_IMAGE;
+  const image = (await presentImage([DEFAULT_IMAGE, NEWEST_REDIS_IMAGE, ...LAB_IMAGES])) ?? DEFAULT_IMAGE;
   try {
     await ensureImages([image], say);
     return image;
   } catch (error) {
     if (!(error instanceof Unavailable)) throw error;
     // Without a registry, only what Debian has can be built.
-    await ensureImages([NEWEST_REDIS], say);
-    return NEWEST_REDIS;
+    await ensureImages([NEWEST_REDIS_IMAGE], say);
+    return NEWEST_REDIS_IMAGE;
   }
 }
 

@@ -2,8 +2,8 @@ import { hostname } from 'node:os';
 import { commands, Disposable, type ExtensionContext, ExtensionMode, window, workspace } from 'vscode';
 import { topologyLabApi } from './api/api';
 import type { TopologyLabApi } from './api/types';
-import { Migrations } from './core/activity/running-migrations';
-import { useRegistryPrefix } from './core/docker/images/registry-prefix';
+import { MigrationRegistry } from './core/activity/running-migrations';
+import { setRegistryPrefixSource } from './core/docker/images/registry-prefix';
 import { TopologyLocks } from './core/locks/topology-locks';
 import { withLogFile } from './core/log-file';
 import { isLoopback } from './core/model/addresses/addresses';
@@ -17,23 +17,23 @@ import { endAllTraffic } from './topologies/traffic/running-traffic';
 import type { CommandId } from './ui/command-ids';
 import { reportComposeProblems } from './ui/compose/lazy-problems';
 import { NextStarts } from './ui/compose/next-starts';
-import { offerTools } from './ui/core/assistant-tools';
-import { type CommandContext, contextOn } from './ui/core/command-context';
-import { keepContextKeys } from './ui/core/context-keys';
+import { registerAssistantTools } from './ui/core/assistant-tools';
+import { type CommandContext, createCommandContext } from './ui/core/command-context';
+import { syncContextKeys } from './ui/core/context-keys';
 import { showNotices } from './ui/core/dialogs/inform';
 import { endpointToConnect, engineEndpoint, followDockerContext } from './ui/core/docker-contexts';
 import { t } from './ui/core/localize';
-import { homesOn, Panels } from './ui/core/panel/panels';
-import { TimelineStorage } from './ui/core/panel/timeline-storage';
+import { createPanelBackends, DashboardPanels } from './ui/core/panel/panels';
+import { ActivityStorage } from './ui/core/panel/timeline-storage';
 import { explainRemoteWindow } from './ui/core/remote-window';
-import { registerReports, showReport } from './ui/core/report-documents';
+import { registerReportProvider, showReport } from './ui/core/report-documents';
 import { runCommand } from './ui/core/run-command';
 import { settings } from './ui/core/settings';
 import { showStatusBar } from './ui/core/status-bar';
 import { withRowIds } from './ui/core/tree/row-loader';
 import { TopologyView } from './ui/core/tree/tree-view';
 import { SavedAddresses } from './ui/diagnosis/saved-addresses';
-import { engineLogs, NodeLogs, podLogs } from './ui/topologies/node-logs';
+import { engineLogSource, NodeLogs, podLogSource } from './ui/topologies/node-logs';
 import { registerTasks } from './ui/topologies/tasks';
 import { registerSpecDocuments, TopologyCodeLenses } from './ui/topologies/topology-files';
 
@@ -47,43 +47,45 @@ export interface TestApi extends TopologyLabApi {
 }
 
 /** Work that remains when the window closes; set on activation. */
-let flush: () => Promise<void> = async () => {};
+let shutDown: () => Promise<void> = async () => {};
 
 /** VS Code awaits this before it ends the extension host. */
-export const deactivate = (): Promise<void> => flush();
+export const deactivate = (): Promise<void> => shutDown();
 
 /** Creates the parts of the extension and connects them. No engine is contacted until something needs one. */
 export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
-  const before = process.cpuUsage();
+  const cpuAtStart = process.cpuUsage();
   const channel = window.createOutputChannel('Redis Topology Lab', { log: true });
   const log = withLogFile(channel);
   applyTimeoutScale();
-  useRegistryPrefix(settings.registryPrefix);
-  const migrations = new Migrations();
+  setRegistryPrefixSource(settings.registryPrefix);
+  const migrations = new MigrationRegistry();
   const locks = new TopologyLocks(() => (workspace.name ? `${workspace.name} (${hostname()})` : hostname()));
   const sessions = createSessions(context, log, migrations);
-  const addresses = new Session(
+  const addressSession = new Session(
     {
       monitor: new SavedAddresses(context, log),
       intervalMs: settings.pollIntervalMs,
     },
     FEATURES,
   );
-  sessions.showAddresses(addresses);
-  const logs = sessions.eachShown((session) => {
+  sessions.setAddressSession(addressSession);
+  const nodeLogs = sessions.attachToAll((session) => {
     const source =
-      session instanceof EngineSession ? engineLogs(session.monitor) : podLogs(addresses.monitor);
+      session instanceof EngineSession
+        ? engineLogSource(session.monitor)
+        : podLogSource(addressSession.monitor);
     return new NodeLogs(source, log);
   });
-  const timelines = sessions.eachShown(
-    ({ monitor, timeline }) => new TimelineStorage(context.workspaceState, timeline, monitor.store, log),
+  const activityStorages = sessions.attachToAll(
+    ({ monitor, activity }) => new ActivityStorage(context.workspaceState, activity, monitor.store, log),
   );
-  flush = async () => {
-    const flushed = [...sessions.all, ...timelines.bySession.values()].map((one) => one.flush());
+  shutDown = async () => {
+    const flushes = [...sessions.all, ...activityStorages.bySession.values()].map((one) => one.flush());
     try {
       // The removal of sample data adds to the activity, but may take longer than VS Code waits.
-      const removed = endAllTraffic().then(() => Promise.all(sessions.all.map((one) => one.flush())));
-      await Promise.all([locks.release(), removed, ...flushed]);
+      const trafficRemoval = endAllTraffic().then(() => Promise.all(sessions.all.map((one) => one.flush())));
+      await Promise.all([locks.release(), trafficRemoval, ...flushes]);
     } finally {
       // Not among the subscriptions: VS Code disposes of those without waiting for `deactivate`.
       sessions.dispose();
@@ -92,26 +94,34 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   };
   const view = new TopologyView(sessions, log);
   const nextStarts: NextStarts = new NextStarts(sessions, log, async ({ id }, examination) =>
-    (await import('./ui/deferred')).nextStartOf(commandContext.at(id), examination),
+    (await import('./ui/deferred')).nextStartOf(commandContext.forId(id), examination),
   );
   const runCall = async (id: string, call: HostCall) =>
-    (await import('./ui/deferred')).runPageCall(commandContext.at(id), id, call);
-  const panels: Panels = new Panels(context, homesOn(sessions, migrations, nextStarts), runCall, log);
+    (await import('./ui/deferred')).runPageCall(commandContext.forId(id), id, call);
+  const panels: DashboardPanels = new DashboardPanels(
+    context,
+    createPanelBackends(sessions, migrations, nextStarts),
+    runCall,
+    log,
+  );
   // The environment may hold a password, so it must not be written to disk. Terminals restored after a reload lose it.
   context.environmentVariableCollection.persistent = false;
-  const commandContext = contextOn(sessions.main, {
+  const commandContext = createCommandContext(sessions.main, {
     sessions,
     features: FEATURES,
     log,
     migrations,
     locks,
     blockBudgetMs: settings.blockBudgetMs,
-    notify: (what, more) => showNotices(log, [{ what, ...more }]),
+    notify: (what, options) => showNotices(log, [{ what, ...options }]),
     isDashboardVisible: (topologyId) => panels.isVisible(topologyId),
     version: String(context.extension.packageJSON.version),
-    openDashboard: (topologyId, wanted, preserveFocus) => panels.open(topologyId, wanted, preserveFocus),
+    openDashboard: (topologyId, wantedView, preserveFocus) =>
+      panels.open(topologyId, wantedView, preserveFocus),
     followLogs: (nodeId) =>
-      logs.bySession.get(sessions.byAddress(nodeId) ?? sessions.of(nodeId) ?? sessions.main)?.show(nodeId),
+      nodeLogs.bySession
+        .get(sessions.addressSessionOf(nodeId) ?? sessions.sessionOf(nodeId) ?? sessions.main)
+        ?.show(nodeId),
     showReport,
     reveal: (id) => view.reveal(id),
     terminalEnvironment: context.environmentVariableCollection,
@@ -125,27 +135,27 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
   context.subscriptions.push(
     followDockerContext(sessions),
     settings.onDiscoveryChange(() => {
-      for (const { monitor } of sessions.all) monitor.discoveryChanged();
+      for (const { monitor } of sessions.all) monitor.onDiscoverySettingsChange();
     }),
     warnOfOpenPorts(),
     explainRemoteWindow(context, sessions),
     settings.onTimeoutScaleChange(applyTimeoutScale),
     registerCommands(commandContext, context.extension.packageJSON.contributes.commands),
-    keepContextKeys(sessions, migrations, log),
+    syncContextKeys(sessions, migrations, log),
     showStatusBar(sessions, locks),
     new TopologyCodeLenses(sessions),
     registerSpecDocuments(),
     registerTasks(commandContext),
-    offerTools(commandContext, context.extension),
-    sessions.eachShown(({ monitor }) => ({ dispose: () => panels.closeOf(monitor) })),
-    sessions.each((session) => cleanUpInterrupted(commandContext.at(session.id))),
-    reportComposeProblems(nextStarts, log, rulesPage(context.extension.packageJSON)),
+    registerAssistantTools(commandContext, context.extension),
+    sessions.attachToAll(({ monitor }) => ({ dispose: () => panels.closeAllOf(monitor) })),
+    sessions.attachToEngines((session) => cleanUpInterrupted(commandContext.forId(session.id))),
+    reportComposeProblems(nextStarts, log, lintRulesUrl(context.extension.packageJSON)),
     nextStarts,
     panels,
-    view.onDidSelect((id) => panels.follow(id)),
-    timelines,
-    registerReports(),
-    logs,
+    view.onDidSelect((id) => panels.followSelection(id)),
+    activityStorages,
+    registerReportProvider(),
+    nodeLogs,
     view,
   );
   const api = topologyLabApi(commandContext, () => import('./ui/deferred'));
@@ -155,51 +165,54 @@ export function activate(context: ExtensionContext): TopologyLabApi | TestApi {
     monitor: sessions.main.monitor,
     context: commandContext,
     view,
-    activationMs: (({ user, system }) => (user + system) / 1000)(process.cpuUsage(before)),
+    activationMs: (({ user, system }) => (user + system) / 1000)(process.cpuUsage(cpuAtStart)),
   };
 }
 
 /** The web address of the page that explains the linter's rules. Only the manifest of a release names its repository. */
-const rulesPage = ({ homepage, version }: { homepage?: string; version: string }): string | undefined =>
+const lintRulesUrl = ({ homepage, version }: { homepage?: string; version: string }): string | undefined =>
   homepage && `${homepage}/blob/v${version}/docs/lint.md`;
 
 /** The engines selected in the settings. Each is connected to on first use. */
 export function createSessions(
   { secrets }: ExtensionContext,
   log: Log,
-  migrations: Migrations,
+  migrations: MigrationRegistry,
 ): EngineSessions {
-  const sessions: EngineSessions = new EngineSessions((asked) => {
+  const sessions: EngineSessions = new EngineSessions((engineSetting) => {
     const monitor: EngineMonitor = createMonitor({
-      endpoint: () => endpointToConnect(asked),
-      chosenEndpoint: () => engineEndpoint(asked),
+      endpoint: () => endpointToConnect(engineSetting),
+      chosenEndpoint: () => engineEndpoint(engineSetting),
       log,
       intervalMs: settings.pollIntervalMs,
       discovery: settings.discovery,
       containers: settings.containers,
       secrets,
-      beside: () => sessions.all.map((one) => one.monitor).filter((one) => one !== monitor),
+      otherMonitors: () => sessions.all.map((one) => one.monitor).filter((one) => one !== monitor),
     });
-    const isMoving = (id: string) => migrations.of(id) !== undefined;
-    return new EngineSession({ asked, monitor, intervalMs: settings.pollIntervalMs, isMoving }, FEATURES);
+    const isMoving = (id: string) => migrations.progressOf(id) !== undefined;
+    return new EngineSession(
+      { requestedEngine: engineSetting, monitor, intervalMs: settings.pollIntervalMs, isMoving },
+      FEATURES,
+    );
   });
-  sessions.fit(settings.enginesBeside());
+  sessions.setAdditionalEngines(settings.additionalEngines());
   return sessions;
 }
 
 /** Cleans up after drills whose windows were closed, and operations that have left temporary changes, as soon as any are listed. */
 function cleanUpInterrupted(context: CommandContext): Disposable {
   const { store } = context.monitor;
-  const run = (name: 'undoInterruptedDrills' | 'undoAllLeftChanges', subject: string): void => {
+  const runDeferred = (name: 'undoInterruptedDrills' | 'undoAllLeftChanges', subject: string): void => {
     import('./ui/deferred')
       .then((deferred) => deferred[name](context))
       .catch((error: unknown) => context.log.error(`${subject}: ${errorMessage(error)}`));
   };
   const unsubscribe = store.subscribe(({ kind }) => {
     if (kind !== 'list') return;
-    if (store.interruptedDrills.length > 0) run('undoInterruptedDrills', 'interrupted drills');
+    if (store.interruptedDrills.length > 0) runDeferred('undoInterruptedDrills', 'interrupted drills');
     if (store.topologies.some(({ temporaryChanges }) => temporaryChanges === 'left'))
-      run('undoAllLeftChanges', 'interrupted operations');
+      runDeferred('undoAllLeftChanges', 'interrupted operations');
   });
   return new Disposable(unsubscribe);
 }
@@ -231,24 +244,27 @@ export function warnOfOpenPorts(): Disposable {
  * Delay after the first use of an engine before the commands' code is loaded, ms. It is most of the extension, and a
  * window that has only opened a YAML file does not need it.
  */
-const CALM_MS = 1500;
+const PRELOAD_DELAY_MS = 1500;
 
 /** Registers every command behind a common error handler. */
-function registerCommands(context: CommandContext, declared: readonly { command: CommandId }[]): Disposable {
+function registerCommands(
+  context: CommandContext,
+  declaredCommands: readonly { command: CommandId }[],
+): Disposable {
   // Loading errors are ignored here: the first command to run tries again and reports them.
   const preload = () => import('./ui/deferred').catch(() => undefined);
-  let early: NodeJS.Timeout | undefined;
+  let preloadTimer: NodeJS.Timeout | undefined;
   return Disposable.from(
     new Disposable(
       context.sessions.subscribe(() => {
-        early ??= setTimeout(preload, CALM_MS);
+        preloadTimer ??= setTimeout(preload, PRELOAD_DELAY_MS);
       }),
     ),
-    new Disposable(() => clearTimeout(early)),
-    ...declared.map(({ command: id }) =>
+    new Disposable(() => clearTimeout(preloadTimer)),
+    ...declaredCommands.map(({ command: id }) =>
       commands.registerCommand(id, async (...args: unknown[]) => {
         const { COMMANDS } = await import('./ui/deferred');
-        await runCommand(context, id, chosenOn(args.map(withRowIds)), COMMANDS[id]);
+        await runCommand(context, id, toCommandArguments(args.map(withRowIds)), COMMANDS[id]);
       }),
     ),
   );
@@ -258,7 +274,7 @@ function registerCommands(context: CommandContext, declared: readonly { command:
  * The tree passes the row's id to a command; a dashboard's context menu passes the whole context of the clicked
  * element.
  */
-function chosenOn(args: readonly unknown[]): readonly unknown[] {
+function toCommandArguments(args: readonly unknown[]): readonly unknown[] {
   const [clicked] = args;
   if (typeof clicked !== 'object' || clicked === null) return args;
   if ('redisNode' in clicked) return [clicked.redisNode];

@@ -1,9 +1,9 @@
 // The features that few commands need. One import() for all of them keeps the bundler from splitting the rest into many small files.
 
 export { nextStartOf } from './compose/projects/next-start';
-export { undoInterruptedDrills } from './drills/drill/undo-interrupted-drill';
-export { observingPrograms, programNames } from './drills/programs/programs';
-export { collectEvidence, recordingAction } from './learn/exercises/exercise-evidence';
-export { keepResult } from './learn/exercises/results';
+export { undoInterruptedDrillsOf } from './drills/drill/undo-interrupted-drill';
+export { listProgramNames, runWhileObservingPrograms } from './drills/programs/programs';
+export { collectExerciseEvidence, runAndRecordNodeAction } from './learn/exercises/exercise-evidence';
+export { storeExerciseResult } from './learn/exercises/results';
 export { countFromBacklog } from './topologies/lost-writes/live-count';
 export * from './topologies/on-demand';

@@ -1,7 +1,7 @@
 /** What the page may ask of the extension. The page imports only the types, and the extension loads zod for the first call. */
 import * as z from 'zod/mini';
 import { FAULTS } from './core/model/observed/drill-report';
-import { areMoves, type Move, type MoveMethod } from './core/model/slots/migration-progress';
+import { isSlotMoveList, type MigrationMethod, type SlotMove } from './core/model/slots/migration-progress';
 
 /** Actions on a running or interrupted migration; each is also a command. */
 const MIGRATION_ACTIONS = ['pause', 'continue', 'cancel', 'finish', 'undo'] as const;
@@ -65,16 +65,16 @@ const TOPOLOGY_ACTIONS = [
 export type TopologyAction = (typeof TOPOLOGY_ACTIONS)[number];
 
 /** The settings that a drill report recommends changing. */
-const SETTINGS = ['downAfterMs', 'nodeTimeoutMs'] as const;
+const RECOMMENDED_SETTINGS = ['downAfterMs', 'nodeTimeoutMs'] as const;
 
 const REPORT_ACTIONS = ['copyReport', 'saveReport'] as const;
 
 export type ReportAction = (typeof REPORT_ACTIONS)[number];
 
-const METHODS = ['atomic', 'keyByKey'] as const satisfies readonly MoveMethod[];
+const MOVE_METHODS = ['atomic', 'keyByKey'] as const satisfies readonly MigrationMethod[];
 
 const node = z.string();
-const moves = z.custom<readonly Move[]>(areMoves);
+const moves = z.custom<readonly SlotMove[]>(isSlotMoveList);
 /** A drill is identified by the time its fault began. */
 const drill = z.number();
 
@@ -95,7 +95,7 @@ const commandCall = z.discriminatedUnion('name', [
     finding: z.optional(z.string()),
     /** The line of a Compose project to show, instead of its patch. */
     place: z.optional(z.object({ file: z.string(), line: z.number() })),
-    setting: z.optional(z.enum(SETTINGS)),
+    setting: z.optional(z.enum(RECOMMENDED_SETTINGS)),
     /** Id of the activity's entry about a loss, whose writes to show or whose backup to compare. */
     loss: z.optional(z.string()),
     drill: z.optional(drill),
@@ -122,7 +122,7 @@ const migrationCall = z.discriminatedUnion('name', [
   z.object({
     name: z.literal('startMigration'),
     moves,
-    method: z.catch(z.optional(z.enum(METHODS)), undefined),
+    method: z.catch(z.optional(z.enum(MOVE_METHODS)), undefined),
   }),
   /** Reverses the moves of an earlier migration, once the user has confirmed that. */
   z.object({ name: z.literal('moveBack'), moves }),
@@ -150,13 +150,13 @@ const consoleCall = z.discriminatedUnion('action', [
 /** Calls of the console. What comes of them arrives in `console` messages. Only the extension closes it. */
 export type ConsoleCall = z.infer<typeof consoleCall> | { name: 'console'; action: 'close' };
 
-const ofStep = { name: z.literal('step'), step: z.number() };
+const stepFields = { name: z.literal('step'), step: z.number() };
 const stepCall = z.discriminatedUnion('action', [
   /** `choice` counts from 1. */
-  z.object({ ...ofStep, action: z.literal('answer'), choice: z.number() }),
+  z.object({ ...stepFields, action: z.literal('answer'), choice: z.number() }),
   /** Records the request. The page shows the help once that has succeeded. */
-  z.object({ ...ofStep, action: z.literal('help'), help: z.enum(['hint', 'findings', 'solution']) }),
-  z.object({ ...ofStep, action: z.enum(['run', 'cancel', 'beginAgain']) }),
+  z.object({ ...stepFields, action: z.literal('help'), help: z.enum(['hint', 'findings', 'solution']) }),
+  z.object({ ...stepFields, action: z.enum(['run', 'cancel', 'beginAgain']) }),
 ]);
 
 /** Calls about the step of an exercise that the learner sees. Only the extension starts and ends the watching. */

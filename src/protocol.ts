@@ -1,9 +1,15 @@
-import type { TimelineChange, TimelineEntry } from './core/activity/entry';
+import type { ActivityChange, ActivityEntry } from './core/activity/entry';
 import type { ClientAccess } from './core/model/observed/client-access';
-import type { ShownStart } from './core/model/observed/next-start';
+import type { NextStartSummary } from './core/model/observed/next-start';
 import type { FailoverCondition, Finding } from './core/model/rules/rule';
 import type { MigrationEnd, MigrationProgress } from './core/model/slots/migration-progress';
-import type { Answer, ClusterView, DataAnswer, NodeSnapshot, TopologySnapshot } from './core/model/snapshot';
+import type {
+  ClusterView,
+  DataAnswer,
+  NodeAnswer,
+  NodeSnapshot,
+  TopologySnapshot,
+} from './core/model/snapshot';
 import type { Text } from './core/model/text';
 import {
   type Guard,
@@ -13,20 +19,20 @@ import {
   objectWith,
   oneOf,
   optional,
-  recordOf,
+  recordWithValues,
 } from './core/model/util/guards';
-import { isRecord, isStrings } from './core/model/util/json';
+import { isRecord, isStringArray } from './core/model/util/json';
 import type { OutagePeriod } from './core/monitor/history/outage-log';
 import type { HistoryData } from './core/monitor/history/replication-history';
-import { isTimelineEntry } from './core/stored/activity';
+import { isActivityEntry } from './core/stored/activity';
 import { isRunningDrill, type RunningDrill } from './drills/drill/running-drills';
 import { areConnectedPrograms, type ConnectedProgram } from './drills/programs/program-identity';
-import { type ConsoleNews, isConsoleEntry } from './learn/console/entry';
+import { type ConsoleUpdate, isConsoleEntry } from './learn/console/entry';
 import type { PageCall } from './protocol-calls';
 
 export type * from './protocol-calls';
 
-type ShownPart =
+type NodeDetailsPart =
   | { readonly rows: readonly (readonly [name: string, value: string])[] }
   /** Laid out for a fixed-width font. */
   | { readonly lines: string }
@@ -35,11 +41,11 @@ type ShownPart =
 /** Read at one time, in the user's language, and without secrets. */
 export interface NodeDetails {
   readonly notes: readonly string[];
-  readonly sections: readonly { readonly title: string; readonly parts: readonly ShownPart[] }[];
+  readonly sections: readonly { readonly title: string; readonly parts: readonly NodeDetailsPart[] }[];
 }
 
 /** Messages from the page to the extension. */
-export type ToHost<Call = PageCall> =
+export type MessageToHost<Call = PageCall> =
   | { readonly kind: 'ready' }
   | { readonly kind: 'call'; readonly id: number; readonly call: Call }
   /** The user chose the table or the diagram; dashboards opened from now on begin with the same. */
@@ -57,22 +63,26 @@ export interface ConsoleLayout {
   readonly node?: string | undefined;
 }
 
-export function readConsoleLayout(v: unknown): ConsoleLayout {
-  if (!isRecord(v)) return { isHidden: false };
-  const height = typeof v.height === 'number' ? v.height : undefined;
-  return { isHidden: v.isHidden === true, height, node: typeof v.node === 'string' ? v.node : undefined };
+export function readConsoleLayout(value: unknown): ConsoleLayout {
+  if (!isRecord(value)) return { isHidden: false };
+  const height = typeof value.height === 'number' ? value.height : undefined;
+  return {
+    isHidden: value.isHidden === true,
+    height,
+    node: typeof value.node === 'string' ? value.node : undefined,
+  };
 }
 
 /** Validates a message from the page, but not the call in it; undefined if it is malformed or not one of ours. */
-export function parseToHost(v: unknown): ToHost<unknown> | undefined {
-  if (!isRecord(v)) return undefined;
-  if (v.kind === 'ready') return { kind: 'ready' };
-  if (v.kind === 'showTable' && typeof v.asTable === 'boolean')
-    return { kind: 'showTable', asTable: v.asTable };
-  if (v.kind === 'consoleLayout') return { kind: 'consoleLayout', ...readConsoleLayout(v) };
-  if (v.kind === 'refused' && typeof v.why === 'string') return { kind: 'refused', why: v.why };
-  return v.kind === 'call' && Number.isSafeInteger(v.id)
-    ? { kind: 'call', id: Number(v.id), call: v.call }
+export function parseToHost(value: unknown): MessageToHost<unknown> | undefined {
+  if (!isRecord(value)) return undefined;
+  if (value.kind === 'ready') return { kind: 'ready' };
+  if (value.kind === 'showTable' && typeof value.asTable === 'boolean')
+    return { kind: 'showTable', asTable: value.asTable };
+  if (value.kind === 'consoleLayout') return { kind: 'consoleLayout', ...readConsoleLayout(value) };
+  if (value.kind === 'refused' && typeof value.why === 'string') return { kind: 'refused', why: value.why };
+  return value.kind === 'call' && Number.isSafeInteger(value.id)
+    ? { kind: 'call', id: Number(value.id), call: value.call }
     : undefined;
 }
 
@@ -85,7 +95,7 @@ export type PageSnapshot = Omit<TopologySnapshot, 'spec'>;
  */
 export interface UpdatedNode extends Omit<NodeSnapshot, 'answer'> {
   readonly answer:
-    | Exclude<Answer, DataAnswer>
+    | Exclude<NodeAnswer, DataAnswer>
     | (Omit<DataAnswer, 'cluster'> & { readonly cluster: ClusterView | 'same' | undefined });
 }
 
@@ -93,14 +103,14 @@ export interface UpdatedNode extends Omit<NodeSnapshot, 'answer'> {
 export interface PageUpdate
   extends Pick<
     TopologySnapshot,
-    'revision' | 'name' | 'shape' | 'state' | 'joining' | 'exercise' | 'activities' | 'partition'
+    'revision' | 'name' | 'shape' | 'state' | 'joining' | 'exercise' | 'runningOperations' | 'partition'
   > {
   readonly nodes: readonly UpdatedNode[];
   readonly order: readonly string[];
 }
 
 /** Messages from the extension to the page. */
-export type ToPage =
+export type MessageToPage =
   | {
       readonly kind: 'hydrate';
       readonly snapshot: PageSnapshot;
@@ -115,7 +125,7 @@ export type ToPage =
       /** The last five minutes of every node. */
       readonly history: HistoryData;
       /** The newest entries, oldest first. */
-      readonly timeline: readonly TimelineEntry[];
+      readonly timeline: readonly ActivityEntry[];
     }
   | {
       readonly kind: 'update';
@@ -125,11 +135,11 @@ export type ToPage =
       readonly history: HistoryData;
     }
   /** Timeline changes since the previous message of this kind, or since hydration. */
-  | ({ readonly kind: 'timeline' } & TimelineChange)
+  | ({ readonly kind: 'timeline' } & ActivityChange)
   /** The migration this window is running, or how the last one ended. Both are undefined if there was none. */
   | ({ readonly kind: 'migration' } & MigrationStatus)
-  | ({ readonly kind: 'console' } & ConsoleNews)
-  | ({ readonly kind: 'open' } & WantedView)
+  | ({ readonly kind: 'console' } & ConsoleUpdate)
+  | ({ readonly kind: 'open' } & RequestedView)
   /** A node was selected in the tree. If the page shows a node's details, it shows this one's. */
   | { readonly kind: 'selected'; readonly node: string }
   /** Findings, worst first. Until the first of these messages arrives, the page shows none. */
@@ -141,7 +151,7 @@ export type ToPage =
   /** Whether a client can connect, from each of its places. */
   | { readonly kind: 'access'; readonly access: ClientAccess | undefined }
   /** For a Compose project. */
-  | { readonly kind: 'nextStart'; readonly next: ShownStart | undefined }
+  | { readonly kind: 'nextStart'; readonly next: NextStartSummary | undefined }
   | { readonly kind: 'step'; readonly status: StepStatus | undefined }
   /** The user's programs. Until the first of these messages arrives, the page shows none. */
   | { readonly kind: 'programs'; readonly programs: readonly ConnectedProgram[] }
@@ -158,7 +168,7 @@ export type ToPage =
   | { readonly kind: 'reply'; readonly id: number; readonly result: CallResult };
 
 /** Interval of `working` messages, ms. If they stop arriving, the page says that it is still waiting. */
-export const WORKING_MS = 10_000;
+export const WORKING_INTERVAL_MS = 10_000;
 
 /** What one window knows about a step of an exercise, beyond the notes on the engine. */
 export interface StepStatus {
@@ -182,7 +192,7 @@ const MOVE_FORMS = ['reshard', 'rebalance', 'drain', 'moveSlot'] as const;
 export type MoveForm = (typeof MOVE_FORMS)[number];
 
 /** What a command asks a dashboard to open: a form, optionally with a node selected, a drill report, the console or a node. */
-export type WantedView =
+export type RequestedView =
   | { readonly form: MoveForm; readonly node?: string }
   /** The drill, identified by the time its fault began. */
   | { readonly drill: number }
@@ -202,35 +212,35 @@ export interface OfferedRemedy {
   readonly title: string;
 }
 
-const isUpdated = objectWith({
+const isUpdatedNode = objectWith({
   id: isString,
   answer: objectWith({ cluster: optional((view) => view === 'same' || isRecord(view)) }),
 });
 
 const isFinding = objectWith({ id: isString, what: isRecord, evidence: Array.isArray, remedy: isRecord });
 
-const WANTED_VIEWS: readonly Guard[] = [
+const REQUESTED_VIEW_GUARDS: readonly Guard[] = [
   objectWith({ form: oneOf(MOVE_FORMS), node: optional(isString) }),
   objectWith({ drill: isNumber }),
   objectWith({ console: isString }),
   objectWith({ inspect: isString }),
 ];
 
-const IS_VALID: Readonly<Record<ToPage['kind'], Guard>> = {
+const GUARDS_BY_KIND: Readonly<Record<MessageToPage['kind'], Guard>> = {
   hydrate: objectWith({
     snapshot: objectWith({ nodes: Array.isArray }),
     translations: isRecord,
-    history: recordOf(isRecord),
-    timeline: listOf(isTimelineEntry),
+    history: recordWithValues(isRecord),
+    timeline: listOf(isActivityEntry),
   }),
   update: objectWith({
-    update: objectWith({ nodes: listOf(isUpdated), order: isStrings }),
-    history: recordOf(isRecord),
+    update: objectWith({ nodes: listOf(isUpdatedNode), order: isStringArray }),
+    history: recordWithValues(isRecord),
   }),
-  timeline: objectWith({ changed: listOf(isTimelineEntry), removed: isStrings }),
+  timeline: objectWith({ changed: listOf(isActivityEntry), removed: isStringArray }),
   migration: objectWith({ progress: optional(isRecord), ended: optional(isRecord) }),
   console: objectWith({ modes: isRecord, entries: listOf(isConsoleEntry) }),
-  open: (view) => WANTED_VIEWS.some((is) => is(view)),
+  open: (view) => REQUESTED_VIEW_GUARDS.some((guard) => guard(view)),
   selected: objectWith({ node: isString }),
   findings: objectWith({ findings: listOf(isFinding) }),
   notChecked: isRecord,
@@ -247,18 +257,18 @@ const IS_VALID: Readonly<Record<ToPage['kind'], Guard>> = {
   reply: objectWith({ id: Number.isSafeInteger, result: isRecord }),
 };
 
-const hasKind = objectWith<ToPage>({ kind: oneOf(Object.keys(IS_VALID)) });
+const hasKind = objectWith<MessageToPage>({ kind: oneOf(Object.keys(GUARDS_BY_KIND)) });
 
 /** Defaults for fields that are omitted from a message when they are empty. */
-const NONE_MEANS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
+const DEFAULTS_BY_KIND: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   hydrate: { history: {}, timeline: [] },
   update: { history: {} },
   timeline: { changed: [], removed: [] },
 };
 
 /** Validates the outer structure of a message from the extension; undefined if it is malformed or not one of ours. */
-export function parseToPage(raw: unknown): ToPage | undefined {
+export function parseToPage(raw: unknown): MessageToPage | undefined {
   if (!hasKind(raw)) return undefined;
-  const message = { ...NONE_MEANS[raw.kind], ...raw };
-  return IS_VALID[raw.kind](message) ? message : undefined;
+  const message = { ...DEFAULTS_BY_KIND[raw.kind], ...raw };
+  return GUARDS_BY_KIND[raw.kind](message) ? message : undefined;
 }

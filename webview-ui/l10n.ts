@@ -3,14 +3,14 @@ import { joinTexts, nameList, render, type Text, type Translate, text } from '..
 
 let translations: Readonly<Record<string, string>> = {};
 
-export function useTranslations(given: Readonly<Record<string, string>>): void {
-  translations = given;
+export function setTranslations(bundle: Readonly<Record<string, string>>): void {
+  translations = bundle;
 }
 
-const translate: Translate = (usual, _action, editorKey) => {
-  const template = editorKey ?? usual;
-  const found = Object.hasOwn(translations, template) ? translations[template] : undefined;
-  return typeof found === 'string' ? found : template;
+const translate: Translate = (defaultTemplate, _action, editorKey) => {
+  const template = editorKey ?? defaultTemplate;
+  const translation = Object.hasOwn(translations, template) ? translations[template] : undefined;
+  return typeof translation === 'string' ? translation : template;
 };
 
 /** Translates a template for the user. The first argument must be a literal, because a test collects them. */
@@ -19,17 +19,17 @@ export function t(template: string, ...args: (string | number)[]): string {
 }
 
 /** Renders a text from the domain in the user's language. */
-export const localize = (words: Text): string => render(words, translate);
+export const localize = (message: Text): string => render(message, translate);
 
 const language = document.documentElement.lang || 'en';
-const numbers = new Intl.NumberFormat(language);
-const times = new Intl.DateTimeFormat(language, { timeStyle: 'medium', hourCycle: 'h23' });
+const numberFormat = new Intl.NumberFormat(language);
+const timeFormat = new Intl.DateTimeFormat(language, { timeStyle: 'medium', hourCycle: 'h23' });
 
-export const number = (n: number): string => numbers.format(n);
-export const duration = (ms: number): string => t('{0}', formatDuration(ms));
-export const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
+export const formatNumber = (n: number): string => numberFormat.format(n);
+export const localizeDuration = (ms: number): string => t('{0}', formatDuration(ms));
+export const formatPercent = (share: number): string => `${(share * 100).toFixed(1)} %`;
 /** The time of day, to the second. */
-export const clock = (ms: number): string => times.format(ms);
+export const formatTimeOfDay = (ms: number): string => timeFormat.format(ms);
 
 /** Names in a row, with the display language's separator. */
 export const joinNames = (names: readonly (string | number)[]): string => localize(nameList(names));

@@ -7,15 +7,21 @@ import { type IconName, icon } from './widgets/icons';
 /**
  * Shown until the extension first answers: the outlines of the page's parts, so that nothing jumps when they arrive.
  */
-export function loading(late: boolean, trouble: Text | undefined, retry: () => void): VNode {
+export function loadingPage(isLate: boolean, trouble: Text | undefined, retry: () => void): VNode {
   if (trouble)
-    return instead(
+    return messagePage(
       'error',
       localize(trouble),
       t('The topology appears as soon as the engine responds.'),
-      tryAgain(retry),
+      tryAgainButton(retry),
     );
-  if (late) return instead('sync', t('The extension has not responded for {0} s.', 10), '', tryAgain(retry));
+  if (isLate)
+    return messagePage(
+      'sync',
+      t('The extension has not responded for {0} s.', 10),
+      '',
+      tryAgainButton(retry),
+    );
   return el(
     'div',
     { key: 'loading', class: 'bones' },
@@ -24,25 +30,25 @@ export function loading(late: boolean, trouble: Text | undefined, retry: () => v
   );
 }
 
-export const gone = (name: string): VNode =>
-  instead(
+export const topologyGonePage = (name: string): VNode =>
+  messagePage(
     'circle-large',
     name || t('Topology'),
     t('This topology no longer exists: its containers were removed.'),
   );
 
 /** Shown if rendering fails, for instance because a message had unexpected content. */
-export const broken = (reason: string, retry: () => void): VNode =>
-  instead('error', t('This page could not be displayed: {0}', reason), '', tryAgain(retry));
+export const renderErrorPage = (reason: string, retry: () => void): VNode =>
+  messagePage('error', t('This page could not be displayed: {0}', reason), '', tryAgainButton(retry));
 
-const tryAgain = (retry: () => void): VNode => textButton(t('Try Again'), retry, { kind: 'primary' });
+const tryAgainButton = (retry: () => void): VNode => textButton(t('Try Again'), retry, { kind: 'primary' });
 
-const instead = (name: IconName, title: string, more: string, ...actions: Child[]): VNode =>
+const messagePage = (iconName: IconName, title: string, detail: string, ...actions: Child[]): VNode =>
   el(
     'div',
     { key: `instead ${title}`, class: 'nothing', role: 'status' },
-    icon(name),
+    icon(iconName),
     el('h1', {}, title),
-    more !== '' && el('p', {}, more),
+    detail !== '' && el('p', {}, detail),
     ...actions,
   );

@@ -1,108 +1,110 @@
 import './page.css';
 import type { NodeSnapshot } from '../src/core/model/snapshot';
-import type { ToHost } from '../src/protocol';
-import { type ConsoleLayout, parseToPage, readConsoleLayout, type ToPage } from '../src/protocol';
-import { bar } from './bar';
+import type { MessageToHost } from '../src/protocol';
+import { type ConsoleLayout, type MessageToPage, parseToPage, readConsoleLayout } from '../src/protocol';
+import { titleBar } from './bar';
 import { announceProgress } from './console/announce';
 import { consolePane } from './console/console';
 import { focusConsole } from './console/fields';
 import { isFollowedMaster } from './console/follow';
-import { type KeptConsole, readKeptConsole } from './console/kept';
+import { type PersistedConsole, readPersistedConsole } from './console/kept';
 import { ConsoleModel } from './console/model';
 import { ConsoleRoom } from './console/room';
 import { diagram } from './diagram/diagram';
 import { withPrograms } from './diagram/programs';
 import { drillReport } from './drill/drill-report';
-import { connectedPrograms, programsReport } from './drill/programs';
-import { header } from './header/header';
-import { t, useTranslations } from './l10n';
-import { closeForm, type FormDraft, openDraft, openForm, reopenForm } from './migration/draft';
-import { broken, gone, loading } from './notices';
+import { connectedProgramsSection, programsReport } from './drill/programs';
+import { stateHeader } from './header/header';
+import { setTranslations, t } from './l10n';
+import { closeForm, currentDraft, type FormDraft, openForm, reopenForm } from './migration/draft';
+import { loadingPage, renderErrorPage, topologyGonePage } from './notices';
 import { adoptStyle } from './rendering/adopt-style';
 import { type Child, el } from './rendering/elements';
 import { onFirstPaint } from './rendering/first-paint';
-import { heightOf, onMeasured } from './rendering/measure';
+import { heightOf, renderOnResize } from './rendering/measure';
 import { returnFocusAfterMenus } from './rendering/menu-focus';
 import { patch } from './rendering/patch';
 import { reveal } from './rendering/reveal';
 import { withShortNames } from './rendering/short-names';
 import { registerToolkit } from './rendering/toolkit';
-import { unfold } from './side-panel/activity';
+import { expandEntry } from './side-panel/activity';
 import { sidePanel } from './side-panel/side-panel';
 import { countWrite } from './slots/heat/heat';
 import { onThemeChange } from './slots/tints';
-import { moveTo } from './slots/view';
+import { moveCursorTo } from './slots/view';
 import { stageActions } from './stage-actions';
 import { reportsSuccess } from './state/events';
-import { Calls } from './state/messages';
-import { whyBroken, whyRefused } from './state/refusal';
-import { makeScene, type PageActions } from './state/scene';
-import { LOADING, type PageState, receive } from './state/state';
-import { ACTIVITY, readView, type ViewState } from './state/view-state';
+import { HostCalls } from './state/messages';
+import { describeProcessingError, describeRefusedMessage } from './state/refusal';
+import { createScene, type PageActions } from './state/scene';
+import { applyMessage, LOADING_STATE, type PageState } from './state/state';
+import { ACTIVITY_VIEW, readViewState, type ViewState } from './state/view-state';
 import { RunningActions } from './state/work';
 import { hasTraffic, throughputChart } from './throughput-chart';
 import { textButton } from './widgets/controls';
 
 /** State that VS Code keeps when the window is reloaded. The extension restores the panel by its `topologyId`. */
-interface Kept extends Omit<ViewState, 'sidePanel'> {
+interface PersistedState extends Omit<ViewState, 'sidePanel'> {
   readonly topologyId: string;
   readonly selected: string | undefined;
   readonly form: FormDraft | undefined;
-  readonly console?: KeptConsole;
+  readonly console?: PersistedConsole;
 }
 declare function acquireVsCodeApi(): {
-  postMessage(message: ToHost): void;
+  postMessage(message: MessageToHost): void;
   getState(): unknown;
-  setState(state: Kept): void;
+  setState(state: PersistedState): void;
 };
 
-const LATE_MS = 10_000;
+const HYDRATE_TIMEOUT_MS = 10_000;
 const host = acquireVsCodeApi();
 const root = document.getElementById('page') as HTMLElement;
-const calls = new Calls((message) => host.postMessage(message));
-const work = new RunningActions((call, onSilence) => calls.ask(call, onSilence), render);
-let layout: ConsoleLayout = readConsoleLayout(JSON.parse(root.dataset.console ?? '{}'));
-const typed = new ConsoleModel(
+const calls = new HostCalls((message) => host.postMessage(message));
+const runningActions = new RunningActions((call, onSilence) => calls.ask(call, onSilence), render);
+let consoleLayout: ConsoleLayout = readConsoleLayout(JSON.parse(root.dataset.console ?? '{}'));
+const consoleModel = new ConsoleModel(
   (call) => calls.ask(call),
   render,
-  (entry, before) => {
-    announceProgress(entry, before);
+  (entry, previous) => {
+    announceProgress(entry, previous);
     if (entry.path?.slot === undefined) return;
-    moveTo(entry.path.slot);
+    moveCursorTo(entry.path.slot);
     countWrite();
   },
   (change) => {
-    keep();
+    persistState();
     if ('height' in change) rememberLayout({ height: change.height });
   },
-  readKeptConsole((host.getState() as Partial<Kept> | undefined)?.console) ??
-    (layout.height === undefined ? undefined : { height: layout.height }),
+  readPersistedConsole((host.getState() as Partial<PersistedState> | undefined)?.console) ??
+    (consoleLayout.height === undefined ? undefined : { height: consoleLayout.height }),
 );
-const room = new ConsoleRoom();
-let state: PageState = LOADING;
-let late = false;
-let lateness: ReturnType<typeof setTimeout> | undefined;
-let view: ViewState = readView(host.getState(), root.hasAttribute('data-as-table'));
-if (layout.node?.startsWith(`${(host.getState() as Partial<Kept> | undefined)?.topologyId}/`))
-  view = { ...view, consoleNode: layout.node, isConsoleNodePicked: true };
-reopenForm((host.getState() as Partial<Kept> | undefined)?.form);
+const consoleRoom = new ConsoleRoom();
+let state: PageState = LOADING_STATE;
+let isLate = false;
+let lateTimer: ReturnType<typeof setTimeout> | undefined;
+let view: ViewState = readViewState(host.getState(), root.hasAttribute('data-as-table'));
+if (
+  consoleLayout.node?.startsWith(`${(host.getState() as Partial<PersistedState> | undefined)?.topologyId}/`)
+)
+  view = { ...view, consoleNode: consoleLayout.node, isConsoleNodePicked: true };
+reopenForm((host.getState() as Partial<PersistedState> | undefined)?.form);
 
-const act: PageActions = {
-  show(sidePanel) {
+const pageActions: PageActions = {
+  showInSidePanel(sidePanel) {
     // Showing something else in the side panel closes the form.
-    if (openDraft()) closeForm(() => {});
+    if (currentDraft()) closeForm(() => {});
     const node =
       sidePanel.kind === 'node'
-        ? nodes().find(({ id, container }) => id === sidePanel.id && container)
+        ? currentNodes().find(({ id, container }) => id === sidePanel.id && container)
         : undefined;
     // A learner clicks a node to type on it. Its details would hide what happens meanwhile.
     const isTyping =
       node && state.kind === 'shown' && state.snapshot.exercise && view.isConsoleOpen !== false;
     const switchesConsole = node && node.id !== view.consoleNode && root.querySelector('.typing');
-    change({
+    setView({
       ...view,
-      sidePanel: isTyping ? ACTIVITY : sidePanel,
-      ...(node && (isTyping ? pick(node.id) : lookAt(node.id))),
+      sidePanel: isTyping ? ACTIVITY_VIEW : sidePanel,
+      ...(node && (isTyping ? pinConsoleTo(node.id) : pinConsoleIfOther(node.id))),
     });
     // A console that nobody asked for does not interrupt the keyboard's way through the nodes.
     if (node && (isTyping || view.isConsoleOpen || !root.querySelector(':focus-visible:not(textarea)')))
@@ -114,114 +116,116 @@ const act: PageActions = {
   },
   showConsole(isConsoleOpen) {
     rememberLayout({ isHidden: !isConsoleOpen });
-    change({ ...view, isConsoleOpen, drill: undefined });
+    setView({ ...view, isConsoleOpen, drill: undefined });
     if (isConsoleOpen) focusConsole();
     else root.querySelector<HTMLElement>('.bar [aria-expanded]')?.focus();
   },
-  typeOn(id) {
-    change({
+  setConsoleNode(id) {
+    setView({
       ...view,
-      ...pick(id),
+      ...pinConsoleTo(id),
       sidePanel: view.sidePanel.kind === 'node' ? { kind: 'node', id } : view.sidePanel,
     });
   },
-  prepare(nodeName, line) {
-    const node = nodes().find(({ name }) => name === nodeName);
+  proposeCommand(nodeName, line) {
+    const node = currentNodes().find(({ name }) => name === nodeName);
     if (!node) return;
-    typed.propose(line);
-    act.typeOn(node.id);
-    act.showConsole(true);
+    consoleModel.propose(line);
+    pageActions.setConsoleNode(node.id);
+    pageActions.showConsole(true);
   },
-  toTerminal(nodeName, line) {
-    const node = nodes().find(({ name }) => name === nodeName);
-    if (node) act.call({ name: 'node', node: node.id, action: 'openCli', ...(line && { line }) });
+  openInTerminal(nodeName, line) {
+    const node = currentNodes().find(({ name }) => name === nodeName);
+    if (node) pageActions.call({ name: 'node', node: node.id, action: 'openCli', ...(line && { line }) });
   },
   showDrill(at) {
-    if (openDraft()) closeForm(() => {});
-    const left = view.drill;
-    change({ ...view, drill: at });
-    if (at === undefined) root.querySelector<HTMLElement>(`[data-drill="${left}"]`)?.focus();
+    if (currentDraft()) closeForm(() => {});
+    const previousDrill = view.drill;
+    setView({ ...view, drill: at });
+    if (at === undefined) root.querySelector<HTMLElement>(`[data-drill="${previousDrill}"]`)?.focus();
     else scrollTo(0, 0);
   },
   showEntry(id) {
-    unfold(id);
-    act.show(ACTIVITY);
+    expandEntry(id);
+    pageActions.showInSidePanel(ACTIVITY_VIEW);
     reveal(root.querySelector(`[data-entry="${CSS.escape(id)}"]`));
   },
   showTable(asTable) {
-    change({ ...view, asTable });
+    setView({ ...view, asTable });
     host.postMessage({ kind: 'showTable', asTable });
   },
-  call: (call) => void work.start(call),
+  call: (call) => void runningActions.start(call),
   ask: (question) => calls.ask(question),
   redraw() {
-    keep();
+    persistState();
     render();
   },
 };
 
-const nodes = (): readonly NodeSnapshot[] => (state.kind === 'shown' ? state.snapshot.nodes : []);
+const currentNodes = (): readonly NodeSnapshot[] => (state.kind === 'shown' ? state.snapshot.nodes : []);
 
-const pick = (id: string): Partial<ViewState> => ({ consoleNode: id, isConsoleNodePicked: true });
+const pinConsoleTo = (id: string): Partial<ViewState> => ({ consoleNode: id, isConsoleNodePicked: true });
 
 /** Opening the details of the console's own node, perhaps to kill it, does not tie the console to it. */
-const lookAt = (id: string): Partial<ViewState> => (id === view.consoleNode ? {} : pick(id));
+const pinConsoleIfOther = (id: string): Partial<ViewState> =>
+  id === view.consoleNode ? {} : pinConsoleTo(id);
 
 /** The console follows the tree to the outlined card, unless a command for its present node has been begun. */
-const followTree = (id: string): Partial<ViewState> =>
-  typed.draft === '' && typed.paste.state !== 'review' ? lookAt(id) : {};
+const followTreeSelection = (id: string): Partial<ViewState> =>
+  consoleModel.draft === '' && consoleModel.paste.state !== 'review' ? pinConsoleIfOther(id) : {};
 
 /** Unlike a click on its card, this shows a node's details in an exercise too. */
 function inspect(id: string): void {
-  if (openDraft()) closeForm(() => {});
-  change({ ...view, sidePanel: { kind: 'node', id }, ...followTree(id), drill: undefined });
+  if (currentDraft()) closeForm(() => {});
+  setView({ ...view, sidePanel: { kind: 'node', id }, ...followTreeSelection(id), drill: undefined });
   reveal(root.querySelector('.side-panel .node-name'));
 }
 
-function change(next: ViewState): void {
-  view = next;
-  keep();
+function setView(newView: ViewState): void {
+  view = newView;
+  persistState();
   render();
 }
 
 function rememberLayout(change: Partial<ConsoleLayout>): void {
-  layout = { ...layout, ...change };
-  host.postMessage({ kind: 'consoleLayout', ...layout });
+  consoleLayout = { ...consoleLayout, ...change };
+  host.postMessage({ kind: 'consoleLayout', ...consoleLayout });
 }
 
-function keep(): void {
+function persistState(): void {
   if (state.kind !== 'shown') return;
   const selected = view.sidePanel.kind === 'node' ? view.sidePanel.id : undefined;
   // Another dashboard's pick may be outdated by the time that this one would write it back.
-  if (!layout.node?.startsWith(`${state.snapshot.id}/`)) layout = { ...layout, node: undefined };
+  if (!consoleLayout.node?.startsWith(`${state.snapshot.id}/`))
+    consoleLayout = { ...consoleLayout, node: undefined };
   const node = view.isConsoleNodePicked && view.consoleNode;
-  if (node !== layout.node) rememberLayout({ node });
+  if (node !== consoleLayout.node) rememberLayout({ node });
   const { sidePanel: _, ...rest } = view;
   host.setState({
     topologyId: state.snapshot.id,
     selected,
     ...rest,
-    form: openDraft(),
-    ...(typed.kept && { console: typed.kept }),
+    form: currentDraft(),
+    ...(consoleModel.persisted && { console: consoleModel.persisted }),
   });
 }
 
 /** Requests all data again; the page is rebuilt from the reply. */
 function hydrate(): void {
-  late = false;
-  if (state.kind === 'loading') state = LOADING;
-  clearTimeout(lateness);
-  lateness = setTimeout(() => {
-    late = true;
+  isLate = false;
+  if (state.kind === 'loading') state = LOADING_STATE;
+  clearTimeout(lateTimer);
+  lateTimer = setTimeout(() => {
+    isLate = true;
     render();
-  }, LATE_MS);
+  }, HYDRATE_TIMEOUT_MS);
   host.postMessage({ kind: 'ready' });
   render();
 }
 
-function onMessage(message: ToPage): void {
+function onMessage(message: MessageToPage): void {
   if (message.kind === 'reply') {
-    calls.answer(message.id, message.result);
+    calls.resolveCall(message.id, message.result);
     return;
   }
   if (message.kind === 'working') {
@@ -230,20 +234,20 @@ function onMessage(message: ToPage): void {
   }
   if (message.kind === 'selected') {
     if (view.sidePanel.kind === 'node')
-      change({
+      setView({
         ...view,
         sidePanel: { kind: 'node', id: message.node },
-        ...followTree(message.node),
+        ...followTreeSelection(message.node),
       });
     return;
   }
   if (message.kind === 'open') {
-    if ('drill' in message) act.showDrill(message.drill);
+    if ('drill' in message) pageActions.showDrill(message.drill);
     else if ('console' in message) {
-      act.typeOn(message.console);
+      pageActions.setConsoleNode(message.console);
       if (state.kind === 'shown' && isFollowedMaster(message.console, state.snapshot))
         view = { ...view, isConsoleNodePicked: undefined };
-      act.showConsole(true);
+      pageActions.showConsole(true);
     } else if ('inspect' in message) inspect(message.inspect);
     else openForm(message.form, message.node);
   }
@@ -255,69 +259,74 @@ function onMessage(message: ToPage): void {
     !state.runningDrill &&
     view.drill !== undefined
   ) {
-    change({ ...view, drill: undefined });
+    setView({ ...view, drill: undefined });
     scrollTo(0, 0);
   }
-  if (message.kind === 'console') typed.receive(message);
-  if (message.kind === 'hydrate') useTranslations(message.translations);
+  if (message.kind === 'console') consoleModel.receive(message);
+  if (message.kind === 'hydrate') setTranslations(message.translations);
   if (message.kind === 'timeline' && state.kind === 'shown' && reportsSuccess(state.events, message))
-    work.forgetFailures();
-  const next = receive(state, message);
-  if (!next) {
+    runningActions.forgetFailures();
+  const nextState = applyMessage(state, message);
+  if (!nextState) {
     hydrate();
     return;
   }
-  if (next.kind !== 'loading') clearTimeout(lateness);
-  state = next;
-  if (message.kind === 'hydrate') keep();
+  if (nextState.kind !== 'loading') clearTimeout(lateTimer);
+  state = nextState;
+  if (message.kind === 'hydrate') persistState();
   render();
   if (message.kind === 'hydrate') onFirstPaint();
 }
 
-function content(): readonly Child[] {
-  if (state.kind === 'loading') return [loading(late, state.trouble, hydrate)];
-  if (state.kind === 'gone') return [gone(state.name)];
+function pageContent(): readonly Child[] {
+  if (state.kind === 'loading') return [loadingPage(isLate, state.engineProblem, hydrate)];
+  if (state.kind === 'gone') return [topologyGonePage(state.name)];
   // A console that has been typed in stays, even if its room goes.
-  if (view.isConsoleOpen === undefined && typed.draft !== '') {
+  if (view.isConsoleOpen === undefined && consoleModel.draft !== '') {
     view = { ...view, isConsoleOpen: true };
-    keep();
+    persistState();
   }
   // Findings use the same room.
   const fillsRoom =
-    view.isConsoleOpen === undefined && !layout.isHidden && room.isFree && view.sidePanel.kind !== 'findings';
-  const scene = makeScene(
+    view.isConsoleOpen === undefined &&
+    !consoleLayout.isHidden &&
+    consoleRoom.hasRoom &&
+    view.sidePanel.kind !== 'findings';
+  const scene = createScene(
     state,
     fillsRoom ? { ...view, isConsoleOpen: true } : view,
-    typed,
-    (whose) => work.of(whose),
-    act,
+    consoleModel,
+    (owner) => runningActions.of(owner),
+    pageActions,
   );
   if (scene.consoleNode && scene.consoleNode.id !== view.consoleNode) {
     view = { ...view, consoleNode: scene.consoleNode.id, isConsoleNodePicked: undefined };
     // Input that returns to a new page was typed for this node.
-    keep();
+    persistState();
   }
   // A form needs the diagram beside it. If it was opened from a report, closing it returns there.
-  if (scene.drill && !openDraft())
-    return [el('div', { key: 'sheet', class: 'sheet' }, bar(scene), drillReport(scene.drill, scene))];
-  if (scene.programs && !openDraft())
-    return [el('div', { key: 'sheet', class: 'sheet' }, bar(scene), programsReport(scene.programs, scene))];
+  if (scene.drill && !currentDraft())
+    return [el('div', { key: 'sheet', class: 'sheet' }, titleBar(scene), drillReport(scene.drill, scene))];
+  if (scene.programs && !currentDraft())
+    return [
+      el('div', { key: 'sheet', class: 'sheet' }, titleBar(scene), programsReport(scene.programs, scene)),
+    ];
   const sheet = el(
     'div',
     {
       key: 'sheet',
-      class: `sheet${scene.trouble ? ' stale' : ''}${scene.consoleNode ? ' typing' : ''}${scene.snapshot.exercise ? ' learning' : ''}`,
+      class: `sheet${scene.engineProblem ? ' stale' : ''}${scene.consoleNode ? ' typing' : ''}${scene.snapshot.exercise ? ' learning' : ''}`,
     },
     el(
       'div',
       { key: 'skip', class: 'skip' },
-      textButton(t('Skip to Nodes'), () => firstStop()?.focus(), { kind: 'second' }),
+      textButton(t('Skip to Nodes'), () => findFocusTarget()?.focus(), { kind: 'second' }),
     ),
-    bar(scene),
-    header(scene),
+    titleBar(scene),
+    stateHeader(scene),
     el(
       'div',
-      { key: 'cols', class: openDraft() ? 'cols planning' : 'cols' },
+      { key: 'cols', class: currentDraft() ? 'cols planning' : 'cols' },
       el(
         'div',
         { key: 'stage', class: 'stage', after: (stage) => void heightOf(stage) },
@@ -325,7 +334,7 @@ function content(): readonly Child[] {
         consolePane(scene),
         stageActions(scene),
         hasTraffic(scene) && throughputChart(scene),
-        connectedPrograms(scene),
+        connectedProgramsSection(scene),
       ),
       sidePanel(scene),
     ),
@@ -336,16 +345,16 @@ function content(): readonly Child[] {
 function render(): void {
   try {
     const focused = document.activeElement;
-    patch(root, content());
-    if (state.kind === 'shown' && room.measure(state.snapshot, view.asTable)) {
-      patch(root, content());
+    patch(root, pageContent());
+    if (state.kind === 'shown' && consoleRoom.measure(state.snapshot, view.asTable)) {
+      patch(root, pageContent());
       if (focused === document.body && document.hasFocus()) focusConsole();
     }
     // Elsewhere in the editor, such as in the Command Palette, nobody must lose the focus because of this page.
     if (focused && focused !== document.body && !focused.isConnected && document.hasFocus())
-      firstStop()?.focus({ preventScroll: true });
+      findFocusTarget()?.focus({ preventScroll: true });
   } catch (error) {
-    patch(root, [broken(error instanceof Error ? error.message : String(error), hydrate)]);
+    patch(root, [renderErrorPage(error instanceof Error ? error.message : String(error), hydrate)]);
   }
 }
 
@@ -353,7 +362,7 @@ function render(): void {
  * The selected node, in the diagram or the table, or the report's first button. It also gets the focus when the focused
  * element, such as a Stop button, has disappeared.
  */
-function firstStop(): HTMLElement | null | undefined {
+function findFocusTarget(): HTMLElement | null | undefined {
   return ['[data-node][tabindex="0"]', 'tr.selected [data-node]', '[data-node]', '.report .btn']
     .map((selector) => root.querySelector<HTMLElement>(selector))
     .find((element) => element);
@@ -366,25 +375,25 @@ returnFocusAfterMenus();
 window.addEventListener('focus', () => {
   if (document.activeElement === document.body) focusConsole({ preventScroll: true });
 });
-onMeasured(render);
+renderOnResize(render);
 onThemeChange(render);
-function take(raw: unknown): void {
+function onRawMessage(raw: unknown): void {
   const message = parseToPage(raw);
   const refuse = (why: string) => host.postMessage({ kind: 'refused', why });
   if (!message) {
-    refuse(whyRefused(raw));
+    refuse(describeRefusedMessage(raw));
     return;
   }
   try {
     onMessage(message);
   } catch (error) {
-    refuse(whyBroken(message.kind, error));
+    refuse(describeProcessingError(message.kind, error));
   }
 }
 
-window.addEventListener('message', (event) => take(event.data));
+window.addEventListener('message', (event) => onRawMessage(event.data));
 // The document contains the first messages, so the first paint need not wait for the extension. `hydrate` then fetches
 // what has changed since.
-for (const message of JSON.parse(root.dataset.first ?? '[]')) take(message);
+for (const message of JSON.parse(root.dataset.first ?? '[]')) onRawMessage(message);
 delete root.dataset.first;
 hydrate();

@@ -1,6 +1,6 @@
-import type { ConsoleLayout, ToPage } from '../src/protocol';
+import type { ConsoleLayout, MessageToPage } from '../src/protocol';
 
-export interface Shell {
+export interface PageHtmlOptions {
   /** The page's program, included in the document. */
   readonly script: string;
   /** Its style sheet as text, which the program adopts (adopt-style.ts). */
@@ -11,7 +11,7 @@ export interface Shell {
   readonly lang: string;
   readonly title: string;
   /** Messages that the page processes first, with the data known when it was opened. */
-  readonly first?: readonly ToPage[];
+  readonly initialMessages?: readonly MessageToPage[];
   /** Whether a new page begins with the table of nodes instead of the diagram. */
   readonly asTable?: boolean;
   /** How the user last left the console. */
@@ -26,7 +26,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-const escaped = (words: string): string => words.replace(/[&<>"']/g, (c) => ESCAPES[c] ?? c);
+const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c) => ESCAPES[c] ?? c);
 
 /**
  * Returns a program as the text of a script element. The element would end at the first closing tag, and `<!--`
@@ -34,7 +34,7 @@ const escaped = (words: string): string => words.replace(/[&<>"']/g, (c) => ESCA
  * with an unescaped one is refused.
  * @throws RangeError
  */
-function inline(script: string): string {
+function inlineScript(script: string): string {
   if (/<\/?script/i.test(script)) throw new RangeError('the page’s program has a script tag in it');
   return script;
 }
@@ -50,25 +50,25 @@ export function pageHtml({
   nonce,
   lang,
   title,
-  first = [],
+  initialMessages = [],
   asTable = false,
   consoleLayout,
-}: Shell): string {
+}: PageHtmlOptions): string {
   const csp = ["default-src 'none'", `script-src 'nonce-${nonce}'`, `style-src 'nonce-${nonce}'`].join('; ');
   // The toolkit takes the nonce from this meta element for the <style> with which it tests for :focus-visible.
   return `<!DOCTYPE html>
-<html lang="${escaped(lang)}">
+<html lang="${escapeHtml(lang)}">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${escaped(csp)}">
-<meta property="csp-nonce" content="${escaped(nonce)}">
+<meta http-equiv="Content-Security-Policy" content="${escapeHtml(csp)}">
+<meta property="csp-nonce" content="${escapeHtml(nonce)}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escaped(title)}</title>
+<title>${escapeHtml(title)}</title>
 </head>
 <body>
-<main id="page" data-style="${escaped(style)}" data-first="${escaped(JSON.stringify(first))}" data-console="${escaped(JSON.stringify(consoleLayout ?? {}))}"${asTable ? ' data-as-table' : ''}></main>
+<main id="page" data-style="${escapeHtml(style)}" data-first="${escapeHtml(JSON.stringify(initialMessages))}" data-console="${escapeHtml(JSON.stringify(consoleLayout ?? {}))}"${asTable ? ' data-as-table' : ''}></main>
 <div id="announcer" class="unseen" aria-live="polite"></div>
-<script nonce="${escaped(nonce)}">${inline(script)}</script>
+<script nonce="${escapeHtml(nonce)}">${inlineScript(script)}</script>
 </body>
 </html>
 `;

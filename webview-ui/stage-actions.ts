@@ -1,13 +1,13 @@
-import { openStep } from '../src/core/model/exercise-steps';
+import { currentStepIndex } from '../src/core/model/exercise-steps';
 import { isReadOnly } from '../src/core/model/sources';
 import { type Child, el } from './rendering/elements';
-import type { Scene } from './state/scene';
+import type { PageScene } from './state/scene';
 import { trafficControls } from './traffic';
 
 /** The buttons below the diagram. */
-export function stageActions(scene: Scene): Child {
+export function stageActions(scene: PageScene): Child {
   const { snapshot } = scene;
-  if (isReadOnly(snapshot) || openStep(snapshot) !== undefined) return undefined;
+  if (isReadOnly(snapshot) || currentStepIndex(snapshot) !== undefined) return undefined;
   // The row stays during an outage, when it is empty, so that nothing below it moves.
   return el('div', { key: 'actions', class: 'strip stage-actions' }, ...trafficControls(scene));
 }

@@ -1,12 +1,12 @@
-import type { TimelineEntry } from '../src/core/activity/entry';
-import { splitOf } from '../src/core/model/health/sides';
-import { membersOf } from '../src/core/model/topology';
-import { clock, duration, localize, number, t } from './l10n';
+import type { ActivityEntry } from '../src/core/activity/entry';
+import { observedPartitionOf } from '../src/core/model/health/sides';
+import { shardNodesOf } from '../src/core/model/topology';
+import { formatNumber, formatTimeOfDay, localize, localizeDuration, t } from './l10n';
 import { type Child, el, svg, type VNode } from './rendering/elements';
 import { memo, memoEach } from './rendering/memo';
-import { OWNERS, shardTints } from './slots/tints';
-import type { LagHistory } from './state/history';
-import type { Scene } from './state/scene';
+import { OWNER_COLORS, shardTints } from './slots/tints';
+import type { NodeHistory } from './state/history';
+import type { PageScene } from './state/scene';
 import { heading } from './widgets/controls';
 import { entryIcon } from './widgets/entry-icon';
 import { icon } from './widgets/icons';
@@ -15,14 +15,14 @@ import { icon } from './widgets/icons';
  * Time span of the chart, ms: usually as long as the extension's history. During an outage, the last half minute is
  * more useful.
  */
-const USUAL_MS = 300_000;
-const OUTAGE_MS = 30_000;
+const DEFAULT_SPAN_MS = 300_000;
+const OUTAGE_SPAN_MS = 30_000;
 /**
  * Points per time span. Each is a mean over two seconds or one, because samples arrive about once a second but not
  * exactly.
  */
-const POINTS = { [USUAL_MS]: 150, [OUTAGE_MS]: 30 } as const;
-type Span = keyof typeof POINTS;
+const POINTS_BY_SPAN = { [DEFAULT_SPAN_MS]: 150, [OUTAGE_SPAN_MS]: 30 } as const;
+type ChartSpan = keyof typeof POINTS_BY_SPAN;
 
 /** Shards beyond this number are drawn as one layer, because nobody could tell them apart. */
 const MAX_LAYERS = 8;
@@ -36,40 +36,40 @@ interface Layer {
 }
 
 /** Whether programs have used the topology in the last five minutes. A few typed commands are not worth a chart. */
-export const hasTraffic = (scene: Scene): boolean => isUsed(layersOf(scene, USUAL_MS));
+export const hasTraffic = (scene: PageScene): boolean => showsTraffic(layersOf(scene, DEFAULT_SPAN_MS));
 
 /** So many points in a row count as traffic, however low they are. */
-const STEADY = 5;
+const MIN_STEADY_POINTS = 5;
 
-const isUsed = memo((layers: readonly Layer[]): boolean => {
-  let run = 0;
-  return (stack(layers).at(-1)?.top ?? []).some((total) => {
-    run = total > 0 ? run + 1 : 0;
-    return total > IDLE || run >= STEADY;
+const showsTraffic = memo((layers: readonly Layer[]): boolean => {
+  let streak = 0;
+  return (stackLayers(layers).at(-1)?.top ?? []).some((total) => {
+    streak = total > 0 ? streak + 1 : 0;
+    return total > MAX_IDLE_RATE || streak >= MIN_STEADY_POINTS;
   });
 });
 
 /** Traffic over the last minutes, with one layer per shard and marks for events. */
-export function throughputChart(scene: Scene): VNode {
+export function throughputChart(scene: PageScene): VNode {
   const { outage } = scene;
-  const span = outage ? OUTAGE_MS : USUAL_MS;
-  const { most, peak, picture } = chart(layersOf(scene, span));
+  const span = outage ? OUTAGE_SPAN_MS : DEFAULT_SPAN_MS;
+  const { most, peak, picture } = buildChart(layersOf(scene, span));
   return el(
     'section',
     { key: 'throughput-chart', class: 'throughput-chart', 'aria-labelledby': 'throughput-chart-title' },
     heading(
       'throughput-chart-title',
       t('Commands per second'),
-      peak > most && el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', number(peak))),
+      peak > most && el('span', { key: 'peak', class: 'dim plain' }, t('peak {0}', formatNumber(peak))),
     ),
     el(
       'div',
       { key: 'plot', class: 'plot' },
       el('i', { class: 'guide' }),
       picture,
-      !outage && el('span', { key: 'max', class: 'max n' }, number(most)),
-      ...gaps(scene, span),
-      ...pins(scene, span),
+      !outage && el('span', { key: 'max', class: 'max n' }, formatNumber(most)),
+      ...outageBands(scene, span),
+      ...eventPins(scene, span),
     ),
     el(
       'div',
@@ -80,50 +80,60 @@ export function throughputChart(scene: Scene): VNode {
   );
 }
 
-const chart = memo((layers: readonly Layer[]) => {
-  const stacked = stack(layers);
+const buildChart = memo((layers: readonly Layer[]) => {
+  const stacked = stackLayers(layers);
   const totals = stacked.at(-1)?.top.filter((n) => !Number.isNaN(n)) ?? [];
-  const most = niceMaximum(withoutBursts(totals));
+  const axisMax = niceMaximum(maxWithoutBursts(totals));
   const peak = Math.round(Math.max(0, ...totals));
-  const label = spoken(stacked, Math.max(most, peak));
+  const label = chartAriaLabel(stacked, Math.max(axisMax, peak));
   return {
-    most,
+    most: axisMax,
     peak,
-    picture: el('div', { class: 'clip', role: 'img', 'aria-label': label }, area(stacked, most)),
+    picture: el('div', { class: 'clip', role: 'img', 'aria-label': label }, areaChart(stacked, axisMax)),
   };
 });
 
 /** Up to this many commands per second, a topology counts as idle. */
-const IDLE = 10;
+const MAX_IDLE_RATE = 10;
 
 /** A burst is more than this many times the usual traffic. */
-const BURST = 4;
+const BURST_FACTOR = 4;
 
 /**
  * The highest value apart from bursts, such as a bulk load, which would flatten everything else for five minutes. What
  * has lasted for the latest three points is no burst.
  */
-function withoutBursts(values: readonly number[]): number {
-  const busy = values.filter((n) => n > IDLE).sort((a, b) => a - b);
-  const usual = Math.max(busy[Math.floor(busy.length * 0.75)] ?? IDLE, Math.min(...values.slice(-3)));
-  return busy.findLast((n) => n <= usual * BURST) ?? 0;
+function maxWithoutBursts(values: readonly number[]): number {
+  const busyValues = values.filter((n) => n > MAX_IDLE_RATE).sort((a, b) => a - b);
+  const typicalRate = Math.max(
+    busyValues[Math.floor(busyValues.length * 0.75)] ?? MAX_IDLE_RATE,
+    Math.min(...values.slice(-3)),
+  );
+  return busyValues.findLast((n) => n <= typicalRate * BURST_FACTOR) ?? 0;
 }
 
 /** Hatches the current outage and the earlier ones. */
-function gaps({ outage, outages, asOf, snapshot }: Scene, span: Span): readonly Child[] {
-  const place = (at: number): number => Math.min(Math.max(0, 1 - (asOf - at) / span), 1);
+function outageBands({ outage, outages, asOf, snapshot }: PageScene, span: ChartSpan): readonly Child[] {
+  const positionOf = (at: number): number => Math.min(Math.max(0, 1 - (asOf - at) / span), 1);
   const since = outage?.since;
-  const earlier = outages.filter(([from, to]) => place(to) > 0 && from < (since ?? asOf));
+  const earlierOutages = outages.filter(([from, to]) => positionOf(to) > 0 && from < (since ?? asOf));
   return [
-    ...earlier.map(([from, to]) => {
-      const says = t('Outage of about {0}, starting at {1}', duration(to - from), clock(from));
-      const css = { left: percentOf(place(from)), right: percentOf(1 - place(Math.min(to, since ?? to))) };
+    ...earlierOutages.map(([from, to]) => {
+      const label = t(
+        'Outage of about {0}, starting at {1}',
+        localizeDuration(to - from),
+        formatTimeOfDay(from),
+      );
+      const css = {
+        left: percentOf(positionOf(from)),
+        right: percentOf(1 - positionOf(Math.min(to, since ?? to))),
+      };
       return el('div', {
         key: `gap ${from}`,
         class: 'gap',
         role: 'img',
-        title: says,
-        'aria-label': says,
+        title: label,
+        'aria-label': label,
         css,
       });
     }),
@@ -132,8 +142,8 @@ function gaps({ outage, outages, asOf, snapshot }: Scene, span: Span): readonly 
         'div',
         {
           key: 'gap',
-          class: `gap${place(since) > 0.7 ? ' late' : ''}`,
-          css: { left: percentOf(place(since)) },
+          class: `gap${positionOf(since) > 0.7 ? ' late' : ''}`,
+          css: { left: percentOf(positionOf(since)) },
         },
         el('span', {}, snapshot.shape === 'cluster' ? t('not served') : t('no master')),
       ),
@@ -141,8 +151,8 @@ function gaps({ outage, outages, asOf, snapshot }: Scene, span: Span): readonly 
 }
 
 /** The time at which a chart's newest point ends. Charts are drawn again only when it changes. ms */
-function lastPointAt(asOf: number, span: Span = USUAL_MS): number {
-  const step = span / POINTS[span];
+function lastPointAt(asOf: number, span: ChartSpan = DEFAULT_SPAN_MS): number {
+  const step = span / POINTS_BY_SPAN[span];
   return Math.floor(asOf / step) * step;
 }
 
@@ -151,8 +161,8 @@ const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 /**
  * Commands executed by masters, per shard. Memoized, because the header draws the same data, and clicks render it again.
  */
-const layersOf = (scene: Scene, span: Span): readonly Layer[] =>
-  (span === OUTAGE_MS ? lastSeconds : lastMinutes)(
+const layersOf = (scene: PageScene, span: ChartSpan): readonly Layer[] =>
+  (span === OUTAGE_SPAN_MS ? outageSpanLayers : defaultSpanLayers)(
     JSON.stringify(tintedNodes(scene)),
     scene.history,
     lastPointAt(scene.asOf, span),
@@ -161,40 +171,48 @@ const layersOf = (scene: Scene, span: Span): readonly Layer[] =>
 
 type TintedNodes = readonly [tint: number, nodeIds: readonly string[]];
 
-function tintedNodes({ structure: { shards }, snapshot }: Scene): TintedNodes[] {
-  const tints = shardTints(shards, splitOf(snapshot));
-  return shards.map((shard, i) => [tints[i] ?? i, membersOf(shard).map(({ id }) => id)]);
+function tintedNodes({ structure: { shards }, snapshot }: PageScene): TintedNodes[] {
+  const tints = shardTints(shards, observedPartitionOf(snapshot));
+  return shards.map((shard, i) => [tints[i] ?? i, shardNodesOf(shard).map(({ id }) => id)]);
 }
 
-const lastMinutes = memo(layers);
-const lastSeconds = memo(layers);
+const defaultSpanLayers = memo(computeLayers);
+const outageSpanLayers = memo(computeLayers);
 
 /** @param shards each shard's color and node ids as JSON, which stays the same while the nodes' answers change */
-function layers(shards: string, history: LagHistory, end: number, span: Span): readonly Layer[] {
-  const all = (JSON.parse(shards) as TintedNodes[]).map(([tint, nodeIds]) => ({
-    tint: OWNERS[tint % OWNERS.length] ?? '',
-    values: commandsOf(nodeIds, history, end, span),
+function computeLayers(shards: string, history: NodeHistory, end: number, span: ChartSpan): readonly Layer[] {
+  const shardLayers = (JSON.parse(shards) as TintedNodes[]).map(([tint, nodeIds]) => ({
+    tint: OWNER_COLORS[tint % OWNER_COLORS.length] ?? '',
+    values: commandRates(nodeIds, history, end, span),
   }));
-  const [first] = all;
-  if (all.length <= MAX_LAYERS || !first) return all;
-  const values = first.values.map((_, at) => add(all.map((layer) => layer.values[at] ?? Number.NaN)));
+  const [first] = shardLayers;
+  if (shardLayers.length <= MAX_LAYERS || !first) return shardLayers;
+  const values = first.values.map((_, index) =>
+    sumKnown(shardLayers.map((layer) => layer.values[index] ?? Number.NaN)),
+  );
   return [{ tint: first.tint, values }];
 }
 
-function commandsOf(nodeIds: readonly string[], history: LagHistory, end: number, span: Span): Series {
-  const points = POINTS[span];
+function commandRates(
+  nodeIds: readonly string[],
+  history: NodeHistory,
+  end: number,
+  span: ChartSpan,
+): Series {
+  const points = POINTS_BY_SPAN[span];
   const step = span / points;
   const from = end - span;
   const sums = new Float64Array(points);
   const counts = new Float64Array(points);
   const skips: [before: number, after: number][] = [];
   for (const id of nodeIds) {
-    let before: number | undefined;
-    history.commands(id)?.visit(from, (at, value) => {
+    let previousPoint: number | undefined;
+    history.commands(id)?.forEachAfter(from, (at, value) => {
       const point = Math.floor((at - from) / step);
       const isKnown = !Number.isNaN(value) && point < points;
-      if (isKnown && before !== undefined && point - before > 1) skips.push([before, point]);
-      before = isKnown ? point : undefined;
+      if (isKnown && previousPoint !== undefined && point - previousPoint > 1)
+        skips.push([previousPoint, point]);
+      previousPoint = isKnown ? point : undefined;
       if (!isKnown) return;
       sums[point] = (sums[point] ?? 0) + value;
       counts[point] = (counts[point] ?? 0) + 1;
@@ -209,12 +227,12 @@ function commandsOf(nodeIds: readonly string[], history: LagHistory, end: number
 }
 
 /** The sum of the known values; NaN if there are none. */
-function add(values: readonly number[]): number {
+function sumKnown(values: readonly number[]): number {
   const known = values.filter((value) => !Number.isNaN(value));
   return known.length === 0 ? Number.NaN : known.reduce((sum, value) => sum + value, 0);
 }
 
-interface Stacked {
+interface StackedLayer {
   /** Undefined to inherit the surrounding color. */
   readonly tint: string | undefined;
   readonly bottom: readonly number[];
@@ -222,31 +240,31 @@ interface Stacked {
 }
 
 /** Stacks each layer on top of those before it. */
-function stack(layers: readonly Layer[]): readonly Stacked[] {
+function stackLayers(layers: readonly Layer[]): readonly StackedLayer[] {
   const length = layers[0]?.values.length ?? 0;
-  const known = Array.from({ length }, (_, i) => layers.some(({ values }) => !Number.isNaN(values[i])));
-  let bottom: readonly number[] = known.map((is) => (is ? 0 : Number.NaN));
+  const isKnownAt = Array.from({ length }, (_, i) => layers.some(({ values }) => !Number.isNaN(values[i])));
+  let bottom: readonly number[] = isKnownAt.map((isKnown) => (isKnown ? 0 : Number.NaN));
   return layers.map(({ tint, values }) => {
-    const from = bottom;
-    bottom = from.map((n, i) => n + (Number.isNaN(values[i]) ? 0 : (values[i] ?? 0)));
-    return { tint, bottom: from, top: bottom };
+    const layerBottom = bottom;
+    bottom = layerBottom.map((n, i) => n + (Number.isNaN(values[i]) ? 0 : (values[i] ?? 0)));
+    return { tint, bottom: layerBottom, top: bottom };
   });
 }
 
 /** A sparkline of all commands of the last minute. */
-export const totalSparkline = (scene: Scene): Child => sparklineOfAll(layersOf(scene, USUAL_MS));
+export const totalSparkline = (scene: PageScene): Child => sparklineOfAll(layersOf(scene, DEFAULT_SPAN_MS));
 
 const sparklineOfAll = memo((layers: readonly Layer[]) =>
-  sparkline(stack(layers).at(-1)?.top.slice(-30) ?? [], 'var(--fg)'),
+  sparkline(stackLayers(layers).at(-1)?.top.slice(-30) ?? [], 'var(--fg)'),
 );
 
 /** A sparkline of a node's commands of the last minute. */
-export const nodeSparkline = (nodeId: string, { history, asOf }: Scene): Child =>
+export const nodeSparkline = (nodeId: string, { history, asOf }: PageScene): Child =>
   sparklineOfNode(nodeId, nodeId, history, lastPointAt(asOf));
 
-const sparklineOfNode = memoEach((nodeId: string, history: LagHistory, end: number) => {
+const sparklineOfNode = memoEach((nodeId: string, history: NodeHistory, end: number) => {
   const values: number[] = [];
-  history.of(nodeId, 'opsPerSecond')?.visit(end - 60_000, (_, value) => values.push(value));
+  history.of(nodeId, 'opsPerSecond')?.forEachAfter(end - 60_000, (_, value) => values.push(value));
   return sparkline(values);
 });
 
@@ -261,88 +279,94 @@ export function niceMaximum(value: number): number {
 }
 
 /** Ranges of consecutive known points: the chart has gaps where nothing was recorded. */
-function runs(values: readonly number[]): readonly (readonly [number, number])[] {
-  const found: [number, number][] = [];
+function knownRanges(values: readonly number[]): readonly (readonly [number, number])[] {
+  const ranges: [number, number][] = [];
   for (const [i, value] of values.entries()) {
     if (Number.isNaN(value)) continue;
-    const last = found.at(-1);
+    const last = ranges.at(-1);
     if (last && last[1] === i - 1) last[1] = i;
-    else found.push([i, i]);
+    else ranges.push([i, i]);
   }
-  return found;
+  return ranges;
 }
 
-function area(layers: readonly Stacked[], most: number): VNode {
+function areaChart(layers: readonly StackedLayer[], axisMax: number): VNode {
   const width = Math.max((layers[0]?.top.length ?? 1) - 1, 1);
-  const y = (value: number) => (100 - (value / most) * 100).toFixed(1);
-  const line = (values: readonly number[], from: number, to: number, start: string) => {
+  const y = (value: number) => (100 - (value / axisMax) * 100).toFixed(1);
+  const linePath = (values: readonly number[], from: number, to: number, firstCommand: string) => {
     const step = from <= to ? 1 : -1;
     let path = '';
-    for (let i = from; i !== to + step; i += step) path += `${path ? 'L' : start}${i} ${y(values[i] ?? 0)}`;
+    for (let i = from; i !== to + step; i += step)
+      path += `${path ? 'L' : firstCommand}${i} ${y(values[i] ?? 0)}`;
     return path;
   };
   return svg(
     'svg',
     { class: 'area', viewBox: `0 0 ${width} 100`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
     ...layers.flatMap(({ tint, bottom, top }, i) => {
-      const parts = runs(top);
-      const upper = parts.map(([a, b]) => line(top, a, b, 'M'));
-      const filled = parts.map(([a, b], k) => `${upper[k]}${line(bottom, b, a, 'L')}Z`);
+      const ranges = knownRanges(top);
+      const topPaths = ranges.map(([a, b]) => linePath(top, a, b, 'M'));
+      const fillPaths = ranges.map(([a, b], k) => `${topPaths[k]}${linePath(bottom, b, a, 'L')}Z`);
       return [
         svg('path', {
           key: `fill ${i}`,
           class: 'fill',
           css: tint ? { '--o': tint } : {},
-          d: filled.join(''),
+          d: fillPaths.join(''),
         }),
-        svg('path', { key: `line ${i}`, class: 'line', css: tint ? { '--o': tint } : {}, d: upper.join('') }),
+        svg('path', {
+          key: `line ${i}`,
+          class: 'line',
+          css: tint ? { '--o': tint } : {},
+          d: topPaths.join(''),
+        }),
       ];
     }),
   );
 }
 
 /** A chart the size of a word, by default in the surrounding color. It begins with the first known value. */
-function sparkline(all: readonly number[], tint?: string): Child {
-  const values = all.slice(all.findIndex((value) => !Number.isNaN(value)));
+function sparkline(samples: readonly number[], tint?: string): Child {
+  const values = samples.slice(samples.findIndex((value) => !Number.isNaN(value)));
   const known = values.filter((value) => !Number.isNaN(value));
   if (known.length < 2) return undefined;
   // With a smaller scale than the chart's, a single command would look like a burst.
-  const most = Math.max(Math.max(...known) * 1.15, niceMaximum(0));
+  const axisMax = Math.max(Math.max(...known) * 1.15, niceMaximum(0));
   return el(
     'span',
     { key: 'spark', class: 'spark', 'aria-hidden': 'true' },
-    area([{ tint, bottom: values.map((v) => (Number.isNaN(v) ? v : 0)), top: values }], most),
+    areaChart([{ tint, bottom: values.map((v) => (Number.isNaN(v) ? v : 0)), top: values }], axisMax),
   );
 }
 
-function spoken(layers: readonly Stacked[], most: number): string {
-  const now = layers.at(-1)?.top.findLast((value) => !Number.isNaN(value));
-  return now === undefined
+function chartAriaLabel(layers: readonly StackedLayer[], maxRate: number): string {
+  const currentRate = layers.at(-1)?.top.findLast((value) => !Number.isNaN(value));
+  return currentRate === undefined
     ? t('No values yet')
-    : t('{0} now, at most {1}', number(Math.round(now)), number(most));
+    : t('{0} now, at most {1}', formatNumber(Math.round(currentRate)), formatNumber(maxRate));
 }
 
 /** Only what the user did and what affects who serves clients is marked on the chart. */
-const isPinned = ({ kind, severity }: TimelineEntry): boolean =>
+const isPinned = ({ kind, severity }: ActivityEntry): boolean =>
   kind === 'failover' ||
   kind === 'operation' ||
   (kind === 'engine' && severity !== 'info' && severity !== 'good');
 
 /** Minimum distance between marks, as a fraction of the width. Of those that would overlap, a failover or else the newest is shown. */
-const APART = 0.03;
+const MIN_PIN_DISTANCE = 0.03;
 
-function pins({ events, asOf, act }: Scene, span: number): readonly VNode[] {
-  const place = ({ at }: TimelineEntry): number => 1 - (asOf - at) / span;
-  const shown: TimelineEntry[] = [];
+function eventPins({ events, asOf, pageActions }: PageScene, span: number): readonly VNode[] {
+  const positionOf = ({ at }: ActivityEntry): number => 1 - (asOf - at) / span;
+  const pinnedEntries: ActivityEntry[] = [];
   for (const entry of events.filter(isPinned).sort((a, b) => b.at - a.at)) {
-    if (place(entry) < 0.01) break;
-    if (place(entry) > 1) continue;
-    const last = shown.at(-1);
-    if (!last || place(last) - place(entry) >= APART) shown.push(entry);
-    else if (entry.kind === 'failover' && last.kind !== 'failover') shown.splice(-1, 1, entry);
+    if (positionOf(entry) < 0.01) break;
+    if (positionOf(entry) > 1) continue;
+    const last = pinnedEntries.at(-1);
+    if (!last || positionOf(last) - positionOf(entry) >= MIN_PIN_DISTANCE) pinnedEntries.push(entry);
+    else if (entry.kind === 'failover' && last.kind !== 'failover') pinnedEntries.splice(-1, 1, entry);
   }
-  return shown.map((entry) => {
-    const says = `${clock(entry.at)} · ${localize(entry.what)}`;
+  return pinnedEntries.map((entry) => {
+    const label = `${formatTimeOfDay(entry.at)} · ${localize(entry.what)}`;
     return el(
       'button',
       {
@@ -351,10 +375,10 @@ function pins({ events, asOf, act }: Scene, span: number): readonly VNode[] {
         type: 'button',
         // The keyboard reaches the same entries in the activity.
         tabindex: '-1',
-        title: says,
-        'aria-label': says,
-        css: { left: percentOf(place(entry)) },
-        on: { click: () => act.showEntry(entry.id) },
+        title: label,
+        'aria-label': label,
+        css: { left: percentOf(positionOf(entry)) },
+        on: { click: () => pageActions.showEntry(entry.id) },
       },
       icon(entryIcon(entry)),
     );

@@ -5,7 +5,7 @@ import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import { defaultSpec } from '../../src/core/model/spec';
-import { containerOf, observedRole } from '../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../src/core/model/topology';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../src/features';
 import { choosePorts } from '../../src/topologies/create/choose-ports';
@@ -76,10 +76,10 @@ export function makeSample(image: string, say: Say): Promise<Sample> {
       image: spec?.image ?? image,
       nodes: nodes.map((node) => ({
         name: node.name,
-        role: observedRole(node) ?? containerOf(node).status,
+        role: observedRole(node) ?? requireContainer(node).status,
         address: '127.0.0.1',
         port: node.container?.publishedPort ?? 'none',
-        containerId: shortId(containerOf(node).id),
+        containerId: shortId(requireContainer(node).id),
       })),
     };
   });

@@ -1,50 +1,54 @@
 import type { Application } from '../core/application';
 import { assertFindingsShown } from '../core/model/conditions';
 import { Failure } from '../core/model/failure';
-import { NEVER, type OperationContext } from '../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { render } from '../core/model/text';
 import { findSession, findTopology } from '../core/monitor/lookup';
 import { diagnoseTopology } from '../diagnosis/findings/diagnose';
 import { repairTopology } from '../diagnosis/repair/repair';
 import { proposeApply } from '../topologies/apply/apply';
-import { changeRequest, plainApplied } from '../topologies/apply/requested-changes';
+import { changeRequest, toPlainApplyResult } from '../topologies/apply/requested-changes';
 import { seedOf } from '../topologies/backup/seed';
-import { proposeCreation, proposeRemoval } from '../topologies/create/propose-creation';
+import { proposeCreation, proposeTopologyRemoval } from '../topologies/create/propose-creation';
 import { proposeFailover } from '../topologies/failover/failover';
 import { listTopologies, openTopology, readTopology } from '../topologies/find-topologies';
-import { loadedTopology } from '../topologies/loaded-topology';
+import { waitForLoadedTopology } from '../topologies/loaded-topology';
 import { proposeReshard } from '../topologies/slots/migration';
 import { specFromFields } from '../topologies/topology-file/topology-fields';
 import { plainFailover, plainFinding, plainRepair, plainReshard, plainTopology } from './core/plain-topology';
 import type * as Api from './types';
 
-const contextOf = ({ signal = NEVER, onStep, acceptLoss }: Api.ChangeOptions = {}): OperationContext => ({
+const contextOf = ({
+  signal = NEVER_ABORTED,
+  onStep,
+  acceptLoss,
+}: Api.ChangeOptions = {}): OperationContext => ({
   signal,
   acceptLoss,
-  step: (what) => onStep?.(render(what)),
+  step: (message) => onStep?.(render(message)),
 });
 
 /** The calls of the API. They only read input and present results. */
 export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' | 'onDidChange'> {
   const { sessions } = app;
   // A caller without types may pass no id, which must not select the only topology.
-  const read = (id: string): Promise<TopologySnapshot> => readTopology(app, String(id));
-  const open = async (id: string, options: Api.ChangeOptions | undefined) => {
+  const readById = (id: string): Promise<TopologySnapshot> => readTopology(app, String(id));
+  const openForChange = async (id: string, options: Api.ChangeOptions | undefined) => {
     const operation = contextOf(options);
     const topology = await openTopology(app, String(id), operation);
-    return { here: app.at(topology.id), topology, operation };
+    return { here: app.forId(topology.id), topology, operation };
   };
   return {
     list: async () =>
       (await listTopologies(app)).map(({ session, topology }) => plainTopology(topology, session.name)),
     async snapshot(idOrName) {
-      const found = await findTopology(sessions, idOrName);
-      return found && plainTopology(found.topology, found.session.name);
+      const match = await findTopology(sessions, idOrName);
+      return match && plainTopology(match.topology, match.session.name);
     },
-    async findings(wanted) {
-      const { id } = await read(wanted);
-      const { topology, findings } = await diagnoseTopology(app.at(id), id);
+    async findings(idOrName) {
+      const { id } = await readById(idOrName);
+      const { topology, findings } = await diagnoseTopology(app.forId(id), id);
       assertFindingsShown(topology);
       return findings.map((finding) => plainFinding(finding, topology.nodes));
     },
@@ -56,38 +60,40 @@ export function apiCalls(app: Application): Omit<Api.TopologyLabApi, 'version' |
         String(fields.name),
       );
       const session = engine === undefined ? sessions.main : findSession(sessions, engine);
-      const { run } = await proposeCreation(app.at(session.id), spec, password, seedOf(fields));
+      const { run } = await proposeCreation(app.forId(session.id), spec, password, seedOf(fields));
       const id = await run(contextOf(options));
-      return plainTopology(await read(id), session.name);
+      return plainTopology(await readById(id), session.name);
     },
     async apply(id, changes, options) {
-      const { here, topology, operation } = await open(id, options);
-      const proposal = await proposeApply(here, topology, changeRequest(changes), operation);
-      return plainApplied(await proposal.run(operation));
+      const { here: engineApp, topology, operation } = await openForChange(id, options);
+      const proposal = await proposeApply(engineApp, topology, changeRequest(changes), operation);
+      return toPlainApplyResult(await proposal.run(operation));
     },
     async failOver(id, node, options) {
-      const { here, topology, operation } = await open(id, options);
-      const loaded = await loadedTopology(here, topology, 'failOver', operation);
-      return plainFailover(await proposeFailover(here, loaded, { node }).run(operation));
+      const { here: engineApp, topology, operation } = await openForChange(id, options);
+      const loaded = await waitForLoadedTopology(engineApp, topology, 'failOver', operation);
+      return plainFailover(await proposeFailover(engineApp, loaded, { node }).run(operation));
     },
     async reshard(id, request, options) {
-      const { here, topology, operation } = await open(id, options);
-      const loaded = await loadedTopology(here, topology, 'moveSlots', operation);
-      return plainReshard(await proposeReshard(here, loaded, request).run(operation));
+      const { here: engineApp, topology, operation } = await openForChange(id, options);
+      const loaded = await waitForLoadedTopology(engineApp, topology, 'moveSlots', operation);
+      return plainReshard(await proposeReshard(engineApp, loaded, request).run(operation));
     },
     async repair(id, finding, options = {}) {
-      const { here, topology, operation } = await open(id, options);
+      const { here: engineApp, topology, operation } = await openForChange(id, options);
       const request = { finding: String(finding), strategy: options.strategy ?? options.way };
-      const { repaired, summary } = await repairTopology(here, topology.id, request, operation);
+      const { repaired, summary } = await repairTopology(engineApp, topology.id, request, operation);
       if (repaired.length === 0) throw new Failure(summary);
     },
     async repairAll(id, options = {}) {
-      const { here, topology, operation } = await open(id, options);
-      return plainRepair(await repairTopology(here, topology.id, { strategy: options.strategy }, operation));
+      const { here: engineApp, topology, operation } = await openForChange(id, options);
+      return plainRepair(
+        await repairTopology(engineApp, topology.id, { strategy: options.strategy }, operation),
+      );
     },
     async remove(id, options) {
-      const topology = await read(id);
-      await proposeRemoval(app.at(topology.id), topology).run(contextOf(options));
+      const topology = await readById(id);
+      await proposeTopologyRemoval(app.forId(topology.id), topology).run(contextOf(options));
     },
   };
 }

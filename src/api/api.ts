@@ -7,19 +7,19 @@ export function topologyLabApi(
   app: Application,
   load: () => Promise<{ readonly apiCalls: typeof apiCalls }>,
 ): TopologyLabApi {
-  const calls = async () => (await load()).apiCalls(app);
+  const loadCalls = async () => (await load()).apiCalls(app);
   return {
     version: 1,
     onDidChange: (listener) => ({ dispose: app.sessions.subscribe(() => listener()) }),
-    list: async () => (await calls()).list(),
-    snapshot: async (...args) => (await calls()).snapshot(...args),
-    findings: async (...args) => (await calls()).findings(...args),
-    create: async (...args) => (await calls()).create(...args),
-    apply: async (...args) => (await calls()).apply(...args),
-    failOver: async (...args) => (await calls()).failOver(...args),
-    reshard: async (...args) => (await calls()).reshard(...args),
-    repair: async (...args) => (await calls()).repair(...args),
-    repairAll: async (...args) => (await calls()).repairAll(...args),
-    remove: async (...args) => (await calls()).remove(...args),
+    list: async () => (await loadCalls()).list(),
+    snapshot: async (...args) => (await loadCalls()).snapshot(...args),
+    findings: async (...args) => (await loadCalls()).findings(...args),
+    create: async (...args) => (await loadCalls()).create(...args),
+    apply: async (...args) => (await loadCalls()).apply(...args),
+    failOver: async (...args) => (await loadCalls()).failOver(...args),
+    reshard: async (...args) => (await loadCalls()).reshard(...args),
+    repair: async (...args) => (await loadCalls()).repair(...args),
+    repairAll: async (...args) => (await loadCalls()).repairAll(...args),
+    remove: async (...args) => (await loadCalls()).remove(...args),
   };
 }

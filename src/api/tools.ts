@@ -1,37 +1,37 @@
-import { startCaveat } from '../compose/describe-start';
-import { nextStartAfter } from '../compose/projects/next-start';
-import { markdownText } from '../core/document';
+import { describeStartCaveat } from '../compose/describe-start';
+import { nextStartAfterOperation } from '../compose/projects/next-start';
+import { renderMarkdown } from '../core/document';
 import { render, text } from '../core/model/text';
 import { guessedEdits, planRepairs } from '../diagnosis/repair/preview-repairs';
 import { proposeRepair } from '../diagnosis/repair/propose-repair';
 import { proposeDrill } from '../drills/drill/drill';
 import { drillDocument } from '../drills/drill/drill-reports';
-import { failoverOutcome, proposeFailover } from '../topologies/failover/failover';
+import { describeFailoverOutcome, proposeFailover } from '../topologies/failover/failover';
 import { proposeReshard } from '../topologies/slots/migration';
 import { lintTool } from './compose/lint-tool';
-import { nextStartLines } from './compose/masked-patch';
+import { nextStartToolLines } from './compose/masked-patch';
 import { plainRepair } from './core/plain-topology';
-import { type AssistantTool, changingTool } from './core/tool';
+import { type AssistantTool, defineChangingTool } from './core/tool';
 import type { ToolName } from './core/tool-inputs';
-import { listTool, readTool } from './diagnosis/reading-tools';
+import { listTool, readTopologyTool } from './diagnosis/reading-tools';
 import { applyTool, createTool, removeTool } from './topologies/lifecycle-tools';
 
 /** Promoting a replica after its master is lost is not offered: a person has to weigh what would be lost. */
-export const failOverTool: AssistantTool = changingTool(
+export const failOverTool: AssistantTool = defineChangingTool(
   'failOver',
   ({ topology }) => text('Failover of {0}', topology),
   async (app, { topology, node }, open) => {
-    const opened = await open(topology);
-    const proposal = proposeFailover(app, opened, { node });
+    const snapshot = await open(topology);
+    const proposal = proposeFailover(app, snapshot, { node });
     return {
       question: proposal,
       async run({ operation, translate }) {
-        const outcome = failoverOutcome(await proposal.run(operation));
-        const next = await nextStartAfter(app, opened);
+        const outcome = describeFailoverOutcome(await proposal.run(operation));
+        const nextStart = await nextStartAfterOperation(app, snapshot);
         return [
           outcome,
-          ...(next?.problems.length
-            ? ['', ...(await nextStartLines(app, next, topology, { operation, translate }))]
+          ...(nextStart?.problems.length
+            ? ['', ...(await nextStartToolLines(app, nextStart, topology, { operation, translate }))]
             : []),
         ];
       },
@@ -39,7 +39,7 @@ export const failOverTool: AssistantTool = changingTool(
   },
 );
 
-export const drillTool: AssistantTool = changingTool(
+export const drillTool: AssistantTool = defineChangingTool(
   'drill',
   ({ topology }) => text('Failure drill on {0}', topology),
   async (app, input, open) => {
@@ -52,13 +52,13 @@ export const drillTool: AssistantTool = changingTool(
       question: proposal,
       async run({ operation, translate }) {
         const document = drillDocument(topology.name, await proposal.run(operation));
-        return [markdownText(document, (words) => render(words, translate))];
+        return [renderMarkdown(document, (message) => render(message, translate))];
       },
     };
   },
 );
 
-export const reshardTool: AssistantTool = changingTool(
+export const reshardTool: AssistantTool = defineChangingTool(
   'reshard',
   ({ topology }) => text('Moving slots in {0}', topology),
   async (app, input, open) => {
@@ -73,7 +73,7 @@ export const reshardTool: AssistantTool = changingTool(
   },
 );
 
-export const repairTool: AssistantTool = changingTool(
+export const repairTool: AssistantTool = defineChangingTool(
   'repair',
   ({ topology }) => text('Repairing {0}', topology),
   async (app, input, open) => {
@@ -86,22 +86,28 @@ export const repairTool: AssistantTool = changingTool(
       question:
         preview.plans.length > 0 ? { ...proposal, remarks: [...proposal.remarks, ...edits] } : undefined,
       async run({ operation, decide, translate }) {
-        const done = await proposeRepair(app, preview, request, decide).run(operation);
-        const result = plainRepair(done, translate);
-        const caveat = startCaveat(done.nextStart);
+        const outcome = await proposeRepair(app, preview, request, decide).run(operation);
+        const result = plainRepair(outcome, translate);
+        const caveat = describeStartCaveat(outcome.nextStart);
         return [
           result.resolved
             ? `Repaired and verified: ${result.summary}${caveat ? `; ${render(caveat)}` : ''}`
             : result.summary,
-          ...result.remaining.flatMap((left) => [
-            `- \`${left.name}\`: ${left.what} (${left.remedy})`,
-            ...(left.commands ?? []),
+          ...result.remaining.flatMap((finding) => [
+            `- \`${finding.name}\`: ${finding.what} (${finding.remedy})`,
+            ...(finding.commands ?? []),
           ]),
           ...result.unchecked,
-          ...done.remarks,
-          ...done.edits,
-          ...(done.nextStart
-            ? ['', ...(await nextStartLines(app, done.nextStart, input.topology, { operation, translate }))]
+          ...outcome.remarks,
+          ...outcome.edits,
+          ...(outcome.nextStart
+            ? [
+                '',
+                ...(await nextStartToolLines(app, outcome.nextStart, input.topology, {
+                  operation,
+                  translate,
+                })),
+              ]
             : []),
         ];
       },
@@ -112,7 +118,7 @@ export const repairTool: AssistantTool = changingTool(
 /** All tools. In the manifest and for MCP, their names begin with `redisTopology_`. */
 export const TOOLS: Readonly<Record<ToolName, AssistantTool>> = {
   list: listTool,
-  read: readTool,
+  read: readTopologyTool,
   lint: lintTool,
   create: createTool,
   apply: applyTool,

@@ -1,19 +1,20 @@
-import type { Container, Endpoint } from './container';
-import { gatewayOf, type Network } from './networks';
+import type { EngineContainer, NetworkEndpoint } from './container';
+import { gatewayOf, type NetworkRecord } from './networks';
 
-const NEVER = '0001-01-01T00:00:00Z';
+const ZERO_TIME = '0001-01-01T00:00:00Z';
 
-const time = (ms: number | undefined): string => (ms === undefined ? NEVER : new Date(ms).toISOString());
+const formatTime = (ms: number | undefined): string =>
+  ms === undefined ? ZERO_TIME : new Date(ms).toISOString();
 
 /** The response to `GET /containers/{id}/json`. */
-export function inspectContainer(container: Container, networks: readonly Network[]) {
+export function containerInspectResponse(container: EngineContainer, networks: readonly NetworkRecord[]) {
   const { record, state } = container;
   const { config, host, running, exitCode = 0 } = record;
   const [path = '', ...args] = [...(config.Entrypoint ?? []), ...(config.Cmd ?? [])];
   return {
     Id: record.id,
     Name: `/${record.name}`,
-    Created: time(record.createdAt),
+    Created: formatTime(record.createdAt),
     Path: path,
     Args: args,
     Image: record.imageId,
@@ -30,18 +31,18 @@ export function inspectContainer(container: Container, networks: readonly Networ
       // Clients use the PID to enter the container's namespaces. There are none, so they would end up in the host's.
       Pid: 0,
       ExitCode: running ? 0 : exitCode,
-      StartedAt: time(record.startedAt),
-      FinishedAt: time(record.endedAt),
+      StartedAt: formatTime(record.startedAt),
+      FinishedAt: formatTime(record.endedAt),
     },
     Config: config,
     HostConfig: { RestartPolicy: { Name: 'no', MaximumRetryCount: 0 }, Memory: 0, PortBindings: {}, ...host },
-    Mounts: mounts(container),
-    NetworkSettings: { Networks: endpoints(record.endpoints, networks), Ports: portMap(container) },
+    Mounts: mountList(container),
+    NetworkSettings: { Networks: endpointMap(record.endpoints, networks), Ports: portMap(container) },
   };
 }
 
 /** An item of the response to `GET /containers/json`. */
-export function listedContainer(container: Container, networks: readonly Network[]) {
+export function containerListItem(container: EngineContainer, networks: readonly NetworkRecord[]) {
   const { record, state } = container;
   const { config } = record;
   return {
@@ -56,30 +57,30 @@ export function listedContainer(container: Container, networks: readonly Network
     Status: statusOf(container),
     Ports: portList(container),
     HostConfig: { NetworkMode: record.host.NetworkMode },
-    NetworkSettings: { Networks: endpoints(record.endpoints, networks) },
-    Mounts: mounts(container),
+    NetworkSettings: { Networks: endpointMap(record.endpoints, networks) },
+    Mounts: mountList(container),
   };
 }
 
-function statusOf({ record, state }: Container): string {
+function statusOf({ record, state }: EngineContainer): string {
   const { startedAt = 0, endedAt = 0, exitCode } = record;
   if (state === 'created') return 'Created';
-  if (state === 'exited') return `Exited (${exitCode}) ${span(Date.now() - endedAt)} ago`;
-  return `Up ${span(Date.now() - startedAt)}${state === 'paused' ? ' (Paused)' : ''}`;
+  if (state === 'exited') return `Exited (${exitCode}) ${formatDuration(Date.now() - endedAt)} ago`;
+  return `Up ${formatDuration(Date.now() - startedAt)}${state === 'paused' ? ' (Paused)' : ''}`;
 }
 
-function span(ms: number): string {
+function formatDuration(ms: number): string {
   const units = [
     ['day', 86_400_000],
     ['hour', 3_600_000],
     ['minute', 60_000],
   ] as const;
-  const [unit, length] = units.find(([, each]) => ms >= each) ?? ['second', 1000];
-  const count = Math.floor(ms / length);
+  const [unit, unitMs] = units.find(([, each]) => ms >= each) ?? ['second', 1000];
+  const count = Math.floor(ms / unitMs);
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
-const mounts = ({ record }: Container) =>
+const mountList = ({ record }: EngineContainer) =>
   record.mounts.map(({ name, target, writable }) => ({
     Type: 'volume',
     Name: name,
@@ -91,40 +92,43 @@ const mounts = ({ record }: Container) =>
     Propagation: '',
   }));
 
-const endpoints = (all: Readonly<Record<string, Endpoint>>, networks: readonly Network[]) =>
+const endpointMap = (
+  endpointsByNetwork: Readonly<Record<string, NetworkEndpoint>>,
+  networks: readonly NetworkRecord[],
+) =>
   Object.fromEntries(
-    Object.entries(all).map(([name, { address, fixed, aliases }]) => {
+    Object.entries(endpointsByNetwork).map(([name, { address, fixed, aliases }]) => {
       const network = networks.find((one) => one.name === name);
       const gateway = address && network ? gatewayOf(network) : '';
-      const own = { IPAddress: address ?? '', IPPrefixLen: address ? 16 : 0, Gateway: gateway };
-      const given = { IPAMConfig: fixed ? { IPv4Address: fixed } : null, Aliases: aliases };
-      return [name, { NetworkID: network?.id ?? '', ...own, ...given }];
+      const assigned = { IPAddress: address ?? '', IPPrefixLen: address ? 16 : 0, Gateway: gateway };
+      const requested = { IPAMConfig: fixed ? { IPv4Address: fixed } : null, Aliases: aliases };
+      return [name, { NetworkID: network?.id ?? '', ...assigned, ...requested }];
     }),
   );
 
 /** Docker lists published ports only while the container runs. */
-const published = ({ record }: Container) => (record.running ? record.ports : []);
+const activePorts = ({ record }: EngineContainer) => (record.running ? record.ports : []);
 
-const portList = (container: Container) => {
-  const open = published(container);
+const portList = (container: EngineContainer) => {
+  const publishedList = activePorts(container);
   const exposed = container.record.running ? Object.keys(container.record.config.ExposedPorts) : [];
-  const inside = exposed.map((port) => Number.parseInt(port, 10));
+  const exposedPorts = exposed.map((port) => Number.parseInt(port, 10));
   return [
-    ...open.map((port) => ({
+    ...publishedList.map((port) => ({
       IP: '127.0.0.1',
       PrivatePort: port.inside,
       PublicPort: port.outside,
       Type: 'tcp',
     })),
-    ...inside
-      .filter((port) => !open.some((one) => one.inside === port))
+    ...exposedPorts
+      .filter((port) => !publishedList.some((one) => one.inside === port))
       .map((port) => ({ PrivatePort: port, Type: 'tcp' })),
   ];
 };
 
-const portMap = (container: Container) =>
+const portMap = (container: EngineContainer) =>
   Object.fromEntries(
-    published(container).map(({ inside, outside }) => [
+    activePorts(container).map(({ inside, outside }) => [
       `${inside}/tcp`,
       [{ HostIp: '127.0.0.1', HostPort: String(outside) }],
     ]),

@@ -5,17 +5,23 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { HostConfig } from 'dockerode';
-import type { ContainerConfig, Mount } from './container-options';
-import { conflict, Refusal } from './http';
-import { launch, type Program, type Running, type Traces, watch } from './launch';
-import { killOthersInSession, processorTime, signalFirst, signalSession } from './processes';
-import { type PublishedPort, publish } from './published-ports';
+import type { ContainerConfig, VolumeMount } from './container-options';
+import { conflict, HttpError } from './http';
+import {
+  type ContainerProcesses,
+  type ContainerProgram,
+  launchContainer,
+  type OutputFiles,
+  waitForAdoptedContainer,
+} from './launch';
+import { killOthersInSession, processorTime, signalMainProcess, signalSession } from './processes';
+import { type PortBinding, publishPorts } from './published-ports';
 import { writeRecord } from './records';
-import { hasProgram, pathIn, userIn } from './root-folder';
+import { hasProgram, hostPathOf, resolveUser } from './root-folder';
 import { writeServerAddress } from './server-address';
 
 /** A container's membership in a network. */
-export interface Endpoint {
+export interface NetworkEndpoint {
   readonly aliases: readonly string[];
   /** The fixed address that was requested for it. */
   readonly fixed?: string | undefined;
@@ -31,45 +37,45 @@ export interface ContainerRecord {
   readonly createdAt: number;
   readonly config: ContainerConfig;
   readonly host: HostConfig;
-  readonly mounts: readonly Mount[];
-  readonly ports: readonly PublishedPort[];
+  readonly mounts: readonly VolumeMount[];
+  readonly ports: readonly PortBinding[];
   /** By network name. */
-  readonly endpoints: Readonly<Record<string, Endpoint>>;
+  readonly endpoints: Readonly<Record<string, NetworkEndpoint>>;
   readonly startedAt?: number;
   readonly endedAt?: number;
   readonly exitCode?: number;
   /** Undefined while it is not running. */
-  readonly running?: Running | undefined;
+  readonly running?: ContainerProcesses | undefined;
   readonly paused?: boolean;
 }
 
-export const RECORD = 'container.json';
+export const CONTAINER_RECORD_FILE = 'container.json';
 
 /** What a container needs from the rest of the engine. */
-export interface Surroundings {
+export interface ContainerOwner {
   /** Puts the container's volumes in their places in its root folder. @throws Refusal */
-  prepare(container: Container): void;
+  mountVolumes(container: EngineContainer): void;
   /** @returns the container's networks, with the addresses it gets in them. @throws Refusal */
-  join(container: Container): Record<string, Endpoint>;
-  tell(container: Container, action: string, more?: Record<string, string>): void;
+  joinNetworks(container: EngineContainer): Record<string, NetworkEndpoint>;
+  emitEvent(container: EngineContainer, action: string, attributes?: Record<string, string>): void;
   /** Called after the container has exited. */
-  ended(container: Container): void;
+  onExit(container: EngineContainer): void;
 }
 
 /** A container: a root folder, a record, and processes while it runs. */
-export class Container {
+export class EngineContainer {
   /** Programs started in the container by exec. */
-  readonly beside = new Set<ChildProcess>();
+  readonly execProcesses = new Set<ChildProcess>();
   /** Standard input of the first process, if the container was created with it open. */
   input: Writable | undefined;
-  #publishing: Server[] = [];
-  #starting = false;
-  #end = Promise.withResolvers<number>();
+  #portServers: Server[] = [];
+  #isStarting = false;
+  #exit = Promise.withResolvers<number>();
 
   constructor(
     readonly folder: string,
     public record: ContainerRecord,
-    private readonly around: Surroundings,
+    private readonly owner: ContainerOwner,
   ) {}
 
   get id(): string {
@@ -80,7 +86,7 @@ export class Container {
     return join(this.folder, 'root');
   }
 
-  get traces(): Traces {
+  get outputFiles(): OutputFiles {
     return { log: join(this.folder, 'log'), exitCode: join(this.folder, 'exit-code') };
   }
 
@@ -90,39 +96,39 @@ export class Container {
   }
 
   /** Resolves with the exit code the next time the container exits. */
-  nextEnd(): Promise<number> {
-    return this.#end.promise;
+  nextExit(): Promise<number> {
+    return this.#exit.promise;
   }
 
-  change(changes: Partial<ContainerRecord>): void {
+  updateRecord(changes: Partial<ContainerRecord>): void {
     this.record = { ...this.record, ...changes };
-    writeRecord(join(this.folder, RECORD), this.record);
+    writeRecord(join(this.folder, CONTAINER_RECORD_FILE), this.record);
   }
 
   /** @throws Refusal, with status 304 if the container is already running */
   async start(): Promise<void> {
     if (this.record.paused) throw conflict('cannot start a paused container, try unpause instead');
-    if (this.isActive) throw new Refusal(304, 'it runs already');
-    this.#starting = true;
+    if (this.isActive) throw new HttpError(304, 'it runs already');
+    this.#isStarting = true;
     try {
-      this.around.prepare(this);
-      this.change({ endpoints: this.around.join(this) });
-      this.#publishing = await publish(this.record.ports, this.address);
+      this.owner.mountVolumes(this);
+      this.updateRecord({ endpoints: this.owner.joinNetworks(this) });
+      this.#portServers = await publishPorts(this.record.ports, this.address);
       writeServerAddress(this.root, this.address, this.record.config.Labels);
       const { Entrypoint, Cmd, OpenStdin } = this.record.config;
-      const program = this.program([...(Entrypoint ?? []), ...(Cmd ?? [])]);
-      const { running, input, ended } = await launch(program, this.traces, OpenStdin);
+      const program = this.prepareProgram([...(Entrypoint ?? []), ...(Cmd ?? [])]);
+      const { running, input, ended } = await launchContainer(program, this.outputFiles, OpenStdin);
       this.input = input;
       // A program that exits at once closes its input, which may raise an error here.
       input?.on('error', () => {});
-      this.change({ running, paused: false, startedAt: Date.now() });
-      this.around.tell(this, 'start');
-      void ended.then((code) => this.#finish(code));
+      this.updateRecord({ running, paused: false, startedAt: Date.now() });
+      this.owner.emitEvent(this, 'start');
+      void ended.then((code) => this.#onExit(code));
     } catch (error) {
       this.#release();
       throw error;
     } finally {
-      this.#starting = false;
+      this.#isStarting = false;
     }
   }
 
@@ -130,46 +136,50 @@ export class Container {
   async resume(): Promise<void> {
     const { running, ports } = this.record;
     if (!running) return;
-    void watch(running, this.traces).then((code) => this.#finish(code));
-    this.#publishing = await publish(ports, this.address);
+    void waitForAdoptedContainer(running, this.outputFiles).then((code) => this.#onExit(code));
+    this.#portServers = await publishPorts(ports, this.address);
   }
 
   /** Whether it runs or is being started. */
   get isActive(): boolean {
-    return this.#starting || this.record.running !== undefined;
+    return this.#isStarting || this.record.running !== undefined;
   }
 
   /** The address its servers listen on and connect from. */
   get address(): string {
-    const own = Object.values(this.record.endpoints).find(({ address }) => address !== undefined);
-    return own?.address ?? '127.0.0.1';
+    const endpoint = Object.values(this.record.endpoints).find(({ address }) => address !== undefined);
+    return endpoint?.address ?? '127.0.0.1';
   }
 
   /** Prepares a program to run in the container. @throws Refusal if the program or the user does not exist there */
-  program(command: readonly string[], user = this.record.config.User, more: readonly string[] = []): Program {
+  prepareProgram(
+    command: readonly string[],
+    user = this.record.config.User,
+    extraEnv: readonly string[] = [],
+  ): ContainerProgram {
     const { Env, Hostname, WorkingDir } = this.record.config;
     const folder = WorkingDir || '/';
-    const identity = userIn(this.root, user);
-    const environment = [`HOSTNAME=${Hostname}`, `HOME=${identity.home}`, ...Env, ...more];
+    const identity = resolveUser(this.root, user);
+    const environment = [`HOSTNAME=${Hostname}`, `HOME=${identity.home}`, ...Env, ...extraEnv];
     if (!hasProgram(this.root, environment, command[0] ?? '')) {
-      const why = `exec: "${command[0] ?? ''}": executable file not found in $PATH`;
-      throw new Refusal(400, `OCI runtime create failed: ${why}`);
+      const reason = `exec: "${command[0] ?? ''}": executable file not found in $PATH`;
+      throw new HttpError(400, `OCI runtime create failed: ${reason}`);
     }
-    mkdirSync(pathIn(this.root, folder), { recursive: true });
+    mkdirSync(hostPathOf(this.root, folder), { recursive: true });
     return { root: this.root, folder, user: identity, environment, command };
   }
 
   /** Sends a signal to the first process. @throws Refusal */
   kill(signal: NodeJS.Signals): void {
-    const { main, keeper } = this.#processes('kill');
+    const { main, keeper } = this.#requireRunning('kill');
     // A paused server behind an init process would otherwise run for a moment after that has died.
     if (this.record.paused && signal === 'SIGKILL') killOthersInSession(keeper.pid, main.pid);
-    signalFirst(main, signal);
-    this.around.tell(this, 'kill', { signal: String(constants.signals[signal]) });
+    signalMainProcess(main, signal);
+    this.owner.emitEvent(this, 'kill', { signal: String(constants.signals[signal]) });
     // A paused process could not exit.
     if (this.record.paused && (signal === 'SIGKILL' || signal === this.record.config.StopSignal)) {
       this.#signalAll('SIGCONT');
-      this.change({ paused: false });
+      this.updateRecord({ paused: false });
     }
   }
 
@@ -178,35 +188,35 @@ export class Container {
    * @throws Refusal, with status 304 if it is not running
    */
   async stop(seconds = this.record.config.StopTimeout ?? 10): Promise<void> {
-    if (!this.record.running) throw new Refusal(304, 'it does not run');
-    const end = this.nextEnd();
+    if (!this.record.running) throw new HttpError(304, 'it does not run');
+    const exit = this.nextExit();
     this.kill(this.record.config.StopSignal);
     const kill = () => {
       if (this.record.running) this.kill('SIGKILL');
     };
     const isLimited = seconds >= 0 && seconds * 1000 < 2 ** 31;
-    const patience = isLimited ? setTimeout(kill, seconds * 1000) : undefined;
-    await end;
-    clearTimeout(patience);
-    this.around.tell(this, 'stop');
+    const killTimer = isLimited ? setTimeout(kill, seconds * 1000) : undefined;
+    await exit;
+    clearTimeout(killTimer);
+    this.owner.emitEvent(this, 'stop');
   }
 
   /** @throws Refusal */
   pause(): void {
-    this.#processes('pause');
+    this.#requireRunning('pause');
     if (this.record.paused) throw conflict(`Container ${this.id} is already paused`);
     this.#signalAll('SIGSTOP');
-    this.change({ paused: true });
-    this.around.tell(this, 'pause');
+    this.updateRecord({ paused: true });
+    this.owner.emitEvent(this, 'pause');
   }
 
   /** @throws Refusal */
   unpause(): void {
-    this.#processes('unpause');
+    this.#requireRunning('unpause');
     if (!this.record.paused) throw conflict(`Container ${this.id} is not paused`);
     this.#signalAll('SIGCONT');
-    this.change({ paused: false });
-    this.around.tell(this, 'unpause');
+    this.updateRecord({ paused: false });
+    this.owner.emitEvent(this, 'unpause');
   }
 
   /** Processor time used since the container started, ns. */
@@ -214,7 +224,7 @@ export class Container {
     return this.record.running ? processorTime(this.record.running.keeper.pid) : 0;
   }
 
-  #processes(action: string): Running {
+  #requireRunning(action: string): ContainerProcesses {
     if (!this.record.running)
       throw conflict(`Cannot ${action} container: ${this.id}: Container ${this.id} is not running`);
     return this.record.running;
@@ -222,35 +232,35 @@ export class Container {
 
   /** Each program started in a container has a session of its own, which includes its descendants. */
   #signalAll(signal: NodeJS.Signals): void {
-    const first = this.record.running?.keeper.pid;
-    for (const pid of [first, ...[...this.beside].map((child) => child.pid)])
+    const keeperPid = this.record.running?.keeper.pid;
+    for (const pid of [keeperPid, ...[...this.execProcesses].map((child) => child.pid)])
       if (pid !== undefined) signalSession(pid, signal);
   }
 
-  #finish(exitCode: number): void {
-    for (const { pid } of this.beside) if (pid !== undefined) signalSession(pid, 'SIGKILL');
+  #onExit(exitCode: number): void {
+    for (const { pid } of this.execProcesses) if (pid !== undefined) signalSession(pid, 'SIGKILL');
     this.#release();
-    this.change({ running: undefined, paused: false, exitCode, endedAt: Date.now() });
-    this.around.tell(this, 'die', { exitCode: String(exitCode) });
-    this.#end.resolve(exitCode);
-    this.#end = Promise.withResolvers();
-    this.around.ended(this);
+    this.updateRecord({ running: undefined, paused: false, exitCode, endedAt: Date.now() });
+    this.owner.emitEvent(this, 'die', { exitCode: String(exitCode) });
+    this.#exit.resolve(exitCode);
+    this.#exit = Promise.withResolvers();
+    this.owner.onExit(this);
   }
 
   /** Releases what only a running container holds: published ports, input and addresses. */
   #release(): void {
-    for (const server of this.#publishing) server.close();
-    this.#publishing = [];
+    for (const server of this.#portServers) server.close();
+    this.#portServers = [];
     this.input = undefined;
     const endpoints = Object.entries(this.record.endpoints);
-    this.change({
+    this.updateRecord({
       endpoints: Object.fromEntries(endpoints.map(([name, one]) => [name, { ...one, address: undefined }])),
     });
   }
 }
 
 /** Writes the container's `/etc/hosts`. @param names host names by address, its own included */
-export function writeHosts(container: Container, names: ReadonlyMap<string, readonly string[]>): void {
-  const lines = [...names].map(([address, called]) => `${address}\t${called.join(' ')}\n`);
-  writeFileSync(pathIn(container.root, '/etc/hosts'), `127.0.0.1\tlocalhost\n${lines.join('')}`);
+export function writeHosts(container: EngineContainer, names: ReadonlyMap<string, readonly string[]>): void {
+  const lines = [...names].map(([address, hostNames]) => `${address}\t${hostNames.join(' ')}\n`);
+  writeFileSync(hostPathOf(container.root, '/etc/hosts'), `127.0.0.1\tlocalhost\n${lines.join('')}`);
 }

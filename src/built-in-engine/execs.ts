@@ -1,13 +1,20 @@
 import { constants } from 'node:os';
 import { finished } from 'node:stream/promises';
-import type { Container } from './container';
-import { type Conversation, conflict, frame, framing, notFound, Refusal } from './http';
-import { launchBeside } from './launch';
-import { terminalBelow } from './processes';
-import { run } from './programs';
+import type { EngineContainer } from './container';
+import {
+  conflict,
+  createFramingStream,
+  frameChunk,
+  type HijackedConnection,
+  HttpError,
+  notFound,
+} from './http';
+import { launchExec } from './launch';
+import { findChildTerminal } from './processes';
+import { runHostProgram } from './programs';
 import { newId } from './records';
 
-export interface ExecWish {
+export interface ExecOptions {
   readonly Cmd: readonly string[];
   readonly User?: string;
   readonly Env?: readonly string[] | null;
@@ -18,90 +25,93 @@ export interface ExecWish {
 
 interface Exec {
   readonly id: string;
-  readonly container: Container;
-  readonly wish: ExecWish;
+  readonly container: EngineContainer;
+  readonly options: ExecOptions;
   running: boolean;
   exitCode: number | null;
   pid: number;
 }
 
 /** How long the exit code of a program can be queried after its end, ms. */
-const REMEMBERED_MS = 300_000;
+const MAX_FINISHED_EXEC_AGE_MS = 300_000;
 
 /** Programs run in containers next to their first one (`docker exec`). */
 export class Execs {
   readonly #execs = new Map<string, Exec>();
 
   /** @throws Refusal */
-  create(container: Container, wish: ExecWish): string {
+  create(container: EngineContainer, options: ExecOptions): string {
     assertRunning(container);
     const id = newId();
-    this.#execs.set(id, { id, container, wish, running: false, exitCode: null, pid: 0 });
+    this.#execs.set(id, { id, container, options, running: false, exitCode: null, pid: 0 });
     return id;
   }
 
   /** @throws Refusal */
   find(id: string): Exec {
-    const found = this.#execs.get(id);
-    if (!found) throw notFound(`No such exec instance: ${id}`);
-    return found;
+    const exec = this.#execs.get(id);
+    if (!exec) throw notFound(`No such exec instance: ${id}`);
+    return exec;
   }
 
-  /** Runs the program. @param open connects the client to its input and output; undefined: detached. @throws Refusal */
-  async start(exec: Exec, open: (() => Conversation) | undefined): Promise<void> {
-    const { container, wish } = exec;
+  /** Runs the program. @param attach connects the client to its input and output; undefined: detached. @throws Refusal */
+  async start(exec: Exec, attach: (() => HijackedConnection) | undefined): Promise<void> {
+    const { container, options } = exec;
     assertRunning(container);
-    const forgetLater = () => setTimeout(() => this.#execs.delete(exec.id), REMEMBERED_MS).unref();
-    let program: ReturnType<Container['program']>;
+    const forgetLater = () => setTimeout(() => this.#execs.delete(exec.id), MAX_FINISHED_EXEC_AGE_MS).unref();
+    let program: ReturnType<EngineContainer['prepareProgram']>;
     try {
-      program = container.program(wish.Cmd, wish.User || undefined, wish.Env ?? []);
+      program = container.prepareProgram(options.Cmd, options.User || undefined, options.Env ?? []);
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof HttpError)) throw error;
       // Docker has accepted the connection by this point, and reports the error on it.
       exec.exitCode = 127;
       forgetLater();
-      const words = Buffer.from(`OCI runtime exec failed: ${error.message}\r\n`);
-      open?.().output.end(wish.Tty ? words : frame('stdout', words));
+      const message = Buffer.from(`OCI runtime exec failed: ${error.message}\r\n`);
+      attach?.().output.end(options.Tty ? message : frameChunk('stdout', message));
       return;
     }
-    const folder = wish.WorkingDir || program.folder;
-    const stdio = open ? 'pipe' : 'ignore';
-    const child = launchBeside({ ...program, folder }, stdio, wish.Tty === true);
-    container.beside.add(child);
+    const folder = options.WorkingDir || program.folder;
+    const stdio = attach ? 'pipe' : 'ignore';
+    const child = launchExec({ ...program, folder }, stdio, options.Tty === true);
+    container.execProcesses.add(child);
     Object.assign(exec, { running: true, pid: child.pid ?? 0 });
-    const over = (exitCode: number): void => {
-      container.beside.delete(child);
+    const onExit = (exitCode: number): void => {
+      container.execProcesses.delete(child);
       Object.assign(exec, { running: false, exitCode });
       forgetLater();
     };
-    child.once('exit', (code, signal) => over(code ?? 128 + constants.signals[signal ?? 'SIGKILL']));
-    child.once('error', () => over(126));
+    child.once('exit', (code, signal) => onExit(code ?? 128 + constants.signals[signal ?? 'SIGKILL']));
+    child.once('error', () => onExit(126));
     const { stdin, stdout, stderr } = child;
-    if (!open || !stdin || !stdout || !stderr) return;
-    const { input, output } = open();
-    if (wish.AttachStdin) input.pipe(stdin);
+    if (!attach || !stdin || !stdout || !stderr) return;
+    const { input, output } = attach();
+    if (options.AttachStdin) input.pipe(stdin);
     else stdin.end();
-    const framed = [stdout.pipe(framing('stdout')), stderr.pipe(framing('stderr'))];
-    const said = wish.Tty ? [stdout] : framed;
-    for (const stream of said) stream.pipe(output, { end: false });
+    const framedStreams = [
+      stdout.pipe(createFramingStream('stdout')),
+      stderr.pipe(createFramingStream('stderr')),
+    ];
+    const outputStreams = options.Tty ? [stdout] : framedStreams;
+    for (const stream of outputStreams) stream.pipe(output, { end: false });
     // Either side may leave first. The other notices when its own stream ends, which is not an error.
-    const all = [stdin, stdout, stderr, ...framed];
-    for (const stream of [...all, input, output]) stream.on('error', () => {});
+    const childStreams = [stdin, stdout, stderr, ...framedStreams];
+    for (const stream of [...childStreams, input, output]) stream.on('error', () => {});
     output.once('close', () => {
-      for (const stream of all) stream.destroy();
+      for (const stream of childStreams) stream.destroy();
     });
-    await Promise.allSettled(said.map((stream) => finished(stream, { writable: false })));
+    await Promise.allSettled(outputStreams.map((stream) => finished(stream, { writable: false })));
     output.end();
   }
 
   /** Sets the size of the program's terminal. */
   async resize({ pid }: Exec, columns: string, rows: string): Promise<void> {
-    const terminal = terminalBelow(pid);
-    if (terminal) await run('stty', '-F', terminal, 'columns', columns, 'rows', rows);
+    const terminal = findChildTerminal(pid);
+    if (terminal) await runHostProgram('stty', '-F', terminal, 'columns', columns, 'rows', rows);
   }
 }
 
-function assertRunning({ id, record }: Container): void {
+function assertRunning({ id, record }: EngineContainer): void {
   if (!record.running) throw conflict(`Container ${id} is not running`);
   if (record.paused) throw conflict(`Container ${id} is paused, unpause the container before exec`);
 }

@@ -12,23 +12,23 @@ export interface ImageConfig {
   Labels: Record<string, string>;
 }
 
-const SUPPORTED = /^(ENV|LABEL|ENTRYPOINT|CMD|USER|WORKDIR|EXPOSE|VOLUME)$/i;
+const SUPPORTED_INSTRUCTION_PATTERN = /^(ENV|LABEL|ENTRYPOINT|CMD|USER|WORKDIR|EXPOSE|VOLUME)$/i;
 
 /** The settings that Dockerfile instructions give a new image, as for `docker import --change`. @throws Refusal */
-export function imageConfig(changes: readonly string[]): ImageConfig {
+export function imageConfigFromChanges(changes: readonly string[]): ImageConfig {
   const instructions = changes.map((change) => {
     const [, name = '', value = ''] = /^\s*(\w+)\s+(.*?)\s*$/s.exec(change) ?? [];
-    if (!SUPPORTED.test(name)) throw unsupported(`change an image by "${change}"`);
+    if (!SUPPORTED_INSTRUCTION_PATTERN.test(name)) throw unsupported(`change an image by "${change}"`);
     return { name: name.toUpperCase(), value };
   });
-  const valuesOf = (wanted: string): string[] =>
-    instructions.filter(({ name }) => name === wanted).map(({ value }) => value);
+  const valuesOf = (instruction: string): string[] =>
+    instructions.filter(({ name }) => name === instruction).map(({ value }) => value);
   const ports = valuesOf('EXPOSE').map((port) => (port.includes('/') ? port : `${port}/tcp`));
   const labels = valuesOf('LABEL').map((label) => label.split(/=(.*)/s));
   return {
     Env: valuesOf('ENV'),
-    Entrypoint: valuesOf('ENTRYPOINT').map(command).at(-1) ?? null,
-    Cmd: valuesOf('CMD').map(command).at(-1) ?? null,
+    Entrypoint: valuesOf('ENTRYPOINT').map(parseCommand).at(-1) ?? null,
+    Cmd: valuesOf('CMD').map(parseCommand).at(-1) ?? null,
     User: valuesOf('USER').at(-1) ?? '',
     WorkingDir: valuesOf('WORKDIR').at(-1) ?? '',
     ExposedPorts: Object.fromEntries(ports.map((port) => [port, {}])),
@@ -37,5 +37,5 @@ export function imageConfig(changes: readonly string[]): ImageConfig {
   };
 }
 
-const command = (value: string): string[] =>
+const parseCommand = (value: string): string[] =>
   value.startsWith('[') ? (JSON.parse(value) as string[]) : ['/bin/sh', '-c', value];

@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync, statSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { identify, isAlive, type ProcessId, signalSession } from './processes';
-import { isPrivileged, programPath, SERVER } from './programs';
-import type { User } from './root-folder';
+import { identifyProcess, isAlive, type ProcessId, signalSession } from './processes';
+import { findProgram, isPrivileged, SERVER_UID } from './programs';
+import type { ContainerUser } from './root-folder';
 
 /** A program to run in a container, and the user it runs as. */
-export interface Program {
+export interface ContainerProgram {
   readonly root: string;
   readonly folder: string;
-  readonly user: User;
+  readonly user: ContainerUser;
   readonly environment: readonly string[];
   readonly command: readonly string[];
 }
@@ -21,110 +21,129 @@ export interface Program {
  * root, proot does this by intercepting system calls; the program then always believes that it runs as the servers'
  * user, whichever user was asked for.
  */
-function inRoot({ root, folder, user: { uid, gid }, command }: Program): string[] {
+function chrootCommand({ root, folder, user: { uid, gid }, command }: ContainerProgram): string[] {
   if (!isPrivileged) {
-    const shown = ['-b', '/dev', '-b', '/proc', '-w', folder, '-i', `${SERVER}:${SERVER}`];
-    const proot = [programPath('proot', 'proot'), '-r', root, ...shown, ...command];
-    return [programPath('perl', 'perl'), '-e', WITHOUT_FACCESSAT2, '--', ...proot];
+    const prootOptions = ['-b', '/dev', '-b', '/proc', '-w', folder, '-i', `${SERVER_UID}:${SERVER_UID}`];
+    const proot = [findProgram('proot', 'proot'), '-r', root, ...prootOptions, ...command];
+    return [findProgram('perl', 'perl'), '-e', DISABLE_FACCESSAT2_SCRIPT, '--', ...proot];
   }
   const changeRoot = [`--root=${root}`, `--wd=${folder}`, `--setgid=${gid}`, `--setuid=${uid}`, '--'];
-  const unshare = [programPath('unshare', 'util-linux'), ...changeRoot];
-  return [programPath('setpriv', 'util-linux'), '--no-new-privs', ...unshare, ...command];
+  const unshare = [findProgram('unshare', 'util-linux'), ...changeRoot];
+  return [findProgram('setpriv', 'util-linux'), '--no-new-privs', ...unshare, ...command];
 }
 
 /** The number of prctl(2) on x86-64, and on ARM64. */
-const PRCTL = process.arch === 'x64' ? 157 : 167;
+const PRCTL_SYSCALL = process.arch === 'x64' ? 157 : 167;
 
 /**
  * Runs a command with faccessat2(2) disabled, so that the C library falls back on older calls. Debian's proot 5.1 does
  * not translate the paths of that call: `test -x` then fails in the container, and the entry point of redis:8 loads no
  * modules. This is Perl because Node cannot install a seccomp(2) filter, and every Debian system has Perl.
  */
-const WITHOUT_FACCESSAT2 = `
+const DISABLE_FACCESSAT2_SCRIPT = `
 my ($load, $if_equal, $return, $faccessat2, $enosys, $allow) = (0x20, 0x15, 0x06, 439, 0x50026, 0x7fff0000);
 my $filter = pack '(SCCL)*', $load, 0, 0, 0, $if_equal, 0, 1, $faccessat2, $return, 0, 0, $enosys, $return, 0, 0, $allow;
 my ($no_new_privs, $seccomp, $program) = (38, 22, pack 'S x![P] P', 4, $filter);
-syscall(${PRCTL}, $no_new_privs, 1, 0, 0, 0) == 0 && syscall(${PRCTL}, $seccomp, 2, $program) == 0 or warn "seccomp: $!\\n";
+syscall(${PRCTL_SYSCALL}, $no_new_privs, 1, 0, 0, 0) == 0 && syscall(${PRCTL_SYSCALL}, $seccomp, 2, $program) == 0 or warn "seccomp: $!\\n";
 exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\\n";`;
 
 /** Checks that the programs this engine needs are installed. @throws Refusal that says what to install */
 export function assertProgramsInstalled(): void {
-  if (isPrivileged) for (const name of ['unshare', 'setpriv']) programPath(name, 'util-linux');
-  else for (const name of ['proot', 'perl']) programPath(name, name);
+  if (isPrivileged) for (const name of ['unshare', 'setpriv']) findProgram(name, 'util-linux');
+  else for (const name of ['proot', 'perl']) findProgram(name, name);
 }
 
-function begin(program: Program, command: readonly string[], stdio: StdioOptions): ChildProcess {
+function spawnDetached(
+  program: ContainerProgram,
+  command: readonly string[],
+  stdio: StdioOptions,
+): ChildProcess {
   const [file = '', ...args] = command;
   const env = Object.fromEntries(program.environment.map((entry) => entry.split(/=(.*)/s, 2)));
   return spawn(file, args, { cwd: '/', env, stdio, detached: true });
 }
 
 /** Runs a program next to a container's first one. If it needs a terminal, `script` provides it. */
-export function launchBeside(program: Program, stdio: StdioOptions, terminal: boolean): ChildProcess {
-  const command = inRoot(program);
-  if (!terminal) return begin(program, command, stdio);
-  const quoted = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
-  return begin(program, [programPath('script', 'bsdutils'), '-qefc', quoted, '/dev/null'], stdio);
+export function launchExec(
+  program: ContainerProgram,
+  stdio: StdioOptions,
+  needsTerminal: boolean,
+): ChildProcess {
+  const command = chrootCommand(program);
+  if (!needsTerminal) return spawnDetached(program, command, stdio);
+  const quoted = command.map((arg) => `'${arg.replaceAll("'", `'\\''`)}'`).join(' ');
+  return spawnDetached(program, [findProgram('script', 'bsdutils'), '-qefc', quoted, '/dev/null'], stdio);
 }
 
 /**
  * Stays with a container's first process, reports its PID and writes down its exit code, so that the code is known even
  * if no engine was running at the time. The shell's own messages about killed programs are kept out of the log.
  */
-const KEEPER = `exec 5>&2 2>/dev/null
+const KEEPER_SCRIPT = `exec 5>&2 2>/dev/null
 (exec /bin/sh -c 'echo $$ >&3; exec "$@" 3>&- 4>&-' sh "$@" 2>&5 5>&-)
 echo $? >&4`;
 
 /** A container's first process and its keeper, as recorded on disk. */
-export interface Running {
+export interface ContainerProcesses {
   readonly main: ProcessId;
   readonly keeper: ProcessId;
 }
 
 /** Files that a container's processes write outside its root folder. */
-export interface Traces {
+export interface OutputFiles {
   readonly log: string;
   readonly exitCode: string;
 }
 
 /** Starts a container's first program, which keeps running if the engine dies. */
-export async function launch(
-  program: Program,
-  traces: Traces,
+export async function launchContainer(
+  program: ContainerProgram,
+  outputFiles: OutputFiles,
   openInput: boolean,
-): Promise<{ running: Running; input: Writable | undefined; ended: Promise<number> }> {
-  const log = openSync(traces.log, 'a');
-  const exitCode = openSync(traces.exitCode, 'w', 0o600);
-  const command = inRoot({ ...program, command: ['/bin/sh', '-c', KEEPER, 'sh', ...program.command] });
-  const child = begin(program, command, [openInput ? 'pipe' : 'ignore', log, log, 'pipe', exitCode]);
+): Promise<{ running: ContainerProcesses; input: Writable | undefined; ended: Promise<number> }> {
+  const log = openSync(outputFiles.log, 'a');
+  const exitCode = openSync(outputFiles.exitCode, 'w', 0o600);
+  const command = chrootCommand({
+    ...program,
+    command: ['/bin/sh', '-c', KEEPER_SCRIPT, 'sh', ...program.command],
+  });
+  const child = spawnDetached(program, command, [openInput ? 'pipe' : 'ignore', log, log, 'pipe', exitCode]);
   for (const file of [log, exitCode]) closeSync(file);
-  const gone = once(child, 'exit');
-  const announcement = child.stdio[3] as Readable;
-  const [number] = await Promise.race([once(announcement, 'data'), gone.then(() => [])]);
-  announcement.destroy();
-  const running = { main: identify(Number(number)), keeper: identify(child.pid ?? 0) };
+  const keeperExit = once(child, 'exit');
+  const pidPipe = child.stdio[3] as Readable;
+  const [mainPid] = await Promise.race([once(pidPipe, 'data'), keeperExit.then(() => [])]);
+  pidPipe.destroy();
+  const running = { main: identifyProcess(Number(mainPid)), keeper: identifyProcess(child.pid ?? 0) };
   // Under proot, the keeper exits only after everything it started has.
-  const ended = (isPrivileged ? gone : firstEnded(running, traces)).then(() => finish(running, traces));
+  const ended = (isPrivileged ? keeperExit : waitForMainProcessExit(running, outputFiles)).then(() =>
+    killRestAndReadExitCode(running, outputFiles),
+  );
   return { running, input: child.stdin ?? undefined, ended };
 }
 
 /** Waits until a container that an earlier engine started exits. @returns its exit code */
-export async function watch(running: Running, traces: Traces): Promise<number> {
+export async function waitForAdoptedContainer(
+  running: ContainerProcesses,
+  outputFiles: OutputFiles,
+): Promise<number> {
   // Nobody saw the keeper exit, so its session number may belong to other processes by now: signal nothing.
-  if (!isAlive(running.keeper)) return exitCodeIn(traces);
-  await firstEnded(running, traces);
-  return finish(running, traces);
+  if (!isAlive(running.keeper)) return readExitCode(outputFiles);
+  await waitForMainProcessExit(running, outputFiles);
+  return killRestAndReadExitCode(running, outputFiles);
 }
 
-async function firstEnded({ keeper }: Running, { exitCode }: Traces): Promise<void> {
+async function waitForMainProcessExit(
+  { keeper }: ContainerProcesses,
+  { exitCode }: OutputFiles,
+): Promise<void> {
   while (isAlive(keeper) && statSync(exitCode).size === 0) await sleep(100);
 }
 
 /** As in Docker, a container ends with its first process: the others are killed. */
-function finish({ keeper }: Running, traces: Traces): number {
+function killRestAndReadExitCode({ keeper }: ContainerProcesses, outputFiles: OutputFiles): number {
   signalSession(keeper.pid, 'SIGKILL');
-  return exitCodeIn(traces);
+  return readExitCode(outputFiles);
 }
 
 /** The first process's exit code. If the keeper could not write it down, it was killed, and so was the process: 137. */
-const exitCodeIn = ({ exitCode }: Traces): number => Number(readFileSync(exitCode, 'utf8') || 137);
+const readExitCode = ({ exitCode }: OutputFiles): number => Number(readFileSync(exitCode, 'utf8') || 137);

@@ -2,23 +2,25 @@ import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, renameSync, rm
 import { join } from 'node:path';
 
 /** Prefix of whiteout files: `.wh.NAME` deletes NAME of the layers below (OCI image specification). */
-const GONE = '.wh.';
+const WHITEOUT_PREFIX = '.wh.';
 /** Deletes everything that the layers below have in this folder. */
-const ALL_GONE = '.wh..wh..opq';
+const OPAQUE_WHITEOUT = '.wh..wh..opq';
 
 /** Moves the content of a layer into a root folder that already holds the layers below it. */
 export function addLayer(layer: string, root: string): void {
   const entries = readdirSync(layer, { withFileTypes: true });
-  if (entries.some(({ name }) => name === ALL_GONE))
+  if (entries.some(({ name }) => name === OPAQUE_WHITEOUT))
     for (const name of readdirSync(root)) rmSync(join(root, name), { recursive: true });
-  for (const entry of entries.filter(({ name }) => name.startsWith(GONE) && name !== ALL_GONE))
-    rmSync(join(root, entry.name.slice(GONE.length)), { recursive: true, force: true });
-  for (const entry of entries.filter(({ name }) => !name.startsWith(GONE))) {
+  for (const entry of entries.filter(
+    ({ name }) => name.startsWith(WHITEOUT_PREFIX) && name !== OPAQUE_WHITEOUT,
+  ))
+    rmSync(join(root, entry.name.slice(WHITEOUT_PREFIX.length)), { recursive: true, force: true });
+  for (const entry of entries.filter(({ name }) => !name.startsWith(WHITEOUT_PREFIX))) {
     const from = join(layer, entry.name);
     const to = join(root, entry.name);
-    const present = lstatSync(to, { throwIfNoEntry: false });
+    const existing = lstatSync(to, { throwIfNoEntry: false });
     // Only folders are merged. Anything else replaces what was there, including symbolic links to folders.
-    if (present && !(present.isDirectory() && entry.isDirectory())) rmSync(to, { recursive: true });
+    if (existing && !(existing.isDirectory() && entry.isDirectory())) rmSync(to, { recursive: true });
     if (!entry.isDirectory()) {
       renameSync(from, to);
       continue;

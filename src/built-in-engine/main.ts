@@ -16,15 +16,15 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { routesOf } from './api';
+import { apiRoutes } from './api';
 import { Containers } from './containers';
-import { Events } from './events';
+import { EventBus } from './events';
 import { Execs } from './execs';
-import { Refusal, type Route, route, serve } from './http';
+import { type ApiRoute, createApiServer, HttpError, route } from './http';
 import { Images } from './images';
 import { assertProgramsInstalled } from './launch';
 import { Networks } from './networks';
-import { programPath } from './programs';
+import { findProgram } from './programs';
 import { Volumes } from './volumes';
 
 /** `main FOLDER`: runs an engine that keeps its state and its socket, `engine.sock`, in that folder. */
@@ -35,18 +35,18 @@ async function main(folder: string): Promise<void> {
   // Clears a setgid bit inherited from the parent folder, which would spread to every folder in every container.
   chmodSync(folder, 0o700);
   process.chdir(folder);
-  claim(folder);
+  lockFolder(folder);
   const socket = join(folder, 'engine.sock');
   rmSync(socket, { force: true });
 
-  const events = new Events();
+  const events = new EventBus();
   const images = new Images(join(folder, 'images'));
   const volumes = new Volumes(join(folder, 'volumes'));
   const networks = new Networks(join(folder, 'networks'));
   const containers = new Containers(join(folder, 'containers'), images, volumes, networks, events);
   await containers.resume();
-  const parts = { images, volumes, networks, containers, execs: new Execs(), events };
-  const server = serve([...routesOf(parts), ending(folder, containers)], report);
+  const services = { images, volumes, networks, containers, execs: new Execs(), events };
+  const server = createApiServer([...apiRoutes(services), shutdownRoute(folder, containers)], logError);
   server.listen(socket, () => chmodSync(socket, 0o600));
 }
 
@@ -54,7 +54,7 @@ async function main(folder: string): Promise<void> {
  * Stops all containers and ends the engine. The next engine finds the containers again, unless `everything` is set:
  * then the folder is deleted.
  */
-const ending = (folder: string, containers: Containers): Route =>
+const shutdownRoute = (folder: string, containers: Containers): ApiRoute =>
   route('DELETE', '/engine', 204, async ({ query, response }) => {
     await containers.stopAll();
     rmSync(join(folder, 'engine.sock'));
@@ -65,33 +65,33 @@ const ending = (folder: string, containers: Containers): Route =>
   });
 
 /** The exit status if another engine has the folder: whoever started this one then waits for the other to answer. */
-const ANOTHER = 2;
+const ALREADY_RUNNING_EXIT_CODE = 2;
 
 /**
  * Two engines on one folder would both manage its containers. The folder itself is the lock: nobody else can open it, and
  * the kernel releases it however this process ends. As flock(1) locks what we have opened, it stays locked after that
  * program has exited.
  */
-function claim(folder: string): void {
-  const { status, error } = spawnSync(programPath('flock', 'util-linux'), ['-n', '3'], {
+function lockFolder(folder: string): void {
+  const { status, error } = spawnSync(findProgram('flock', 'util-linux'), ['-n', '3'], {
     stdio: ['ignore', 'inherit', 'inherit', openSync(folder, 'r')],
   });
-  if (status === 1) process.exit(ANOTHER);
+  if (status === 1) process.exit(ALREADY_RUNNING_EXIT_CODE);
   if (status !== 0) throw error ?? new Error(`${folder} cannot be locked`);
 }
 
-const report = (error: unknown): void => {
-  const words = error instanceof Refusal ? error.message : error instanceof Error ? error.stack : error;
-  process.stderr.write(`${words}\n`);
+const logError = (error: unknown): void => {
+  const message = error instanceof HttpError ? error.message : error instanceof Error ? error.stack : error;
+  process.stderr.write(`${message}\n`);
 };
 
 const [folder] = process.argv.slice(2);
 if (!folder) throw new Error('which folder?');
 main(folder).then(
   // A failure in background work must not end the engine for all its other clients.
-  () => process.on('unhandledRejection', report),
+  () => process.on('unhandledRejection', logError),
   (error: unknown) => {
-    report(error);
+    logError(error);
     process.exit(1);
   },
 );

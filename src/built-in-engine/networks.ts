@@ -1,10 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { conflict, notFound, Refusal, unsupported } from './http';
-import { newId, readRecords, writeRecord } from './records';
+import { conflict, HttpError, notFound, unsupported } from './http';
+import { newId, readRecordFiles, writeRecord } from './records';
 
-export interface Network {
+export interface NetworkRecord {
   readonly id: string;
   readonly name: string;
   readonly driver: string;
@@ -16,20 +16,20 @@ export interface Network {
   readonly isSubnetChosen?: boolean;
 }
 
-export interface NetworkWish {
+export interface NetworkCreateOptions {
   readonly Name: string;
   readonly Driver?: string;
   readonly Labels?: Record<string, string>;
   readonly IPAM?: { readonly Config?: readonly { readonly Subnet?: string }[] | null };
 }
 
-const RECORD = 'network.json';
+const RECORD_FILE = 'network.json';
 
 /** Range of the second octet of the subnets handed out. Lower ones are left to local resolvers and the like. */
-const FIRST = 18;
-const LAST = 250;
+const MIN_SECOND_OCTET = 18;
+const MAX_SECOND_OCTET = 250;
 
-const fixed = (name: string, driver: string, subnet?: string): Network => ({
+const predefinedNetwork = (name: string, driver: string, subnet?: string): NetworkRecord => ({
   id: name.padEnd(64, '0'),
   name,
   driver,
@@ -39,43 +39,50 @@ const fixed = (name: string, driver: string, subnet?: string): Network => ({
 });
 
 /** The networks that every engine has. */
-const USUAL = [fixed('bridge', 'bridge', '127.17.0.0/16'), fixed('host', 'host'), fixed('none', 'null')];
+const PREDEFINED_NETWORKS = [
+  predefinedNetwork('bridge', 'bridge', '127.17.0.0/16'),
+  predefinedNetwork('host', 'host'),
+  predefinedNetwork('none', 'null'),
+];
 
 /**
  * Networks are ranges of 127.0.0.0/8. Linux accepts all of these addresses without configuration, so nothing is set up.
  */
 export class Networks {
-  readonly #networks: Map<string, Network>;
+  readonly #networks: Map<string, NetworkRecord>;
 
   constructor(private readonly folder: string) {
-    const made = readRecords<Network>(folder, RECORD);
-    this.#networks = new Map([...USUAL, ...made].map((network) => [network.id, network]));
+    const createdNetworks = readRecordFiles<NetworkRecord>(folder, RECORD_FILE);
+    this.#networks = new Map(
+      [...PREDEFINED_NETWORKS, ...createdNetworks].map((network) => [network.id, network]),
+    );
   }
 
-  list(): Network[] {
+  list(): NetworkRecord[] {
     return [...this.#networks.values()];
   }
 
   /** @throws Refusal */
-  find(nameOrId: string): Network {
-    const found =
+  find(nameOrId: string): NetworkRecord {
+    const network =
       this.list().find(({ name }) => name === nameOrId) ??
       this.list().find(({ id }) => nameOrId.length >= 12 && id.startsWith(nameOrId));
-    if (!found) throw notFound(`network ${nameOrId} not found`);
-    return found;
+    if (!network) throw notFound(`network ${nameOrId} not found`);
+    return network;
   }
 
   /** @throws Refusal */
-  create({ Name, Driver = 'bridge', Labels = {}, IPAM }: NetworkWish): Network {
+  create({ Name, Driver = 'bridge', Labels = {}, IPAM }: NetworkCreateOptions): NetworkRecord {
     if (this.list().some(({ name }) => name === Name))
       throw conflict(`network with name ${Name} already exists`);
     if (Driver !== 'bridge') throw unsupported(`make a network with the driver "${Driver}"`);
-    const chosen = IPAM?.Config?.[0]?.Subnet;
-    const subnet = chosen ?? this.#freeSubnet();
-    const range = secondNumber(subnet);
-    if (range === undefined) throw unsupported(`use ${subnet}: its networks are such as 127.${FIRST}.0.0/16`);
-    if (this.list().some((other) => other.subnet && secondNumber(other.subnet) === range))
-      throw new Refusal(403, 'Pool overlaps with other one on this address space');
+    const requestedSubnet = IPAM?.Config?.[0]?.Subnet;
+    const subnet = requestedSubnet ?? this.#findFreeSubnet();
+    const secondOctet = secondOctetOf(subnet);
+    if (secondOctet === undefined)
+      throw unsupported(`use ${subnet}: its networks are such as 127.${MIN_SECOND_OCTET}.0.0/16`);
+    if (this.list().some((other) => other.subnet && secondOctetOf(other.subnet) === secondOctet))
+      throw new HttpError(403, 'Pool overlaps with other one on this address space');
     const id = newId();
     const network = {
       id,
@@ -84,40 +91,40 @@ export class Networks {
       labels: Labels,
       createdAt: Date.now(),
       subnet,
-      isSubnetChosen: chosen !== undefined,
+      isSubnetChosen: requestedSubnet !== undefined,
     };
     this.#networks.set(id, network);
     mkdirSync(join(this.folder, id));
-    writeRecord(join(this.folder, id, RECORD), network);
+    writeRecord(join(this.folder, id, RECORD_FILE), network);
     return network;
   }
 
-  async remove({ id, name }: Network): Promise<void> {
-    if (USUAL.some((usual) => usual.id === id))
-      throw new Refusal(403, `${name} is a pre-defined network and cannot be removed`);
+  async remove({ id, name }: NetworkRecord): Promise<void> {
+    if (PREDEFINED_NETWORKS.some((predefined) => predefined.id === id))
+      throw new HttpError(403, `${name} is a pre-defined network and cannot be removed`);
     this.#networks.delete(id);
     await rm(join(this.folder, id), { recursive: true });
   }
 
-  #freeSubnet(): string {
-    const taken = new Set(this.list().map(({ subnet }) => subnet));
-    for (let number = FIRST; number <= LAST; number++) {
-      const subnet = `127.${number}.0.0/16`;
-      if (!taken.has(subnet)) return subnet;
+  #findFreeSubnet(): string {
+    const usedSubnets = new Set(this.list().map(({ subnet }) => subnet));
+    for (let octet = MIN_SECOND_OCTET; octet <= MAX_SECOND_OCTET; octet++) {
+      const subnet = `127.${octet}.0.0/16`;
+      if (!usedSubnets.has(subnet)) return subnet;
     }
-    throw new Refusal(404, 'could not find an available, non-overlapping IPv4 address pool');
+    throw new HttpError(404, 'could not find an available, non-overlapping IPv4 address pool');
   }
 }
 
-const secondNumber = (subnet: string): string | undefined => /^127\.(\d+)\.0\.0\/16$/.exec(subnet)?.[1];
+const secondOctetOf = (subnet: string): string | undefined => /^127\.(\d+)\.0\.0\/16$/.exec(subnet)?.[1];
 
-export const gatewayOf = ({ subnet }: Network): string => (subnet ? subnet.replace('0/16', '1') : '');
+export const gatewayOf = ({ subnet }: NetworkRecord): string => (subnet ? subnet.replace('0/16', '1') : '');
 
 /** The lowest free address of a network. The first one is the gateway's. */
-export function freeAddress({ subnet = '' }: Network, taken: ReadonlySet<string>): string {
-  for (let number = 2; number < 65_535; number++) {
-    const address = subnet.replace('0.0/16', `${number >> 8}.${number & 255}`);
-    if (!taken.has(address)) return address;
+export function findFreeAddress({ subnet = '' }: NetworkRecord, usedAddresses: ReadonlySet<string>): string {
+  for (let hostNumber = 2; hostNumber < 65_535; hostNumber++) {
+    const address = subnet.replace('0.0/16', `${hostNumber >> 8}.${hostNumber & 255}`);
+    if (!usedAddresses.has(address)) return address;
   }
-  throw new Refusal(500, `no available IPv4 addresses on this network's address pools`);
+  throw new HttpError(500, `no available IPv4 addresses on this network's address pools`);
 }

@@ -21,19 +21,19 @@ function canCreateDevices(): boolean {
 /**
  * The user that servers run as in official images. Without root, all files are ours but appear to belong to this user.
  */
-export const SERVER = 999;
+export const SERVER_UID = 999;
 
 /** Runs a program of this machine. @throws Error with the program's error output if it fails */
-export async function run(program: string, ...args: string[]): Promise<void> {
+export async function runHostProgram(program: string, ...args: string[]): Promise<void> {
   await promisify(execFile)(program, args, { maxBuffer: 16 * 1024 * 1024 });
 }
 
 /** The path of a program on this machine. @throws Refusal if it is not installed */
-export function programPath(name: string, packageName: string): string {
+export function findProgram(name: string, packageName: string): string {
   const folders = `${process.env.PATH ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`.split(':');
-  const found = folders.map((folder) => join(folder, name)).find(isExecutable);
-  if (!found) throw unsupported(`run servers without the program "${name}": install "${packageName}"`);
-  return found;
+  const path = folders.map((folder) => join(folder, name)).find(isExecutable);
+  if (!path) throw unsupported(`run servers without the program "${name}": install "${packageName}"`);
+  return path;
 }
 
 export function isExecutable(path: string): boolean {

@@ -1,14 +1,14 @@
 import { connect, createServer, type Server } from 'node:net';
 import type { HostConfig } from 'dockerode';
-import { Refusal, unsupported } from './http';
+import { HttpError, unsupported } from './http';
 
-export interface PublishedPort {
+export interface PortBinding {
   readonly inside: number;
   readonly outside: number;
 }
 
 /** The ports that a container wants to publish. @throws Refusal for addresses outside the host's loopback */
-export function publishedPorts({ PortBindings, PublishAllPorts }: HostConfig): PublishedPort[] {
+export function parsePortBindings({ PortBindings, PublishAllPorts }: HostConfig): PortBinding[] {
   if (PublishAllPorts) throw unsupported('choose ports to publish');
   return Object.entries(
     (PortBindings ?? {}) as Record<string, { HostIp?: string; HostPort?: string }[]>,
@@ -26,20 +26,22 @@ export function publishedPorts({ PortBindings, PublishAllPorts }: HostConfig): P
  * An address that no container has. Listening here reserves a port: nobody else can publish it or bind it on all
  * addresses.
  */
-const KEEPERS_ADDRESS = '127.255.255.254';
+const RESERVATION_ADDRESS = '127.255.255.254';
 
 /**
  * Publishes a container's ports on 127.0.0.1 until the returned servers are closed. The container's server listens on
  * 127.0.0.1 itself, so a port published under its own number is only reserved; under another number it is forwarded.
  * @throws Refusal when a port is taken
  */
-export async function publish(ports: readonly PublishedPort[], address: string): Promise<Server[]> {
+export async function publishPorts(ports: readonly PortBinding[], address: string): Promise<Server[]> {
   const servers: Server[] = [];
   try {
     for (const { inside, outside } of ports) {
       const isDirect = inside === outside;
-      const server = isDirect ? createServer((socket) => socket.destroy()) : passingOn(address, inside);
-      servers.push(await listen(server, isDirect ? KEEPERS_ADDRESS : '127.0.0.1', outside));
+      const server = isDirect
+        ? createServer((socket) => socket.destroy())
+        : createForwardingServer(address, inside);
+      servers.push(await listen(server, isDirect ? RESERVATION_ADDRESS : '127.0.0.1', outside));
     }
   } catch (error) {
     for (const server of servers) server.close();
@@ -51,16 +53,16 @@ export async function publish(ports: readonly PublishedPort[], address: string):
 function listen(server: Server, host: string, port: number): Promise<Server> {
   return new Promise((resolve, reject) => {
     server.once('error', () =>
-      reject(new Refusal(500, `Bind for 127.0.0.1:${port} failed: port is already allocated`)),
+      reject(new HttpError(500, `Bind for 127.0.0.1:${port} failed: port is already allocated`)),
     );
     server.listen({ host, port, exclusive: true }, () => resolve(server));
   });
 }
 
-const passingOn = (host: string, port: number): Server =>
+const createForwardingServer = (host: string, port: number): Server =>
   createServer((client) => {
-    const server = connect({ host, port });
-    client.on('error', () => server.destroy());
-    server.on('error', () => client.destroy());
-    client.pipe(server).pipe(client);
+    const upstream = connect({ host, port });
+    client.on('error', () => upstream.destroy());
+    upstream.on('error', () => client.destroy());
+    client.pipe(upstream).pipe(client);
   });

@@ -12,11 +12,11 @@ export function writeRecord(file: string, value: unknown): void {
 }
 
 /** Reads each subfolder's record, and creates a missing folder. A subfolder without one is unfinished and skipped. */
-export function readRecords<T>(folder: string, name: string): T[] {
+export function readRecordFiles<T>(folder: string, fileName: string): T[] {
   mkdirSync(folder, { recursive: true });
   return readdirSync(folder).flatMap((entry) => {
     try {
-      return [JSON.parse(readFileSync(join(folder, entry, name), 'utf8')) as T];
+      return [JSON.parse(readFileSync(join(folder, entry, fileName), 'utf8')) as T];
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
       throw error;

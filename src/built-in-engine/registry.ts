@@ -7,7 +7,7 @@ import { buffer, json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
-import { notFound, Refusal } from './http';
+import { HttpError, notFound } from './http';
 import type { ImageConfig } from './image-config';
 
 type Headers = Readonly<Record<string, string>>;
@@ -15,7 +15,7 @@ type Headers = Readonly<Record<string, string>>;
 const MAX_REDIRECTS = 10;
 
 /** How long a registry or a proxy may send nothing, ms. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 const isLocalHost = (host: string): boolean => /^(localhost|127(\.\d+){3})(:\d+)?$/.test(host);
 
@@ -24,38 +24,42 @@ const isLocalHost = (host: string): boolean => /^(localhost|127(\.\d+){3})(:\d+)
  * NO_PROXY.
  * @throws Refusal if there is no response
  */
-async function download(url: URL, headers: Headers, redirects = 0): Promise<IncomingMessage> {
-  const response = await send(url, headers);
+async function getFollowingRedirects(url: URL, headers: Headers, redirects = 0): Promise<IncomingMessage> {
+  const response = await sendRequest(url, headers);
   const { location } = response.headers;
   if (!location || ![301, 302, 303, 307, 308].includes(response.statusCode ?? 0)) return response;
   response.resume();
-  if (redirects === MAX_REDIRECTS) throw new Refusal(500, `the registry ${url.host} keeps redirecting`);
-  const next = new URL(location, url);
+  if (redirects === MAX_REDIRECTS) throw new HttpError(500, `the registry ${url.host} keeps redirecting`);
+  const redirectUrl = new URL(location, url);
   // Registries keep their layers with storage services, which must not get the login.
-  const { Authorization: _, ...anonymous } = headers;
-  return download(next, next.origin === url.origin ? headers : anonymous, redirects + 1);
+  const { Authorization: _, ...headersWithoutLogin } = headers;
+  return getFollowingRedirects(
+    redirectUrl,
+    redirectUrl.origin === url.origin ? headers : headersWithoutLogin,
+    redirects + 1,
+  );
 }
 
-function send(url: URL, headers: Headers): Promise<IncomingMessage> {
+function sendRequest(url: URL, headers: Headers): Promise<IncomingMessage> {
   const proxy = proxyFor(url);
   return new Promise((resolve, reject) => {
-    const fail = (why: string): void => {
+    const fail = (reason: string): void => {
       const route = proxy ? ` through the proxy ${proxy.host}` : '';
-      reject(new Refusal(500, `the registry ${url.host} cannot be reached${route}: ${why}`));
+      reject(new HttpError(500, `the registry ${url.host} cannot be reached${route}: ${reason}`));
     };
     const request = (url.protocol === 'https:' ? getHttps : getHttp)(url, {
       headers: { 'User-Agent': 'redis-topology-lab', ...headers },
       agent: proxy && new HttpsProxyAgent(proxy),
-      timeout: SILENCE_MS,
+      timeout: IDLE_TIMEOUT_MS,
     });
-    const giveUp = (): void => {
-      fail(`no reply within ${SILENCE_MS / 1000} s`);
+    const onTimeout = (): void => {
+      fail(`no reply within ${IDLE_TIMEOUT_MS / 1000} s`);
       request.destroy();
     };
     // The request's own timeout starts only once a proxy has opened its tunnel.
-    const timer = setTimeout(giveUp, SILENCE_MS).unref();
+    const timer = setTimeout(onTimeout, IDLE_TIMEOUT_MS).unref();
     request.on('socket', () => clearTimeout(timer));
-    request.on('timeout', giveUp);
+    request.on('timeout', onTimeout);
     request.on('proxyConnect', ({ statusCode }: { statusCode: number }) => {
       if (statusCode !== 200) fail(`it answers with status ${statusCode}`);
     });
@@ -69,15 +73,15 @@ function proxyFor(url: URL): URL | undefined {
   if (!address) return undefined;
   // For `proxy:3128`, the library assumes the scheme of the request. Docker and curl assume plain HTTP.
   const hasScheme = Object.values(process.env).includes(address);
-  const meant = hasScheme ? address : address.replace(/^https:/, 'http:');
+  const proxyUrl = hasScheme ? address : address.replace(/^https:/, 'http:');
   // The address is not quoted, as it may contain a password.
-  if (!URL.canParse(meant))
-    throw new Refusal(500, 'the registry cannot be reached: the proxy’s address is not a URL');
-  return new URL(meant);
+  if (!URL.canParse(proxyUrl))
+    throw new HttpError(500, 'the registry cannot be reached: the proxy’s address is not a URL');
+  return new URL(proxyUrl);
 }
 
 /** Reports the progress of a pull, in Docker's format. */
-export type Tell = (line: {
+export type PullProgressListener = (line: {
   readonly status: string;
   readonly id?: string;
   readonly progressDetail?: { readonly current: number; readonly total: number };
@@ -98,7 +102,7 @@ interface Manifest {
 
 export const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 
-const MANIFESTS = [
+const MANIFEST_MEDIA_TYPES = [
   'application/vnd.oci.image.index.v1+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',
   'application/vnd.oci.image.manifest.v1+json',
@@ -107,7 +111,7 @@ const MANIFESTS = [
 
 /** An image in a registry (OCI distribution specification). */
 export class RemoteImage {
-  readonly #address: string;
+  readonly #repositoryUrl: string;
   readonly #tag: string;
   /** Decides, if there is one; a tag beside it only tells people what it is. */
   readonly #digest: string | undefined;
@@ -127,7 +131,7 @@ export class RemoteImage {
     const repository = host === 'registry-1.docker.io' && !name.includes('/') ? `library/${name}` : name;
     // Like Docker, use plain HTTP for a registry on this machine.
     const scheme = isLocalHost(host) ? 'http' : 'https';
-    this.#address = `${scheme}://${host}/v2/${repository}`;
+    this.#repositoryUrl = `${scheme}://${host}/v2/${repository}`;
     this.#tag = tag;
     this.#digest = digest;
   }
@@ -136,87 +140,93 @@ export class RemoteImage {
    * @returns the manifest for this machine's platform, and the image's settings
    * @throws Refusal, also if a digest does not match
    */
-  async describe(): Promise<{ manifest: Manifest; config: Partial<ImageConfig> }> {
-    const all = this.#digest
-      ? await this.#read<Manifest>('manifests', this.#digest)
+  async fetchManifest(): Promise<{ manifest: Manifest; config: Partial<ImageConfig> }> {
+    const rootManifest = this.#digest
+      ? await this.#readVerifiedJson<Manifest>('manifests', this.#digest)
       : ((await json(await this.#get(`manifests/${this.#tag}`))) as Manifest);
-    const ours = all.manifests?.find(
+    const platformEntry = rootManifest.manifests?.find(
       ({ platform }) => platform?.os === 'linux' && platform.architecture === ARCHITECTURE,
     );
-    if (all.manifests && !ours)
+    if (rootManifest.manifests && !platformEntry)
       throw notFound(`no matching manifest for linux/${ARCHITECTURE} in the manifest list entries`);
-    const manifest = ours ? await this.#read<Manifest>('manifests', ours.digest) : all;
+    const manifest = platformEntry
+      ? await this.#readVerifiedJson<Manifest>('manifests', platformEntry.digest)
+      : rootManifest;
     const { digest } = manifest.config;
-    const { config } = await this.#read<{ config?: Partial<ImageConfig> }>('blobs', digest);
+    const { config } = await this.#readVerifiedJson<{ config?: Partial<ImageConfig> }>('blobs', digest);
     return { manifest, config: config ?? {} };
   }
 
   /** Downloads a layer to a file. @throws Refusal, also if its digest does not match */
-  async download({ digest, size }: Descriptor, file: string, tell: Tell): Promise<void> {
+  async downloadLayer(
+    { digest, size }: Descriptor,
+    file: string,
+    onProgress: PullProgressListener,
+  ): Promise<void> {
     const id = digest.replace('sha256:', '').slice(0, 12);
     const hash = createHash('sha256');
     let current = 0;
-    const counting = new Transform({
-      transform: (piece: Buffer, _, done) => {
-        hash.update(piece);
-        current += piece.length;
-        tell({ status: 'Downloading', id, progressDetail: { current, total: size } });
-        done(null, piece);
+    const hashingStream = new Transform({
+      transform: (chunk: Buffer, _, done) => {
+        hash.update(chunk);
+        current += chunk.length;
+        onProgress({ status: 'Downloading', id, progressDetail: { current, total: size } });
+        done(null, chunk);
       },
     });
     const body = await this.#get(`blobs/${digest}`);
-    await pipeline(body, counting, createWriteStream(file));
-    verify(hash, digest);
-    tell({ status: 'Download complete', id });
+    await pipeline(body, hashingStream, createWriteStream(file));
+    verifyDigest(hash, digest);
+    onProgress({ status: 'Download complete', id });
   }
 
-  async #read<T>(kind: 'manifests' | 'blobs', digest: string): Promise<T> {
-    const answer = await this.#get(`${kind}/${digest}`);
-    const content = await buffer(answer);
-    verify(createHash('sha256').update(content), digest);
+  async #readVerifiedJson<T>(kind: 'manifests' | 'blobs', digest: string): Promise<T> {
+    const response = await this.#get(`${kind}/${digest}`);
+    const content = await buffer(response);
+    verifyDigest(createHash('sha256').update(content), digest);
     return JSON.parse(String(content)) as T;
   }
 
   async #get(path: string): Promise<IncomingMessage> {
-    const ask = (): Promise<IncomingMessage> =>
-      download(new URL(`${this.#address}/${path}`), {
-        Accept: MANIFESTS,
+    const request = (): Promise<IncomingMessage> =>
+      getFollowingRedirects(new URL(`${this.#repositoryUrl}/${path}`), {
+        Accept: MANIFEST_MEDIA_TYPES,
         ...(this.#authorization && { Authorization: this.#authorization }),
       });
-    let answer = await ask();
+    let response = await request();
     // Also with a token: it may last only a minute, which a large layer outlasts.
-    if (answer.statusCode === 401) {
-      answer.resume();
-      this.#authorization = await authorize(answer.headers['www-authenticate'] ?? '', this.login);
-      answer = await ask();
+    if (response.statusCode === 401) {
+      response.resume();
+      this.#authorization = await authorize(response.headers['www-authenticate'] ?? '', this.login);
+      response = await request();
     }
-    if (answer.statusCode === 200) return answer;
-    const refusal = await refusalIn(answer, path);
-    throw answer.statusCode === 404
+    if (response.statusCode === 200) return response;
+    const error = await errorFromResponse(response, path);
+    throw response.statusCode === 404
       ? notFound(`manifest for ${this.reference} not found: manifest unknown`)
-      : refusal;
+      : error;
   }
 }
 
 /** Quotes the status, and the beginning of the body, which has the reason. */
-async function refusalIn(answer: IncomingMessage, asked: string): Promise<Refusal> {
+async function errorFromResponse(response: IncomingMessage, requestLabel: string): Promise<HttpError> {
   let body = '';
-  for await (const piece of answer) {
-    body += piece;
+  for await (const chunk of response) {
+    body += chunk;
     if (body.length > 300) break;
   }
   const reason = body.slice(0, 300).replace(/\s+/g, ' ').trim();
-  const status = `${answer.statusCode} ${STATUS_CODES[answer.statusCode ?? 0] ?? ''}`;
-  return new Refusal(500, `the registry answers ${asked} with ${status}${reason && `: ${reason}`}`);
+  const status = `${response.statusCode} ${STATUS_CODES[response.statusCode ?? 0] ?? ''}`;
+  return new HttpError(500, `the registry answers ${requestLabel} with ${status}${reason && `: ${reason}`}`);
 }
 
 /**
  * Checks that content is what its digest promises. Whatever passes is a real digest too, and so a safe name for a folder.
  * @throws Refusal
  */
-function verify(content: Hash, digest: string): void {
-  if (`sha256:${content.digest('hex')}` !== digest)
-    throw new Refusal(500, `${digest} is not what it should be`);
+function verifyDigest(hash: Hash, digest: string): void {
+  if (`sha256:${hash.digest('hex')}` !== digest)
+    throw new HttpError(500, `${digest} is not what it should be`);
 }
 
 /**
@@ -226,15 +236,15 @@ function verify(content: Hash, digest: string): void {
 async function authorize(challenge: string, login: string | undefined): Promise<string> {
   const basic = login && `Basic ${Buffer.from(login).toString('base64')}`;
   if (basic && /^Basic /i.test(challenge)) return basic;
-  const said = Object.fromEntries(
+  const parameters = Object.fromEntries(
     [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, name, value]) => [name, value]),
   );
-  if (!said.realm || !/^Bearer /i.test(challenge))
-    throw new Refusal(500, 'the registry wants a login: pull access denied');
-  const { realm, service = '', scope = '' } = said;
+  if (!parameters.realm || !/^Bearer /i.test(challenge))
+    throw new HttpError(500, 'the registry wants a login: pull access denied');
+  const { realm, service = '', scope = '' } = parameters;
   const address = `${realm}?${new URLSearchParams({ service, scope })}`;
-  const answer = await download(new URL(address), { ...(basic && { Authorization: basic }) });
-  if (answer.statusCode !== 200) throw await refusalIn(answer, 'the request for a token');
-  const { token, access_token } = (await json(answer)) as { token?: string; access_token?: string };
+  const response = await getFollowingRedirects(new URL(address), { ...(basic && { Authorization: basic }) });
+  if (response.statusCode !== 200) throw await errorFromResponse(response, 'the request for a token');
+  const { token, access_token } = (await json(response)) as { token?: string; access_token?: string };
   return `Bearer ${token ?? access_token ?? ''}`;
 }

@@ -11,10 +11,10 @@ import {
 } from 'node:fs';
 import { arch } from 'node:os';
 import { basename, join } from 'node:path';
-import { pathIn } from './root-folder';
+import { hostPathOf } from './root-folder';
 
 /** Folder, next to the script, that the real server programs are moved to. */
-const OWN_PROGRAMS = 'address-given';
+const REAL_PROGRAMS_FOLDER = 'address-given';
 
 const ADDRESS_FILE = '/etc/server-address';
 
@@ -35,7 +35,7 @@ const READ_ONLY_FILE = '/etc/server-read-only';
  * On ARM64, a server tests the kernel for a bug by reading /proc/self/smaps, and exits if it cannot. Servers before 6.2
  * may not know the option that prevents this.
  */
-const WITHOUT_KERNEL_CHECK = `[ -r /proc/self/smaps ] || case $("$own" --version) in
+const SKIP_KERNEL_CHECK_SCRIPT = `[ -r /proc/self/smaps ] || case $("$own" --version) in
       *v=[0-5].* | *v=6.0.*) ;;
       *) set -- "$@" --ignore-warnings ARM64-COW-BUG ;;
     esac`;
@@ -48,8 +48,8 @@ const WITHOUT_KERNEL_CHECK = `[ -r /proc/self/smaps ] || case $("$own" --version
  * shared, servers need different ports, published or not. Servers before 7.0 cannot choose the address they connect
  * from; Redis before 7.0 is untested here.
  */
-const SCRIPT = `#!/bin/sh
-own=\${0%/*}/${OWN_PROGRAMS}/\${0##*/}
+const WRAPPER_SCRIPT = `#!/bin/sh
+own=\${0%/*}/${REAL_PROGRAMS_FOLDER}/\${0##*/}
 case \${0##*/}:\${1-} in
   *-server:-v | *-server:--version | *-server:-h | *-server:--help | *-server:--test-memory | *-server:--check-system) ;;
   *-server:* | *-sentinel:*)
@@ -58,37 +58,40 @@ case \${0##*/}:\${1-} in
     [ ! -e ${READ_ONLY_FILE} ] || set -- "$@" --replicaof 127.0.0.1 0
     # The option came with 7.0; an older server would end at a word that it does not know.
     case $("$own" --version) in *v=[0-6].*) ;; *) set -- "$@" --bind-source-addr "$address" ;; esac
-    ${arch() === 'arm64' ? WITHOUT_KERNEL_CHECK : ''}
+    ${arch() === 'arm64' ? SKIP_KERNEL_CHECK_SCRIPT : ''}
     ;;
 esac
 exec "$own" "$@"
 `;
 
 /** Installs or updates the script in an image for each server on its PATH. */
-export function giveServersAddresses(root: string, environment: readonly string[]): void {
+export function installServerWrappers(root: string, environment: readonly string[]): void {
   const path = environment.find((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? '';
   for (const name of ['redis-server', 'valkey-server']) {
-    const folder = path.split(':').find((place) => isPlainFile(pathIn(root, `${place}/${name}`, false)));
-    if (folder) stepBefore(pathIn(root, folder), name);
+    const folder = path
+      .split(':')
+      .find((pathEntry) => isPlainFile(hostPathOf(root, `${pathEntry}/${name}`, false)));
+    if (folder) installWrapper(hostPathOf(root, folder), name);
   }
 }
 
-function stepBefore(folder: string, name: string): void {
-  const own = join(folder, OWN_PROGRAMS);
-  if (isPlainFile(join(own, name))) {
+function installWrapper(folder: string, name: string): void {
+  const realProgramsFolder = join(folder, REAL_PROGRAMS_FOLDER);
+  if (isPlainFile(join(realProgramsFolder, name))) {
     // Written in place, so that the containers, which have hard links to it, get the new one too.
-    if (readFileSync(join(folder, name), 'utf8') !== SCRIPT) writeFileSync(join(folder, name), SCRIPT);
+    if (readFileSync(join(folder, name), 'utf8') !== WRAPPER_SCRIPT)
+      writeFileSync(join(folder, name), WRAPPER_SCRIPT);
     return;
   }
-  mkdirSync(own, { recursive: true });
+  mkdirSync(realProgramsFolder, { recursive: true });
   // Servers behave according to the name they are called by, so the links to them (such as redis-sentinel) are
   // recreated.
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    if (entry.isSymbolicLink() && basename(pathIn(folder, entry.name)) === name)
-      symlinkSync(name, join(own, entry.name));
+    if (entry.isSymbolicLink() && basename(hostPathOf(folder, entry.name)) === name)
+      symlinkSync(name, join(realProgramsFolder, entry.name));
   }
-  renameSync(join(folder, name), join(own, name));
-  writeFileSync(join(folder, name), SCRIPT);
+  renameSync(join(folder, name), join(realProgramsFolder, name));
+  writeFileSync(join(folder, name), WRAPPER_SCRIPT);
   chmodSync(join(folder, name), 0o755);
 }
 
@@ -101,14 +104,14 @@ export function writeServerAddress(
   labels: Readonly<Record<string, string>> = {},
 ): void {
   const write = (path: string, content: string): void => {
-    const file = pathIn(root, path);
+    const file = hostPathOf(root, path);
     rmSync(file, { force: true });
     writeFileSync(file, content, { mode: 0o644 });
   };
   write(ADDRESS_FILE, `${address}\n`);
   if (OFF_LOOPBACK_LABEL in labels) write(OFF_LOOPBACK_FILE, '');
-  const next = pathIn(root, NEXT_START_READ_ONLY_FILE);
-  const present = pathIn(root, READ_ONLY_FILE);
-  rmSync(present, { force: true });
-  if (isPlainFile(next)) renameSync(next, present);
+  const nextStartMarker = hostPathOf(root, NEXT_START_READ_ONLY_FILE);
+  const readOnlyMarker = hostPathOf(root, READ_ONLY_FILE);
+  rmSync(readOnlyMarker, { force: true });
+  if (isPlainFile(nextStartMarker)) renameSync(nextStartMarker, readOnlyMarker);
 }

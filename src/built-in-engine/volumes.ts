@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { notFound, Refusal } from './http';
-import { readRecords, writeRecord } from './records';
+import { HttpError, notFound } from './http';
+import { readRecordFiles, writeRecord } from './records';
 
 export interface Volume {
   readonly name: string;
@@ -15,7 +15,7 @@ export interface Volume {
   readonly movingFrom?: string | undefined;
 }
 
-const RECORD = 'volume.json';
+const RECORD_FILE = 'volume.json';
 
 /**
  * Without the right to mount, the content of a volume is in the root folder of the container that uses it and moves on
@@ -25,8 +25,10 @@ export class Volumes {
   readonly #volumes: Map<string, Volume>;
 
   constructor(private readonly folder: string) {
-    this.#volumes = new Map(readRecords<Volume>(folder, RECORD).map((volume) => [volume.name, volume]));
-    for (const volume of this.list()) if (volume.movingFrom) this.#arrive(volume);
+    this.#volumes = new Map(
+      readRecordFiles<Volume>(folder, RECORD_FILE).map((volume) => [volume.name, volume]),
+    );
+    for (const volume of this.list()) if (volume.movingFrom) this.#finishMove(volume);
   }
 
   list(): Volume[] {
@@ -35,50 +37,50 @@ export class Volumes {
 
   /** @throws Refusal */
   find(name: string): Volume {
-    const found = this.#volumes.get(name);
-    if (!found) throw notFound(`get ${name}: no such volume`);
-    return found;
+    const existing = this.#volumes.get(name);
+    if (!existing) throw notFound(`get ${name}: no such volume`);
+    return existing;
   }
 
   /** Creates a volume, or returns the existing one of that name. @throws Refusal */
   create(name: string, labels: Record<string, string>): Volume {
-    const found = this.#volumes.get(name);
-    if (found) return found;
-    if (!/^[a-zA-Z0-9][\w.-]*$/.test(name)) throw new Refusal(400, `"${name}" is no name for a volume`);
+    const existing = this.#volumes.get(name);
+    if (existing) return existing;
+    if (!/^[a-zA-Z0-9][\w.-]*$/.test(name)) throw new HttpError(400, `"${name}" is no name for a volume`);
     mkdirSync(join(this.folder, name));
-    return this.#keep({ name, labels, createdAt: Date.now() });
+    return this.#save({ name, labels, createdAt: Date.now() });
   }
 
   /**
    * Moves a volume to its place in a container. A new one takes over what the image has there, unless `keepEmpty` is
    * set.
    */
-  moveTo(name: string, place: string, keepEmpty: boolean): void {
+  moveTo(name: string, mountPath: string, keepEmpty: boolean): void {
     const volume = this.find(name);
-    if (volume.at === place) return;
-    const isNew = !existsSync(this.#contentOf(volume));
-    mkdirSync(place, { recursive: true });
+    if (volume.at === mountPath) return;
+    const isNew = !existsSync(this.#contentPathOf(volume));
+    mkdirSync(mountPath, { recursive: true });
     if (isNew) {
-      if (keepEmpty) rmSync(place, { recursive: true });
-      mkdirSync(place, { recursive: true });
-      this.#keep({ ...volume, at: place });
+      if (keepEmpty) rmSync(mountPath, { recursive: true });
+      mkdirSync(mountPath, { recursive: true });
+      this.#save({ ...volume, at: mountPath });
     } else {
-      this.#move(volume, place);
+      this.#move(volume, mountPath);
     }
     // Leave an empty folder in the container that had the volume.
     if (volume.at) mkdirSync(volume.at, { recursive: true });
   }
 
   /** Gives a container that only reads a snapshot of the volume, made of hard links, which costs nothing either. */
-  copyTo(name: string, place: string): void {
-    const content = this.#contentOf(this.find(name));
-    rmSync(place, { recursive: true, force: true });
-    if (existsSync(content)) execFileSync('cp', ['-al', content, place]);
-    else mkdirSync(place, { recursive: true });
+  copyTo(name: string, mountPath: string): void {
+    const content = this.#contentPathOf(this.find(name));
+    rmSync(mountPath, { recursive: true, force: true });
+    if (existsSync(content)) execFileSync('cp', ['-al', content, mountPath]);
+    else mkdirSync(mountPath, { recursive: true });
   }
 
   /** Moves volumes out of the root folder of a container that is about to be removed. */
-  rescueFrom(root: string): void {
+  moveOutOf(root: string): void {
     for (const volume of this.list().filter(({ at }) => at?.startsWith(`${root}/`)))
       this.#move(volume, undefined);
   }
@@ -92,31 +94,31 @@ export class Volumes {
   }
 
   #move(volume: Volume, at: string | undefined): void {
-    this.#arrive(this.#keep({ ...volume, at, movingFrom: this.#contentOf(volume) }));
+    this.#finishMove(this.#save({ ...volume, at, movingFrom: this.#contentPathOf(volume) }));
   }
 
   /** The last step of a move. It may already have been done by an engine that died before recording it. */
-  #arrive({ movingFrom, ...volume }: Volume): void {
+  #finishMove({ movingFrom, ...volume }: Volume): void {
     if (movingFrom && existsSync(movingFrom)) {
-      rmSync(this.#contentOf(volume), { recursive: true, force: true });
-      renameSync(movingFrom, this.#contentOf(volume));
+      rmSync(this.#contentPathOf(volume), { recursive: true, force: true });
+      renameSync(movingFrom, this.#contentPathOf(volume));
     }
-    this.#keep(volume);
+    this.#save(volume);
   }
 
-  #contentOf({ name, at }: Volume): string {
+  #contentPathOf({ name, at }: Volume): string {
     return at ?? join(this.folder, name, 'content');
   }
 
-  #keep(volume: Volume): Volume {
+  #save(volume: Volume): Volume {
     this.#volumes.set(volume.name, volume);
-    writeRecord(join(this.folder, volume.name, RECORD), volume);
+    writeRecord(join(this.folder, volume.name, RECORD_FILE), volume);
     return volume;
   }
 }
 
 /** The response to `GET /volumes/{name}`. */
-export const inspectVolume = ({ name, labels, createdAt }: Volume) => ({
+export const volumeInspectResponse = ({ name, labels, createdAt }: Volume) => ({
   Name: name,
   Driver: 'local',
   Mountpoint: '',

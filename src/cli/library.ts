@@ -8,16 +8,16 @@ import { deepClone } from './library/messages';
 import type { startTopology as StartTopology, TestTopology } from './library-types';
 
 export const startTopology: typeof StartTopology = async (options = {}) => {
-  const { signal, onStep, ...others } = options;
+  const { signal, onStep, ...topologyOptions } = options;
   // A getter may throw, and a keeper that was never called would not end.
-  const given = deepClone(others);
+  const clonedOptions = deepClone(topologyOptions);
   const keeper = new KeeperProcess(onStep);
   const cancel = (): void => keeper.cancelCreation();
-  const created = keeper.call<TestTopology>('create', given);
+  const creation = keeper.call<TestTopology>('create', clonedOptions);
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel);
   try {
-    return withMethods(await created, keeper);
+    return withMethods(await creation, keeper);
   } catch (error) {
     await keeper.closed();
     throw error;
@@ -32,33 +32,33 @@ function withMethods(properties: TestTopology, keeper: KeeperProcess): TestTopol
     removal ??= keeper.call<void>('remove').finally(() => keeper.closed());
     return removal;
   };
-  const method =
+  const remoteMethod =
     (name: string) =>
     <T>(...args: readonly unknown[]): Promise<T> =>
       removal ? Promise.reject(new Error(`${properties.name} has been removed`)) : keeper.call(name, ...args);
   return {
     ...properties,
-    status: method('status'),
-    failover: method('failover'),
-    kill: method('kill'),
-    pause: method('pause'),
-    unpause: method('unpause'),
-    start: method('start'),
-    stop: method('stop'),
-    restart: method('restart'),
-    partition: method('partition'),
-    heal: method('heal'),
-    reshard: method('reshard'),
-    apply: method('apply'),
-    drill: method('drill'),
-    logs: method('logs'),
-    ready: method('ready'),
+    status: remoteMethod('status'),
+    failover: remoteMethod('failover'),
+    kill: remoteMethod('kill'),
+    pause: remoteMethod('pause'),
+    unpause: remoteMethod('unpause'),
+    start: remoteMethod('start'),
+    stop: remoteMethod('stop'),
+    restart: remoteMethod('restart'),
+    partition: remoteMethod('partition'),
+    heal: remoteMethod('heal'),
+    reshard: remoteMethod('reshard'),
+    apply: remoteMethod('apply'),
+    drill: remoteMethod('drill'),
+    logs: remoteMethod('logs'),
+    ready: remoteMethod('ready'),
     async checkCluster({ accept } = {}) {
       // The test may have changed its directory since the start.
-      const given = { accept: typeof accept === 'string' ? resolve(accept) : accept };
-      const recording = await method('checkCluster')<number>(given);
+      const checkOptions = { accept: typeof accept === 'string' ? resolve(accept) : accept };
+      const recordingId = await remoteMethod('checkCluster')<number>(checkOptions);
       let result: Promise<never> | undefined;
-      return { stop: () => (result ??= method('stopRecording')(recording)) };
+      return { stop: () => (result ??= remoteMethod('stopRecording')(recordingId)) };
     },
     remove,
     [Symbol.asyncDispose]: remove,

@@ -1,13 +1,13 @@
 import { Command, Option } from 'commander';
 import { version } from '../../package.json';
-import { BUILT_IN, SWARM } from '../core/docker/connection/endpoint';
+import { BUILT_IN_SETTING, SWARM_PREFIX } from '../core/docker/connection/endpoint';
 import { explainParserError } from './core/arguments/parser-errors';
-import { formatOverview, HELP } from './core/help';
-import { duration, registryPrefix, withSubcommands } from './core/options';
+import { formatOverview, HELP_CONFIGURATION } from './core/help';
+import { parseDuration, parseRegistryPrefixOption, withSubcommands } from './core/options';
 
 type Feature = readonly [commands: string, load: () => Promise<{ addCommands(program: Command): void }>];
 
-const other =
+const loadFromOtherCommands =
   (name: keyof typeof import('./other-commands') & `${string}Commands`): Feature[1] =>
   async () =>
     (await import('./other-commands'))[name];
@@ -15,29 +15,29 @@ const other =
 /** The file that adds each feature's commands. */
 const FEATURES: readonly Feature[] = [
   ['run', () => import('./topologies/run/run')],
-  ['up down remove-engine', other('lifecycleCommands')],
-  ['apply', other('applyCommands')],
+  ['up down remove-engine', loadFromOtherCommands('lifecycleCommands')],
+  ['apply', loadFromOtherCommands('applyCommands')],
   ['ls', () => import('./topologies/ls')],
   ['status diagnose', () => import('./diagnosis/status')],
-  ['verify repair', other('repairCommands')],
+  ['verify repair', loadFromOtherCommands('repairCommands')],
   ['lint', () => import('./compose/lint')],
-  ['env code', other('connectCommands')],
-  ['cli', other('redisCliCommands')],
-  ['logs', other('logsCommands')],
-  ['start stop restart kill pause unpause', other('nodesCommands')],
-  ['partition heal', other('partitionCommands')],
-  ['lost-writes', other('lostWritesCommands')],
-  ['failover', other('failoverCommands')],
-  ['reshard rebalance', other('migrationCommands')],
-  ['add remove-node', other('scalingCommands')],
-  ['traffic', other('trafficCommands')],
-  ['drill', other('drillCommands')],
-  ['backup backups restore import export-backup remove-backup', other('backupCommands')],
-  ['diff', other('diffCommands')],
-  ['export', other('exportCommands')],
-  ['explain report', other('reportCommands')],
-  ['exercise', other('exerciseCommands')],
-  ['completion', other('completionCommands')],
+  ['env code', loadFromOtherCommands('connectCommands')],
+  ['cli', loadFromOtherCommands('redisCliCommands')],
+  ['logs', loadFromOtherCommands('logsCommands')],
+  ['start stop restart kill pause unpause', loadFromOtherCommands('nodesCommands')],
+  ['partition heal', loadFromOtherCommands('partitionCommands')],
+  ['lost-writes', loadFromOtherCommands('lostWritesCommands')],
+  ['failover', loadFromOtherCommands('failoverCommands')],
+  ['reshard rebalance', loadFromOtherCommands('migrationCommands')],
+  ['add remove-node', loadFromOtherCommands('scalingCommands')],
+  ['traffic', loadFromOtherCommands('trafficCommands')],
+  ['drill', loadFromOtherCommands('drillCommands')],
+  ['backup backups restore import export-backup remove-backup', loadFromOtherCommands('backupCommands')],
+  ['diff', loadFromOtherCommands('diffCommands')],
+  ['export', loadFromOtherCommands('exportCommands')],
+  ['explain report', loadFromOtherCommands('reportCommands')],
+  ['exercise', loadFromOtherCommands('exerciseCommands')],
+  ['completion', loadFromOtherCommands('completionCommands')],
   ['mcp', () => import('./core/mcp')],
 ];
 
@@ -47,14 +47,16 @@ const FEATURES: readonly Feature[] = [
  */
 export async function createProgram(args: readonly string[] = []): Promise<Command> {
   const program = rootCommand();
-  const mentioned = FEATURES.filter(([commands]) => commands.split(' ').some((name) => args.includes(name)));
-  const needsAll = mentioned.length === 0 || args.includes('--candidates');
-  const features = await Promise.all((needsAll ? FEATURES : mentioned).map(([, load]) => load()));
+  const mentionedFeatures = FEATURES.filter(([commands]) =>
+    commands.split(' ').some((name) => args.includes(name)),
+  );
+  const needsAll = mentionedFeatures.length === 0 || args.includes('--candidates');
+  const features = await Promise.all((needsAll ? FEATURES : mentionedFeatures).map(([, load]) => load()));
   for (const { addCommands } of features) addCommands(program);
   for (const command of withSubcommands(program))
     command.configureOutput({ outputError: (message, write) => write(explainParserError(message, command)) });
   // Only now, since commands inherit the configuration when they are added.
-  return program.configureHelp({ ...HELP, formatHelp: formatOverview });
+  return program.configureHelp({ ...HELP_CONFIGURATION, formatHelp: formatOverview });
 }
 
 const rootCommand = (): Command =>
@@ -63,9 +65,13 @@ const rootCommand = (): Command =>
     .version(version)
     .option(
       '--engine <engine>',
-      `Docker context, address, “${BUILT_IN}”, or “${SWARM}” and a context (default: as docker does)`,
+      `Docker context, address, “${BUILT_IN_SETTING}”, or “${SWARM_PREFIX}” and a context (default: as docker does)`,
     )
-    .option('--registry-prefix <host>', 'pull the images of Docker Hub from this mirror', registryPrefix)
+    .option(
+      '--registry-prefix <host>',
+      'pull the images of Docker Hub from this mirror',
+      parseRegistryPrefixOption,
+    )
     .option('--publish-on <address>', 'address on which ports are published (default: 127.0.0.1)')
     .option('--encrypt-network', 'encrypt the traffic between the machines of a Swarm')
     .addOption(
@@ -84,6 +90,6 @@ const rootCommand = (): Command =>
     .option('--complete', 'confirm that a topology that was created elsewhere has no other nodes')
     .option('--json', 'print results as JSON')
     .option('--verbose', 'print every step and the log to standard error')
-    .option('--timeout <duration>', 'give up after this time, such as 90s or 10m', duration)
-    .configureHelp(HELP)
+    .option('--timeout <duration>', 'give up after this time, such as 90s or 10m', parseDuration)
+    .configureHelp(HELP_CONFIGURATION)
     .exitOverride();

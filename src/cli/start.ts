@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { CommanderError } from 'commander';
-import { MISUSED, OK } from './core/exit-codes';
+import { EXIT_OK, EXIT_USAGE_ERROR } from './core/exit-codes';
 import { surviveClosedOutput } from './core/output';
 import { createProgram } from './program';
 import { explainPasswordValue } from './topologies/arguments/password';
@@ -15,22 +15,22 @@ function keepHeapSmall(): void {
   setFlagsFromString('--heap-growing-percent=50');
 }
 
-async function main(given: readonly string[]): Promise<void> {
+async function main(rawArgs: readonly string[]): Promise<void> {
   surviveClosedOutput();
-  const program = await createProgram(given);
-  const args = withProgramSeparator(program, given);
+  const program = await createProgram(rawArgs);
+  const args = withProgramSeparator(program, rawArgs);
   explainPasswordValue(program, args);
   keepHeapSmall();
   await program.parseAsync(args, { from: 'user' });
 }
 
 /** Runs a command, and ends the process. */
-export const start = (given: readonly string[]): Promise<unknown> =>
-  main(given)
+export const runCli = (rawArgs: readonly string[]): Promise<unknown> =>
+  main(rawArgs)
     .catch((error: unknown) => {
       // Commander has printed what is wrong, or the help that was asked for.
       if (!(error instanceof CommanderError)) throw error;
-      process.exitCode = error.exitCode === 0 ? OK : MISUSED;
+      process.exitCode = error.exitCode === 0 ? EXIT_OK : EXIT_USAGE_ERROR;
     })
     // A connection that a hanging server keeps open must not keep a CI job waiting. What could not be written is an event
     // that follows the callback.

@@ -1,19 +1,22 @@
 /** The files that a Dockerfile copies into an image. `up` overlooks their changes unless it is told to build. */
-import { keptInVolume, mountAt as presentMountAt } from '../core/model/config/data-files';
-import { isBelow, type Mount } from '../core/model/observed/evidence';
+import { describeCopyInVolume, findMountOf as presentMountAt } from '../core/model/config/data-files';
+import { type ContainerMount, isWithinPath } from '../core/model/observed/evidence';
 import { type Text, text } from '../core/model/text';
-import { baseName } from '../core/startup/container';
-import { inContainer, mountAt } from './read/container-files';
-import { imageInFiles } from './read/dockerfile';
-import type { Machine, Service } from './read/model';
-import type { Member, Setup } from './setup';
+import { containerBaseName } from '../core/startup/container';
+import { containerFileName, serviceMountAt } from './read/container-files';
+import { declaredImageOf } from './read/dockerfile';
+import type { ComposeMachine, ComposeService } from './read/model';
+import type { ComposeMember, ComposeSetup } from './setup';
 
-export const slashed = (path: string): string => path.replaceAll('\\', '/');
+export const toForwardSlashes = (path: string): string => path.replaceAll('\\', '/');
 
 /** What the Dockerfile copies from its context: paths on the machine, each with its place in the image. */
-function copiesOf(service: Service, machine: Machine): { from: string; to: string; isIntoFolder: boolean }[] {
+function dockerfileCopiesOf(
+  service: ComposeService,
+  machine: ComposeMachine,
+): { from: string; to: string; isIntoFolder: boolean }[] {
   const { build } = service;
-  return (build ? imageInFiles(service, machine).steps : []).flatMap((step) =>
+  return (build ? declaredImageOf(service, machine).steps : []).flatMap((step) =>
     step.kind === 'copy'
       ? (step.from ?? []).map((one) => ({ ...step, from: machine.resolve(build?.context ?? '', `./${one}`) }))
       : [],
@@ -21,45 +24,50 @@ function copiesOf(service: Service, machine: Machine): { from: string; to: strin
 }
 
 /** Where a service's image has a file of the machine; undefined if it has not, or if a mounted file hides it. */
-function pathInImage(service: Service, file: string, machine: Machine): string | undefined {
-  const copy = copiesOf(service, machine).findLast(({ from }) => isBelow(slashed(file), slashed(from)));
+function pathInImage(service: ComposeService, file: string, machine: ComposeMachine): string | undefined {
+  const copy = dockerfileCopiesOf(service, machine).findLast(({ from }) =>
+    isWithinPath(toForwardSlashes(file), toForwardSlashes(from)),
+  );
   if (!copy) return undefined;
-  const below =
-    slashed(file).slice(copy.from.length) || (copy.isIntoFolder ? `/${baseName(slashed(file))}` : '');
-  const path = `${copy.to}${below}`.replace('//', '/');
-  return mountAt(service, path)?.kind === 'bind' ? undefined : path;
+  const relativePath =
+    toForwardSlashes(file).slice(copy.from.length) ||
+    (copy.isIntoFolder ? `/${containerBaseName(toForwardSlashes(file))}` : '');
+  const path = `${copy.to}${relativePath}`.replace('//', '/');
+  return serviceMountAt(service, path)?.kind === 'bind' ? undefined : path;
 }
 
 /** The volume in which a server's present container has its configuration file. */
-export function volumeOfFile({ start, node }: Member): Mount | undefined {
+export function configFileVolume({ start, node }: ComposeMember): ContainerMount | undefined {
   const path = start.kind === 'server' ? start.file?.path : undefined;
   const mount = path ? presentMountAt(path, node?.evidence?.container?.mounts ?? []) : undefined;
   return mount?.type === 'volume' ? mount : undefined;
 }
 
-const BUILD = 'docker compose up -d --build';
+const BUILD_COMMAND = 'docker compose up -d --build';
 
 /** What else it takes until an edit of a file reaches a service's next container. */
-export function afterEditOf(file: string, member: Member, machine: Machine): Text[] {
+export function describeStepsAfterEdit(file: string, member: ComposeMember, machine: ComposeMachine): Text[] {
   const { service, start } = member;
   const isInContainer = file.startsWith('container:');
   const isBuilt = isInContainer
     ? file.startsWith('container:image_') && service.build !== undefined
     : pathInImage(service, file, machine) !== undefined;
   const path = start.kind === 'server' ? start.file?.path : undefined;
-  const volume = isBuilt || isInContainer ? volumeOfFile(member) : undefined;
+  const volume = isBuilt || isInContainer ? configFileVolume(member) : undefined;
   return [
-    ...(isBuilt ? [text('that file is built into the image, so start with “{0}” afterwards', BUILD)] : []),
-    ...(path && volume ? [keptInVolume(path, volume)] : []),
+    ...(isBuilt
+      ? [text('that file is built into the image, so start with “{0}” afterwards', BUILD_COMMAND)]
+      : []),
+    ...(path && volume ? [describeCopyInVolume(path, volume)] : []),
   ];
 }
 
 /** The files from which a server's settings come, and those that the Dockerfile names one by one, such as scripts. */
-function filesOf({ service, start }: Member, machine: Machine): Set<string> {
+function sourceFilesOf({ service, start }: ComposeMember, machine: ComposeMachine): Set<string> {
   const words = start.kind === 'server' ? start.directives.flatMap((one) => one.words) : [];
   return new Set([
     ...words.flatMap(({ chars }) => chars[0]?.spans ?? []).map(({ file }) => file),
-    ...copiesOf(service, machine).map(({ from }) => from),
+    ...dockerfileCopiesOf(service, machine).map(({ from }) => from),
   ]);
 }
 
@@ -67,7 +75,7 @@ function filesOf({ service, start }: Member, machine: Machine): Set<string> {
  * Says which files of the nodes are newer than their images. A checkout also makes a file newer, so the content decides
  * where the container still has it as the image does.
  */
-export function pendingBuilds({ members, machine }: Setup): Text[] {
+export function describePendingBuilds({ members, machine }: ComposeSetup): Text[] {
   const pending = members.flatMap((member) => {
     const { service, container, node } = member;
     if (!node || !service.build || container?.builtAt === undefined) return [];
@@ -76,18 +84,18 @@ export function pendingBuilds({ members, machine }: Setup): Text[] {
       const path = pathInImage(service, file, machine);
       if (path === undefined || machine.modifiedAt(file) <= builtAt) return false;
       const content = machine.read(file);
-      return content !== undefined && content !== machine.read(inContainer(`image_${id}`, path));
+      return content !== undefined && content !== machine.read(containerFileName(`image_${id}`, path));
     };
-    return [...filesOf(member, machine)].filter(isPending).map((file) => ({ service, file }));
+    return [...sourceFilesOf(member, machine)].filter(isPending).map((file) => ({ service, file }));
   });
-  const listed = (names: readonly string[]): string => [...new Set(names)].join(', ');
+  const joinDistinct = (names: readonly string[]): string => [...new Set(names)].join(', ');
   if (pending.length === 0) return [];
   return [
     text(
       'The image of {0} is older than {1}, and a plain “up” does not build it again. Use “{2}”.',
-      listed(pending.map(({ service }) => service.name)),
-      listed(pending.map(({ file }) => machine.nameOf(file))),
-      BUILD,
+      joinDistinct(pending.map(({ service }) => service.name)),
+      joinDistinct(pending.map(({ file }) => machine.displayNameOf(file))),
+      BUILD_COMMAND,
     ),
   ];
 }

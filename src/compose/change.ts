@@ -1,11 +1,11 @@
 import type { Text } from '../core/model/text';
-import type { Span, Traced } from '../core/startup/traced';
-import type { Service, ServicePort } from './read/model';
-import type { Plain } from './read/yaml-tree';
-import type { Member } from './setup';
+import type { SourceSpan, TracedText } from '../core/startup/traced';
+import type { ComposeService, ServicePort } from './read/model';
+import type { PlainYaml } from './read/yaml-tree';
+import type { ComposeMember } from './setup';
 
 /** A password, with the ways in which the user's files can refer to it. It is never shown. */
-export interface Secret {
+export interface ComposeSecret {
   readonly value: string;
   /** How the files can spell the password, such as `${REDIS_PASSWORD}`, the best form first. */
   readonly forms: readonly string[];
@@ -13,13 +13,13 @@ export interface Secret {
   readonly variable: string | undefined;
 }
 
-export type Value = string | Secret;
+export type SettingValue = string | ComposeSecret;
 
-export const plainValue = (value: Value): string => (typeof value === 'string' ? value : value.value);
+export const revealValue = (value: SettingValue): string => (typeof value === 'string' ? value : value.value);
 
 /** What to change about a service, wherever and however that is written. */
-export type Change = {
-  readonly service: Service;
+export type ServiceChange = {
+  readonly service: ComposeService;
   /** Set if the change is only described, with what else the user has to do. */
   readonly isForUser?: Text | undefined;
   /** Set if the service then starts what its owner has written for it, which may change any of its settings. */
@@ -29,13 +29,18 @@ export type Change = {
   {
       readonly kind: 'setting';
       readonly name: string;
-      readonly values: readonly Value[] | undefined;
+      readonly values: readonly SettingValue[] | undefined;
       /** The present first value, if it is a host name that no service can find. All its uses may then change with it. */
       readonly deadHost?: string | undefined;
     }
-  | { readonly kind: 'variable'; readonly name: string; readonly value: Value | undefined }
+  | { readonly kind: 'variable'; readonly name: string; readonly value: SettingValue | undefined }
   /** A key of the service or, if `isTop`, of its project. */
-  | { readonly kind: 'key'; readonly path: readonly string[]; readonly value: Plain; readonly isTop?: true }
+  | {
+      readonly kind: 'key';
+      readonly path: readonly string[];
+      readonly value: PlainYaml;
+      readonly isTop?: true;
+    }
   /** Adds an item to its volumes, networks or ports. */
   | { readonly kind: 'item'; readonly key: string; readonly value: string }
   /** Publishes a port on 127.0.0.1 only. */
@@ -43,16 +48,20 @@ export type Change = {
   /** Adds a word to `redis-cli --cluster create`, or replaces one. */
   | { readonly kind: 'argument'; readonly value: string; readonly replaces?: string }
   /** Gives it the image `value`, by replacing a part of the present name with `text`. The rest keeps its variables. */
-  | { readonly kind: 'image'; readonly value: string; readonly chars: Traced; readonly text: string }
+  | { readonly kind: 'image'; readonly value: string; readonly chars: TracedText; readonly text: string }
   /** Lets a sentinel run on a copy of its file. */
   | { readonly kind: 'copyFile' }
   /** Replaces text. It is kept only if its problem is gone afterwards. */
-  | { readonly kind: 'rewrite'; readonly span: Span; readonly text: string; readonly said: Text }
+  | { readonly kind: 'rewrite'; readonly span: SourceSpan; readonly text: string; readonly said: Text }
 );
 
-export type SettingChange = Extract<Change, { kind: 'setting' }>;
+export type ServiceSettingChange = Extract<ServiceChange, { kind: 'setting' }>;
 
-export const changeSetting = ({ service }: Member, name: string, values?: readonly Value[]): Change => ({
+export const changeSetting = (
+  { service }: ComposeMember,
+  name: string,
+  values?: readonly SettingValue[],
+): ServiceChange => ({
   kind: 'setting',
   service,
   name,
@@ -60,11 +69,16 @@ export const changeSetting = ({ service }: Member, name: string, values?: readon
 });
 
 /** Replaces text in a file. That may change all that the service starts. */
-export const rewrite = ({ service }: Member, span: Span, text: string, said: Text): Change => ({
+export const rewriteChange = (
+  { service }: ComposeMember,
+  span: SourceSpan,
+  text: string,
+  description: Text,
+): ServiceChange => ({
   kind: 'rewrite',
   service,
   span,
   text,
-  said,
+  said: description,
   replacesStart: true,
 });

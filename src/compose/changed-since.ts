@@ -1,44 +1,59 @@
 /** Tells the user's own changes, which the containers have not seen yet, from faults. */
 
-import { assignmentIn } from '../core/startup/container';
+import { parseAssignment } from '../core/startup/container';
 import { plainWord, spansOf } from '../core/startup/traced';
-import type { Problem } from './checks/check-context';
-import type { Service } from './read/model';
-import { readServiceStart, type ServerStart, type ServiceStart, settingOf } from './read/service-start';
-import { type Member, masterNames, memberOf, type ServerMember, type Setup } from './setup';
+import type { ComposeProblem } from './checks/check-context';
+import type { ComposeService } from './read/model';
+import {
+  type ComposeServerStart,
+  effectiveSetting,
+  readServiceStart,
+  type ServiceStart,
+} from './read/service-start';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  findMember,
+  monitoredMasterNames,
+  type ServerMember,
+} from './setup';
 
-export type Difference =
+export type UnappliedEdit =
   | { readonly kind: 'edited'; readonly file: string }
   /** The container got another value for a variable that no file defines. */
   | { readonly kind: 'shell'; readonly variable: string };
 
 /** What a container was created to start. */
-function createdStart({ service, container, node }: Member, { machine }: Setup): ServiceStart | undefined {
+function readCreatedStart(
+  { service, container, node }: ComposeMember,
+  { machine }: ComposeSetup,
+): ServiceStart | undefined {
   if (!container) return undefined;
   const { entrypoint, cmd, env } = container.created;
-  const created: Service = {
+  const createdService: ComposeService = {
     ...service,
     entrypoint: entrypoint.map(plainWord),
     command: cmd.map(plainWord),
-    environment: new Map(env.map(assignmentIn)),
+    environment: new Map(env.map(parseAssignment)),
   };
-  const facts = {
+  const containerFacts = {
     image: container.image,
     containerId: container.id,
-    masterName: node && masterNames(node)[0],
+    masterName: node && monitoredMasterNames(node)[0],
   };
-  return readServiceStart(created, facts, machine);
+  return readServiceStart(createdService, containerFacts, machine);
 }
 
 /** Whether a member's container was created from the definition that it has now, and has read its files as they are now. */
-export function isAsStarted(member: ServerMember, setup: Setup): boolean {
-  const created = createdStart(member, setup);
-  const valuesOf = ({ directives, file }: ServerStart): string =>
+export function isUnchangedSinceStart(member: ServerMember, setup: ComposeSetup): boolean {
+  const originalStart = readCreatedStart(member, setup);
+  const fingerprintOf = ({ directives, file }: ComposeServerStart): string =>
     JSON.stringify([file?.path, directives.map(({ words }) => words.map(({ value }) => value))]);
-  if (created?.kind !== 'server' || valuesOf(created) !== valuesOf(member.start)) return false;
+  if (originalStart?.kind !== 'server' || fingerprintOf(originalStart) !== fingerprintOf(member.start))
+    return false;
   // The container's own command has no position in any file, so only mounted files and scripts are found here.
   const files = new Set(
-    created.directives
+    originalStart.directives
       .flatMap(({ words }) => words.flatMap(({ chars }) => chars[0]?.spans ?? []))
       .map(({ file }) => file),
   );
@@ -46,26 +61,30 @@ export function isAsStarted(member: ServerMember, setup: Setup): boolean {
 }
 
 /** How the settings that a problem is about differ from those with which their containers were started. */
-export function differenceIn(problem: Problem, setup: Setup): Difference | undefined {
+export function findUnappliedEdit(problem: ComposeProblem, setup: ComposeSetup): UnappliedEdit | undefined {
   for (const { service, name } of problem.changes.filter((one) => one.kind === 'setting')) {
-    const member = memberOf(setup, service);
+    const member = findMember(setup, service);
     if (member?.start.kind !== 'server') continue;
-    const created = createdStart(member, setup);
-    const written = settingOf(member.start, name);
-    const chars = written?.values.flatMap((word) => word.chars) ?? [];
-    if (created?.kind === 'server' && settingOf(created, name)?.text !== written?.text) {
-      const variable = chars.find(({ unset }) => unset)?.unset ?? unsetIn(member);
-      const file = (written?.values.flatMap((word) => spansOf(word.chars)).at(-1) ?? service.span).file;
+    const originalStart = readCreatedStart(member, setup);
+    const writtenSetting = effectiveSetting(member.start, name);
+    const chars = writtenSetting?.values.flatMap((word) => word.chars) ?? [];
+    if (
+      originalStart?.kind === 'server' &&
+      effectiveSetting(originalStart, name)?.text !== writtenSetting?.text
+    ) {
+      const variable = chars.find(({ unset }) => unset)?.unset ?? findUnsetVariable(member);
+      const file = (writtenSetting?.values.flatMap((word) => spansOf(word.chars)).at(-1) ?? service.span)
+        .file;
       return variable ? { kind: 'shell', variable } : { kind: 'edited', file };
     }
-    const { origin } = written ?? member.start.directives[0] ?? {};
+    const { origin } = writtenSetting ?? member.start.directives[0] ?? {};
     const { file, scalar } = (origin?.kind === 'line' && origin.chars[0]?.spans[0]) || {};
     // A file that the server has rewritten itself, as with CONFIG REWRITE, is no edit by the user.
-    const isByServer = member.start.file?.isSaved && !problem.isDifference;
+    const isRewrittenByServer = member.start.file?.isSaved && !problem.isRuntimeDifference;
     if (
       file &&
       !scalar &&
-      !isByServer &&
+      !isRewrittenByServer &&
       setup.machine.modifiedAt(file) > (member.container?.startedAt ?? Number.POSITIVE_INFINITY)
     )
       return { kind: 'edited', file };
@@ -74,7 +93,7 @@ export function differenceIn(problem: Problem, setup: Setup): Difference | undef
 }
 
 /** A variable that is empty now, and so leaves no word of a setting. */
-const unsetIn = ({ service }: Member): string | undefined =>
+const findUnsetVariable = ({ service }: ComposeMember): string | undefined =>
   [
     ...(service.command ?? []).flatMap(({ chars }) => chars),
     ...[...service.environment.values()].flat(),

@@ -1,142 +1,164 @@
 /** Cures one problem after another in copies of the files, and checks them again after each. */
 import { render, type Text, text } from '../core/model/text';
-import { keyOf, type Problem } from './checks/check-context';
+import { type ComposeProblem, problemKey } from './checks/check-context';
 import type { StartCheck } from './checks/check-start';
-import { type Draft, Editor } from './edit/apply-changes';
+import { DraftEditor, type PatchDraft } from './edit/apply-changes';
 import type { LintRule } from './rules';
-import { nameOf, type Setup, type SetupSources } from './setup';
+import { type ComposeSetup, type ComposeSources, serviceNameOf } from './setup';
 
-export interface Cured {
-  readonly draft: Draft;
+export interface FixResult {
+  readonly draft: PatchDraft;
   readonly check: StartCheck;
   /** The problems that were cured, including those that only an earlier change has brought to light. */
-  readonly solved: readonly Problem[];
+  readonly fixedProblems: readonly ComposeProblem[];
   /** By problem: the harm that its changes would have done, and for which they were not made. */
   readonly harms: ReadonlyMap<string, Text>;
   /** By problem: any other reason why its changes were not made. It completes “because …”. */
   readonly obstacles: ReadonlyMap<string, Text>;
   /** The files that an edit would have needed, but that may not be written. */
-  readonly refused: ReadonlySet<string>;
+  readonly unwritableFiles: ReadonlySet<string>;
 }
 
 /** One change may uncover the next, but not without end. */
-const MAX_STEPS = 200;
+const MAX_FIX_ATTEMPTS = 200;
 
-const attemptOf = (problem: Problem): string =>
-  `${keyOf(problem)} ${JSON.stringify(problem.changes.map(({ service, ...rest }) => ('port' in rest ? rest.kind : rest)))}`;
+const attemptKey = (problem: ComposeProblem): string =>
+  `${problemKey(problem)} ${JSON.stringify(problem.changes.map(({ service, ...rest }) => ('port' in rest ? rest.kind : rest)))}`;
 
-const countOf = (problem: Problem, { problems }: StartCheck): number =>
-  problems.filter((one) => keyOf(one) === keyOf(problem)).length;
+const countOccurrences = (problem: ComposeProblem, { problems }: StartCheck): number =>
+  problems.filter((one) => problemKey(one) === problemKey(problem)).length;
 
-export const canBePatched = ({ changes }: Problem): boolean =>
+export const canBePatched = ({ changes }: ComposeProblem): boolean =>
   changes.length > 0 && !changes.some(({ isForUser }) => isForUser);
 
-export interface Treatment {
-  readonly checked: (setup: Setup) => StartCheck;
+export interface FixOptions {
+  readonly checkSetup: (setup: ComposeSetup) => StartCheck;
   /** False for the problems that are to be left alone. */
-  readonly mayCure: (problem: Problem) => boolean;
+  readonly mayFix: (problem: ComposeProblem) => boolean;
   /** Why the files must not become a draft. */
-  readonly objection?: (draft: Draft) => Text | undefined;
+  readonly findObjection?: (draft: PatchDraft) => Text | undefined;
   /** Whether the problems of one rule are first tried at once, which spares a check for each. */
   readonly inBatches?: boolean;
   /** Set to learn only whether anything can be cured. */
-  readonly stopsAtFirst?: boolean | undefined;
+  readonly stopsAtFirstFix?: boolean | undefined;
 }
 
-export function cure(
-  sources: SetupSources,
-  setup: Setup,
-  before: StartCheck,
-  { checked, mayCure, objection, inBatches, stopsAtFirst }: Treatment,
-): Cured {
-  const editor = new Editor(sources);
-  let draft: Draft = { setup, files: new Map() };
-  let check = before;
-  const solved: Problem[] = [];
+export function fixProblems(
+  sources: ComposeSources,
+  setup: ComposeSetup,
+  initialCheck: StartCheck,
+  { checkSetup, mayFix, findObjection, inBatches, stopsAtFirstFix }: FixOptions,
+): FixResult {
+  const editor = new DraftEditor(sources);
+  let draft: PatchDraft = { setup, files: new Map() };
+  let check = initialCheck;
+  const fixedProblems: ComposeProblem[] = [];
   const harms = new Map<string, Text>();
   const obstacles = new Map<string, Text>();
-  const unbatched = new Set<LintRule>();
-  const tried = new Set<string>();
-  const keep = (cured: readonly Problem[], changed: Draft, after: StartCheck): void => {
-    const left = new Set(after.problems.map(keyOf));
-    solved.push(...check.problems.filter((one) => cured.includes(one) || !left.has(keyOf(one))));
-    for (const one of cured) tried.add(attemptOf(one));
-    draft = changed;
-    check = after;
+  const unbatchableRules = new Set<LintRule>();
+  const attemptKeys = new Set<string>();
+  const acceptDraft = (
+    targetProblems: readonly ComposeProblem[],
+    changedDraft: PatchDraft,
+    checkAfter: StartCheck,
+  ): void => {
+    const remainingKeys = new Set(checkAfter.problems.map(problemKey));
+    fixedProblems.push(
+      ...check.problems.filter((one) => targetProblems.includes(one) || !remainingKeys.has(problemKey(one))),
+    );
+    for (const problem of targetProblems) attemptKeys.add(attemptKey(problem));
+    draft = changedDraft;
+    check = checkAfter;
   };
-  for (let step = 0; step < MAX_STEPS; step++) {
-    const wanted = check.problems.filter((one) => canBePatched(one) && mayCure(one));
-    const open = wanted.filter((one) => !tried.has(attemptOf(one)));
-    const [next] = open;
-    if (!next) break;
-    const planned = wanted.flatMap(({ changes }) => changes);
-    const batch = inBatches && !unbatched.has(next.rule) ? batchOf(next, open) : [];
+  for (let step = 0; step < MAX_FIX_ATTEMPTS; step++) {
+    const fixable = check.problems.filter((one) => canBePatched(one) && mayFix(one));
+    const untried = fixable.filter((one) => !attemptKeys.has(attemptKey(one)));
+    const [nextProblem] = untried;
+    if (!nextProblem) break;
+    const plannedChanges = fixable.flatMap(({ changes }) => changes);
+    const batch = inBatches && !unbatchableRules.has(nextProblem.rule) ? batchOf(nextProblem, untried) : [];
     if (batch.length > 1) {
-      const all = editor.apply(
+      const batchDraft = editor.apply(
         draft,
         batch.flatMap(({ changes }) => changes),
-        planned,
+        plannedChanges,
       );
-      const after = all && !objection?.(all) ? checked(all.setup) : undefined;
-      if (all && after && batch.every((one) => countOf(one, after) === 0 && !harmOf(one, check, after))) {
-        keep(batch, all, after);
+      const checkAfter =
+        batchDraft && !findObjection?.(batchDraft) ? checkSetup(batchDraft.setup) : undefined;
+      if (
+        batchDraft &&
+        checkAfter &&
+        batch.every((one) => countOccurrences(one, checkAfter) === 0 && !findHarm(one, check, checkAfter))
+      ) {
+        acceptDraft(batch, batchDraft, checkAfter);
         continue;
       }
-      unbatched.add(next.rule);
+      unbatchableRules.add(nextProblem.rule);
     }
-    tried.add(attemptOf(next));
-    const changed = editor.apply(draft, next.changes, planned);
-    const obstacle = changed ? objection?.(changed) : editor.obstacle;
-    obstacles.set(keyOf(next), obstacle ?? text('no edit was found that cures it in this form'));
-    if (!changed || obstacle) continue;
-    const after = withoutOwnDifferences(checked(changed.setup), before);
+    attemptKeys.add(attemptKey(nextProblem));
+    const changedDraft = editor.apply(draft, nextProblem.changes, plannedChanges);
+    const obstacle = changedDraft ? findObjection?.(changedDraft) : editor.obstacle;
+    obstacles.set(problemKey(nextProblem), obstacle ?? text('no edit was found that cures it in this form'));
+    if (!changedDraft || obstacle) continue;
+    const after = withoutPatchDifferences(checkSetup(changedDraft.setup), initialCheck);
 
     if (
-      next.changes.some(({ replacesStart }) => replacesStart) &&
-      countOf(next, after) >= countOf(next, check)
+      nextProblem.changes.some(({ replacesStart }) => replacesStart) &&
+      countOccurrences(nextProblem, after) >= countOccurrences(nextProblem, check)
     )
       continue;
-    const harm = harmOf(next, check, after);
+    const harm = findHarm(nextProblem, check, after);
     if (harm) {
-      harms.set(keyOf(next), harm);
+      harms.set(problemKey(nextProblem), harm);
       continue;
     }
-    keep([next], changed, after);
-    if (stopsAtFirst) break;
+    acceptDraft([nextProblem], changedDraft, after);
+    if (stopsAtFirstFix) break;
   }
-  return { draft, check, solved, harms, obstacles, refused: editor.refused };
+  return { draft, check, fixedProblems, harms, obstacles, unwritableFiles: editor.unwritableFiles };
 }
 
 /** The problems of one rule that come first for their services. The cure of an earlier one may make a later one needless. */
-const batchOf = ({ rule }: Problem, open: readonly Problem[]): Problem[] =>
-  open.filter(
-    (one) =>
-      one.rule === rule &&
-      open.find(({ member }) => member === one.member)?.rule === rule &&
-      !one.changes.some(({ replacesStart }) => replacesStart),
+const batchOf = ({ rule }: ComposeProblem, untried: readonly ComposeProblem[]): ComposeProblem[] =>
+  untried.filter(
+    (problem) =>
+      problem.rule === rule &&
+      untried.find(({ member }) => member === problem.member)?.rule === rule &&
+      !problem.changes.some(({ replacesStart }) => replacesStart),
   );
 
 /** Connecting a replica, for instance, must not make it lose data. And no mere warning is worth a new error. */
-function harmOf({ changes, isUncertain }: Problem, before: StartCheck, after: StartCheck): Text | undefined {
+function findHarm(
+  { changes, isUncertain }: ComposeProblem,
+  checkBefore: StartCheck,
+  checkAfter: StartCheck,
+): Text | undefined {
   // A change with `replacesStart` only activates what the owner has written, so new problems are not its fault.
   if (changes.some(({ replacesStart }) => replacesStart)) return undefined;
-  const known = new Set(before.harms.map(keyOf));
-  const old = new Set(before.problems.map(({ rule, member }) => `${rule} ${nameOf(member)}`));
-  const error = after.problems.find(
-    (one) => !one.isUncertain && !canBePatched(one) && !old.has(`${one.rule} ${nameOf(one.member)}`),
+  const knownHarms = new Set(checkBefore.harms.map(problemKey));
+  const knownProblems = new Set(
+    checkBefore.problems.map(({ rule, member }) => `${rule} ${serviceNameOf(member)}`),
   );
-  const harm = after.harms.find((one) => !known.has(keyOf(one))) ?? (isUncertain ? error : undefined);
-  return harm?.what(nameOf(harm.member));
+  const newError = checkAfter.problems.find(
+    (one) =>
+      !one.isUncertain &&
+      !canBePatched(one) &&
+      !knownProblems.has(`${one.rule} ${serviceNameOf(one.member)}`),
+  );
+  const harm =
+    checkAfter.harms.find((one) => !knownHarms.has(problemKey(one))) ?? (isUncertain ? newError : undefined);
+  return harm?.what(serviceNameOf(harm.member));
 }
 
 /** Where the patch has made the files differ from the running servers, it has done so on purpose. */
-function withoutOwnDifferences(check: StartCheck, before: StartCheck): StartCheck {
-  const known = new Set(before.problems.map(keyOf));
-  const isOwn = (one: Problem): boolean => one.isDifference === true && !one.causes && !known.has(keyOf(one));
-  const asked = new Set(before.differences.map((one) => render(one)));
+function withoutPatchDifferences(check: StartCheck, initialCheck: StartCheck): StartCheck {
+  const knownProblems = new Set(initialCheck.problems.map(problemKey));
+  const isCausedByPatch = (one: ComposeProblem): boolean =>
+    one.isRuntimeDifference === true && !one.causes && !knownProblems.has(problemKey(one));
+  const knownDifferences = new Set(initialCheck.differences.map((one) => render(one)));
   return {
     ...check,
-    problems: check.problems.filter((one) => !isOwn(one)),
-    differences: check.differences.filter((one) => asked.has(render(one))),
+    problems: check.problems.filter((one) => !isCausedByPatch(one)),
+    differences: check.differences.filter((one) => knownDifferences.has(render(one))),
   };
 }

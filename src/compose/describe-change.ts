@@ -1,222 +1,249 @@
 import { isSecretName } from '../core/model/mask';
 import { type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/collections';
-import { placeOf, type Span, spanOf, spansOf, textOf, type Word } from '../core/startup/traced';
-import { type Change, plainValue, type SettingChange, type Value } from './change';
-import { stepsFor } from './edit/apply-changes';
-import { writableFilePath } from './edit/edit-candidates';
+import { filePositionOf, type SourceSpan, spanOf, spansOf, textOf, type Word } from '../core/startup/traced';
+import { revealValue, type ServiceChange, type ServiceSettingChange, type SettingValue } from './change';
+import { expandChange } from './edit/apply-changes';
+import { sentinelCopyPath } from './edit/edit-candidates';
 import { imageVariablesFor } from './edit/image-variables';
-import { inFlow, nested } from './edit/yaml-edit';
-import type { Service } from './read/model';
-import { type ServerStart, settingOf } from './read/service-start';
-import type { Plain } from './read/yaml-tree';
-import { isSame, type Member, memberOf, membersBy, type Setup } from './setup';
+import { nestAtPath, toFlowYaml } from './edit/yaml-edit';
+import type { ComposeService } from './read/model';
+import { type ComposeServerStart, effectiveSetting } from './read/service-start';
+import type { PlainYaml } from './read/yaml-tree';
+import { type ComposeMember, type ComposeSetup, findMember, indexMembersBy, isSameService } from './setup';
 
-const HIDDEN = '<password>';
+const PASSWORD_MASK = '<password>';
 
-const shown = (value: Value): string =>
-  typeof value === 'string' ? value : value.variable ? `\${${value.variable}}` : HIDDEN;
+const formatValue = (value: SettingValue): string =>
+  typeof value === 'string' ? value : value.variable ? `\${${value.variable}}` : PASSWORD_MASK;
 
-const shownSetting = (name: string, values: readonly Value[]): string =>
-  [name, ...values.map((value) => shown(value) || '""')].join(' ');
+const formatSetting = (name: string, values: readonly SettingValue[]): string =>
+  [name, ...values.map((value) => formatValue(value) || '""')].join(' ');
 
 /** A value for a Compose file, in which passwords appear only by their variables. */
-const withoutLiterals = (value: Plain): Plain =>
+const maskLiteralPasswords = (value: PlainYaml): PlainYaml =>
   JSON.parse(
-    JSON.stringify(value, (key, one) => (isSecretName(key) && !/^\$\{?\w+\}?$/.test(one) ? HIDDEN : one)),
+    JSON.stringify(value, (key, one) =>
+      isSecretName(key) && !/^\$\{?\w+\}?$/.test(one) ? PASSWORD_MASK : one,
+    ),
   );
 
-const lastLineOf = ({ directives }: ServerStart): Span | undefined =>
-  directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.outer;
+const lastFileLineSpan = ({ directives }: ComposeServerStart): SourceSpan | undefined =>
+  directives.findLast(({ origin }) => origin.kind === 'line')?.words[0]?.outerSpan;
 
 /** Where a setting is written, or would be added. */
-const placeFor = (start: ServerStart, name: string): Span | undefined =>
-  settingOf(start, name)?.span ?? lastLineOf(start) ?? start.command?.at(-1)?.outer;
+const spanForSetting = (start: ComposeServerStart, name: string): SourceSpan | undefined =>
+  effectiveSetting(start, name)?.span ?? lastFileLineSpan(start) ?? start.command?.at(-1)?.outerSpan;
 
-const wordsOf = ({ start }: Member): Word[] =>
+const wordsOf = ({ start }: ComposeMember): Word[] =>
   start.kind === 'server'
     ? [...start.directives.flatMap(({ words }) => words), ...(start.command ?? [])]
     : [];
 
 /** The pieces of 256 characters that a span touches. Spans that overlap have one in common. */
-const blocksOf = ({ file, start, end }: Span): string[] =>
+const blocksOf = ({ file, start, end }: SourceSpan): string[] =>
   Array.from({ length: (end >> 8) - (start >> 8) + 1 }, (_, i) => `${file} ${(start >> 8) + i}`);
 
-const membersIn = membersBy((member) =>
-  wordsOf(member).flatMap(({ outer }) => (outer ? blocksOf(outer) : [])),
+const membersInBlock = indexMembersBy((member) =>
+  wordsOf(member).flatMap(({ outerSpan }) => (outerSpan ? blocksOf(outerSpan) : [])),
 );
 
 /** Whether an edit of that place would also reach a server that is not to get the same change. */
-function isShared(change: SettingChange, span: Span, all: readonly Change[], setup: Setup): boolean {
-  const valuesOf = (one: SettingChange) => JSON.stringify(one.values?.map(plainValue));
-  const getsTheSame = (service: Service): boolean =>
-    all.some(
-      (one) =>
-        one.kind === 'setting' &&
-        isSame(one.service, service) &&
-        one.name === change.name &&
-        valuesOf(one) === valuesOf(change),
+function isSpanShared(
+  change: ServiceSettingChange,
+  span: SourceSpan,
+  allChanges: readonly ServiceChange[],
+  setup: ComposeSetup,
+): boolean {
+  const valuesOf = (one: ServiceSettingChange) => JSON.stringify(one.values?.map(revealValue));
+  const getsSameChange = (service: ComposeService): boolean =>
+    allChanges.some(
+      (otherChange) =>
+        otherChange.kind === 'setting' &&
+        isSameService(otherChange.service, service) &&
+        otherChange.name === change.name &&
+        valuesOf(otherChange) === valuesOf(change),
     );
-  const isHere = ({ outer }: Word): boolean =>
-    outer?.file === span.file && outer.start <= span.end && span.start <= outer.end;
+  const overlapsSpan = ({ outerSpan }: Word): boolean =>
+    outerSpan?.file === span.file && outerSpan.start <= span.end && span.start <= outerSpan.end;
   return blocksOf(span)
-    .flatMap((block) => membersIn(setup, block))
-    .some((member) => wordsOf(member).some(isHere) && !getsTheSame(member.service));
+    .flatMap((block) => membersInBlock(setup, block))
+    .some((member) => wordsOf(member).some(overlapsSpan) && !getsSameChange(member.service));
 }
 
 /** A setting before and after a change, as a line of a file (`port 6380`) or as an argument (`--port 6380`). */
-function settingTexts(change: SettingChange, server: ServerStart | undefined) {
-  const old = server && settingOf(server, change.name);
-  const prefix = (old ? old.origin.kind === 'line' : server && lastLineOf(server)) ? '' : '--';
+function settingTexts(change: ServiceSettingChange, server: ComposeServerStart | undefined) {
+  const oldSetting = server && effectiveSetting(server, change.name);
+  const prefix = (oldSetting ? oldSetting.origin.kind === 'line' : server && lastFileLineSpan(server))
+    ? ''
+    : '--';
   const isSecret = change.name.split(' ').some(isSecretName);
-  const name = old?.words
-    .slice(0, old.words.length - old.values.length)
+  const name = oldSetting?.words
+    .slice(0, oldSetting.words.length - oldSetting.values.length)
     .map(({ value }) => value)
     .join(' ');
-  const before = old && `${prefix}${name} ${isSecret ? '…' : old.text}`.trim();
-  const after = change.values && `${prefix}${shownSetting(change.name, change.values)}`;
+  const before = oldSetting && `${prefix}${name} ${isSecret ? '…' : oldSetting.text}`.trim();
+  const after = change.values && `${prefix}${formatSetting(change.name, change.values)}`;
   return { before, after };
 }
 
 /** The one value that changes, if a variable in another file than the setting's defines it. */
-function definedElsewhere(
-  { name, values = [] }: SettingChange,
-  server: ServerStart,
-  place: Span | undefined,
-): { span: Span; before: string; after: string } | undefined {
-  const old = settingOf(server, name)?.values ?? [];
-  const [word, other] = old.filter(({ value }, i) => value !== values[i]);
-  const after = word && values[old.indexOf(word)];
-  const span = word && spansOf(word.chars).at(-1);
-  return word && span && !other && typeof after === 'string' && span.file !== place?.file
-    ? { span, before: word.value, after }
+function findValueInOtherFile(
+  { name, values = [] }: ServiceSettingChange,
+  server: ComposeServerStart,
+  settingSpan: SourceSpan | undefined,
+): { span: SourceSpan; before: string; after: string } | undefined {
+  const oldValues = effectiveSetting(server, name)?.values ?? [];
+  const [changedWord, secondChangedWord] = oldValues.filter(({ value }, i) => value !== values[i]);
+  const after = changedWord && values[oldValues.indexOf(changedWord)];
+  const span = changedWord && spansOf(changedWord.chars).at(-1);
+  return changedWord &&
+    span &&
+    !secondChangedWord &&
+    typeof after === 'string' &&
+    span.file !== settingSpan?.file
+    ? { span, before: changedWord.value, after }
     : undefined;
 }
 
 /**
  * A change in words, for the user to make.
- * @param all the changes that are described together
- * @param nameOf shortens the path of a file
+ * @param allChanges the changes that are described together
+ * @param shortenPath shortens the path of a file
  */
 export function describeChange(
-  change: Change,
-  all: readonly Change[],
-  setup: Setup,
-  nameOf: (file: string) => string,
+  change: ServiceChange,
+  allChanges: readonly ServiceChange[],
+  setup: ComposeSetup,
+  shortenPath: (file: string) => string,
 ): Text {
-  const member = memberOf(setup, change.service);
+  const member = findMember(setup, change.service);
   const { service, start } = member ?? { service: change.service };
-  const at = (span: Span = service.span): string => {
-    const { file, line } = placeOf(span, setup.contentOf(span.file));
-    return `${nameOf(file)}:${line}`;
+  const locationOf = (span: SourceSpan = service.span): string => {
+    const { file, line } = filePositionOf(span, setup.contentOf(span.file));
+    return `${shortenPath(file)}:${line}`;
   };
-  const edit = (span: Span | undefined, before: string | undefined, after: string | undefined): Text => {
-    if (before && after) return text('in {0}, change “{1}” to “{2}”', at(span), before, after);
+  const describeEdit = (
+    span: SourceSpan | undefined,
+    before: string | undefined,
+    after: string | undefined,
+  ): Text => {
+    if (before && after) return text('in {0}, change “{1}” to “{2}”', locationOf(span), before, after);
     return after
-      ? text('in {0}, add “{1}”', at(span), after)
-      : text('in {0}, remove “{1}”', at(span), before ?? '');
+      ? text('in {0}, add “{1}”', locationOf(span), after)
+      : text('in {0}, remove “{1}”', locationOf(span), before ?? '');
   };
-  const addToService = (written: string): Text => edit(undefined, undefined, written);
+  const describeAddition = (addition: string): Text => describeEdit(undefined, undefined, addition);
   switch (change.kind) {
     case 'setting': {
       const server = start?.kind === 'server' ? start : undefined;
       const variables = member ? imageVariablesFor(member, change, setup.machine) : [];
       if (variables.length > 0)
-        return addToService(
-          `environment: [${variables.map(([name, value]) => `${name}=${shown(value)}`).join(', ')}]`,
+        return describeAddition(
+          `environment: [${variables.map(([name, value]) => `${name}=${formatValue(value)}`).join(', ')}]`,
         );
-      const span = server && placeFor(server, change.name);
-      if (span && isShared(change, span, all, setup))
+      const span = server && spanForSetting(server, change.name);
+      if (span && isSpanShared(change, span, allChanges, setup))
         return change.values
           ? text(
               'start with “{0}”, but not by changing {1} for all who share it',
-              shownSetting(change.name, change.values),
-              at(span),
+              formatSetting(change.name, change.values),
+              locationOf(span),
             )
-          : text('start without “{0}”, but not by changing {1} for all who share it', change.name, at(span));
-      const defined = server && definedElsewhere(change, server, span);
-      if (defined) return edit(defined.span, defined.before, defined.after);
+          : text(
+              'start without “{0}”, but not by changing {1} for all who share it',
+              change.name,
+              locationOf(span),
+            );
+      const valueInOtherFile = server && findValueInOtherFile(change, server, span);
+      if (valueInOtherFile)
+        return describeEdit(valueInOtherFile.span, valueInOtherFile.before, valueInOtherFile.after);
       const { before, after } = settingTexts(change, server);
-      return edit(span, before, after);
+      return describeEdit(span, before, after);
     }
     case 'variable': {
-      const old = service.environment.get(change.name);
-      const before = old && `${change.name}=${isSecretName(change.name) ? '…' : textOf(old)}`;
-      return edit(old && spanOf(old), before, change.value && `${change.name}=${shown(change.value)}`);
+      const oldValue = service.environment.get(change.name);
+      const before = oldValue && `${change.name}=${isSecretName(change.name) ? '…' : textOf(oldValue)}`;
+      return describeEdit(
+        oldValue && spanOf(oldValue),
+        before,
+        change.value && `${change.name}=${formatValue(change.value)}`,
+      );
     }
     case 'key': {
       const { path, isTop } = change;
       if (isTop && path[0] === 'services')
         return text(
           'in {0}, add a service {1} that runs “redis-cli --cluster create”',
-          nameOf(service.span.file),
+          shortenPath(service.span.file),
           path[1] ?? '',
         );
-      const value = withoutLiterals(change.value);
+      const value = maskLiteralPasswords(change.value);
       // A position in a list cannot be written as a key.
       const added = path.some((key) => /^\d+$/.test(key))
-        ? `${path.join('.')}: ${inFlow(value)}`
-        : inFlow(nested(path, value)).slice(1, -1);
+        ? `${path.join('.')}: ${toFlowYaml(value)}`
+        : toFlowYaml(nestAtPath(path, value)).slice(1, -1);
       return isTop
-        ? text('at the top level of {0}, add “{1}”', nameOf(service.span.file), added)
-        : addToService(added);
+        ? text('at the top level of {0}, add “{1}”', shortenPath(service.span.file), added)
+        : describeAddition(added);
     }
     case 'item':
-      return addToService(`${change.key}: [${change.value}]`);
+      return describeAddition(`${change.key}: [${change.value}]`);
     case 'localPort':
       return text(
         'in {0}, publish port {1} on 127.0.0.1 only',
-        at(change.port.node.span),
+        locationOf(change.port.node.span),
         change.port.target,
       );
     case 'argument':
-      return edit(
-        start?.kind === 'creator' ? start.launch.words[0]?.outer : undefined,
+      return describeEdit(
+        start?.kind === 'creator' ? start.launch.words[0]?.outerSpan : undefined,
         change.replaces,
         change.value,
       );
     case 'image':
-      return edit(spansOf(change.chars).at(-1), change.service.image, change.value);
+      return describeEdit(spansOf(change.chars).at(-1), change.service.image, change.value);
     case 'rewrite':
-      return text('in {0}, {1}', at(change.span), change.said);
+      return text('in {0}, {1}', locationOf(change.span), change.said);
     case 'copyFile':
       return text(
         'in {0}, copy the file to {1} at the start, and run the sentinel with that copy',
-        at(undefined),
-        writableFilePath(change.service),
+        locationOf(undefined),
+        sentinelCopyPath(change.service),
       );
   }
 }
 
 /** Names the change of a fix that matters most. An address and its subnet only serve the setting that uses them. */
-export function fixTitle(changes: readonly Change[], setup: Setup): Text {
-  const isFixedAddress = (one: Change) => one.kind === 'key' && one.path.at(-1) === 'ipv4_address';
-  const main = changes.find((one) => one.kind !== 'key') ?? changes.find(isFixedAddress) ?? changes[0];
-  const steps = main ? stepsFor(main, setup) : [];
-  const step = steps.find((one) => one.kind === 'variable' && /_HOST$/.test(one.name)) ?? steps[0] ?? main;
+export function describeFixTitle(changes: readonly ServiceChange[], setup: ComposeSetup): Text {
+  const isFixedAddress = (one: ServiceChange) => one.kind === 'key' && one.path.at(-1) === 'ipv4_address';
+  const mainChange = changes.find((one) => one.kind !== 'key') ?? changes.find(isFixedAddress) ?? changes[0];
+  const steps = mainChange ? expandChange(mainChange, setup) : [];
+  const step =
+    steps.find((one) => one.kind === 'variable' && /_HOST$/.test(one.name)) ?? steps[0] ?? mainChange;
   if (!step) return text('Fix this problem');
-  const addressed = groupBy(changes.filter(isFixedAddress), ({ service }) => service.name).map(
+  const servicesWithFixedAddress = groupBy(changes.filter(isFixedAddress), ({ service }) => service.name).map(
     ([one]) => one.service.name,
   );
-  return addressed.length > 0 && !isFixedAddress(step)
-    ? text('{0}, and give {1} a fixed address', titleOf(step), addressed.join(', '))
+  return servicesWithFixedAddress.length > 0 && !isFixedAddress(step)
+    ? text('{0}, and give {1} a fixed address', titleOf(step), servicesWithFixedAddress.join(', '))
     : titleOf(step);
 }
 
-function titleOf(change: Change): Text {
+function titleOf(change: ServiceChange): Text {
   switch (change.kind) {
     case 'setting':
       return change.values
-        ? text('Set “{0}”', shownSetting(change.name, change.values))
+        ? text('Set “{0}”', formatSetting(change.name, change.values))
         : text('Remove “{0}”', change.name);
     case 'variable':
       return change.value === undefined
         ? text('Remove “{0}”', change.name)
-        : text('Set “{0}”', `${change.name}=${shown(change.value)}`);
+        : text('Set “{0}”', `${change.name}=${formatValue(change.value)}`);
     case 'key':
       if (change.path[0] === 'services') return text('Add the service {0}', change.path[1] ?? '');
       if (change.replacesStart) return text('Replace the command of {0}', change.service.name);
-      return text('Set “{0}”', `${change.path.join('.')}: ${inFlow(change.value)}`);
+      return text('Set “{0}”', `${change.path.join('.')}: ${toFlowYaml(change.value)}`);
     case 'item':
       return text('Add “{0}” to {1}', change.value, change.key);
     case 'localPort':

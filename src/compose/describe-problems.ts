@@ -1,67 +1,77 @@
 /** Problems and their cures in words, for running projects and for files alike. */
 
-import type { Patch } from '../core/model/observed/next-start';
+import type { ComposePatch } from '../core/model/observed/next-start';
 import { render, type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/collections';
-import type { Span } from '../core/startup/traced';
-import { afterEditOf } from './built-files';
-import type { Change } from './change';
-import type { Problem } from './checks/check-context';
+import type { SourceSpan } from '../core/startup/traced';
+import { describeStepsAfterEdit } from './built-files';
+import type { ServiceChange } from './change';
+import type { ComposeProblem } from './checks/check-context';
 import { describeChange } from './describe-change';
-import { type Draft, stepsFor } from './edit/apply-changes';
-import { shownDiff } from './edit/shown-diff';
-import type { Machine } from './read/model';
-import { memberOf, type Setup } from './setup';
+import { expandChange, type PatchDraft } from './edit/apply-changes';
+import { maskedDiff } from './edit/shown-diff';
+import type { ComposeMachine } from './read/model';
+import { type ComposeSetup, findMember } from './setup';
 
 /** Where the user can see a problem. */
-export const shownSpan = ({ span, member }: Problem, machine: Machine): Span =>
+export const visibleSpanOf = ({ span, member }: ComposeProblem, machine: ComposeMachine): SourceSpan =>
   span && !span.file.startsWith('container:') && machine.read(span.file) ? span : member.service.span;
 
 /** What the user has to do about alike problems. @param harm what their patch would have done */
-export function byHand(alike: readonly [Problem, ...Problem[]], setup: Setup, harm?: Text): Text[] {
-  const changes = alike.flatMap((one) => one.changes);
+export function describeManualFix(
+  similarProblems: readonly [ComposeProblem, ...ComposeProblem[]],
+  setup: ComposeSetup,
+  harm?: Text,
+): Text[] {
+  const changes = similarProblems.flatMap((one) => one.changes);
   const caveat =
     changes.find(({ isForUser }) => isForUser)?.isForUser ??
     (harm && text('This is not patched, because then {0}.', harm));
-  return [describeAll(changes, setup), (changes.length > 0 ? caveat : alike[0].advice) ?? []].flat();
+  return [
+    describeChanges(changes, setup),
+    (changes.length > 0 ? caveat : similarProblems[0].advice) ?? [],
+  ].flat();
 }
 
-export function describeAll(changes: readonly Change[], setup: Setup): Text[] {
-  const steps = changes.flatMap((change) => stepsFor(change, setup));
+export function describeChanges(changes: readonly ServiceChange[], setup: ComposeSetup): Text[] {
+  const steps = changes.flatMap((change) => expandChange(change, setup));
   const edits = steps.map((change) => {
     // The file that the description names is the one that the user will edit.
     const files = new Set<string>();
     const edit = describeChange(change, steps, setup, (file) => {
       files.add(file);
-      return setup.machine.nameOf(file);
+      return setup.machine.displayNameOf(file);
     });
     return { change, edit, files };
   });
-  const sequels = edits.flatMap(({ change, files }) => {
-    const member = memberOf(setup, change.service);
+  const followUps = edits.flatMap(({ change, files }) => {
+    const member = findMember(setup, change.service);
     return [...files]
       .filter((file) => file !== change.service.span.file)
-      .flatMap((file) => (member ? afterEditOf(file, member, setup.machine) : []))
+      .flatMap((file) => (member ? describeStepsAfterEdit(file, member, setup.machine) : []))
       .map((edit) => ({ change, edit }));
   });
-  const described = [...edits, ...sequels];
-  return groupBy(described, ({ edit }) => render(edit)).map((same) => {
-    const names = same.map(({ change }) =>
+  const described = [...edits, ...followUps];
+  return groupBy(described, ({ edit }) => render(edit)).map((group) => {
+    const names = group.map(({ change }) =>
       'isTop' in change ? change.service.project : change.service.name,
     );
-    return text('{0}: {1}', [...new Set(names)].join(', '), same[0].edit);
+    return text('{0}: {1}', [...new Set(names)].join(', '), group[0].edit);
   });
 }
 
-export function patchOf(original: Setup, draft: Draft): Omit<Patch, 'result' | 'dataKeeping'> | undefined {
+export function buildPatch(
+  original: ComposeSetup,
+  draft: PatchDraft,
+): Omit<ComposePatch, 'result' | 'dataKeeping'> | undefined {
   const { machine, contentOf } = original;
   const files = [...draft.files]
-    .map(([path, after]) => ({ path, name: machine.nameOf(path), before: contentOf(path), after }))
+    .map(([path, after]) => ({ path, name: machine.displayNameOf(path), before: contentOf(path), after }))
     .filter(({ before, after }) => before !== after);
   if (files.length === 0) return undefined;
   return {
     folder: original.projects[0]?.folder ?? '',
     files,
-    diff: files.flatMap((file) => shownDiff(file, [original, draft.setup])).join('\n'),
+    diff: files.flatMap((file) => maskedDiff(file, [original, draft.setup])).join('\n'),
   };
 }

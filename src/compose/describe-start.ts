@@ -1,46 +1,51 @@
 /** The next start in words, for every front end. */
-import { namesOf } from '../core/model/node-names';
-import type { NextStart, NextStep, Patch, StartProblem } from '../core/model/observed/next-start';
+import { joinNames } from '../core/model/node-names';
+import type {
+  ComposePatch,
+  NextStart,
+  PatchRolloutStep,
+  StartProblem,
+} from '../core/model/observed/next-start';
 import { joinTexts, render, type Text, text } from '../core/model/text';
 import { groupBy } from '../core/model/util/collections';
 
-export const BACKED_UP_FIRST = text('Topology Lab backs that data up before it changes the files.');
+export const BACKUP_PROMISE = text('Topology Lab backs that data up before it changes the files.');
 
 /** What qualifies “healthy” and “repaired”; undefined if the next start has no known problem. */
-export function startCaveat(next: NextStart | undefined): Text | undefined {
-  if (!next || next.problems.length === 0) return undefined;
-  return next.problems.some(({ losesData }) => losesData)
+export function describeStartCaveat(nextStart: NextStart | undefined): Text | undefined {
+  if (!nextStart || nextStart.problems.length === 0) return undefined;
+  return nextStart.problems.some(({ losesData }) => losesData)
     ? text('the next start would lose data')
     : text('the next start would have problems');
 }
 
-export const placesOf = ({ places }: StartProblem): string =>
+export const formatProblemLocations = ({ places }: StartProblem): string =>
   places.map(({ name, line }) => `${name}:${line}`).join(', ');
 
-export const fileNames = ({ files }: Patch): string => namesOf(files);
+export const patchedFileNames = ({ files }: ComposePatch): string => joinNames(files);
 
-export const WITHOUT_COMPOSE: Text = text(
+export const UNCHECKED_WITHOUT_COMPOSE: Text = text(
   'whether Compose reads the files the same way (it is not installed)',
 );
 
 /** Says once what holds for several services. */
-export const joinedByService = (texts: readonly Text[]): Text[] =>
-  groupBy(texts, (one) =>
-    render(typeof one.args[0] === 'string' ? { ...one, args: one.args.with(0, '') } : one),
-  ).map((same) => {
-    const [first] = same;
+export const mergeByService = (texts: readonly Text[]): Text[] =>
+  groupBy(texts, (message) =>
+    render(typeof message.args[0] === 'string' ? { ...message, args: message.args.with(0, '') } : message),
+  ).map((group) => {
+    const [first] = group;
     if (typeof first.args[0] !== 'string') return first;
-    const names = new Set(same.flatMap(({ args }) => String(args[0]).split(', ')));
+    const names = new Set(group.flatMap(({ args }) => String(args[0]).split(', ')));
     return { ...first, args: first.args.with(0, [...names].join(', ')) };
   });
 
-export function startGaps({ notChecked }: Pick<NextStart, 'notChecked'>): Text | undefined {
+export function describeStartGaps({ notChecked }: Pick<NextStart, 'notChecked'>): Text | undefined {
   const joined = joinTexts(notChecked, '; ');
   return joined && text('Not checked: {0}', joined);
 }
 
 /** Why nothing is known about the next start, or why files are left alone. */
-export const startObstacle = ({
+export const describeStartObstacle = ({
   obstacle,
   isRead,
 }: Pick<NextStart, 'obstacle' | 'isRead'>): Text | undefined =>
@@ -50,38 +55,38 @@ export const startObstacle = ({
     : text('The next start was not checked, and no file is changed. {0}.', obstacle));
 
 /** Set if Compose has not checked a patch. */
-export const patchCaveat = ({ review }: Patch): Text | undefined =>
+export const describePatchCaveat = ({ review }: ComposePatch): Text | undefined =>
   review?.isConfirmed
     ? undefined
     : text('Compose is not installed here, so it has not checked the patched files.');
 
 /** What is left to do once a patch is applied. @param commands `below` if the caller lists them afterwards */
-export function afterPatch(patch: Patch, commands: 'inline' | 'below' = 'inline'): Text {
+export function describeStepsAfterPatch(patch: ComposePatch, commands: 'inline' | 'below' = 'inline'): Text {
   const steps = patch.review?.steps ?? [];
   const isUnsafe = patch.result.problems.some(({ losesData }) => losesData);
   const sentences = [
-    patchCaveat(patch) ?? [],
+    describePatchCaveat(patch) ?? [],
     steps.length > 0 && isUnsafe ? text('First solve the remaining problems that would lose data.') : [],
     ...steps.map((step) => stepSentences(step, isUnsafe, commands === 'below')),
   ].flat();
   const effect = joinTexts(sentences, ' ') ?? text('It takes effect at the next start.');
-  const deletes = steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0);
-  const promise = deletes ? [BACKED_UP_FIRST] : [];
-  return joinTexts([effect, ...(patch.backups ?? promise)], ' ') ?? effect;
+  const deletesData = steps.some(({ emptied, atRisk }) => emptied.length + atRisk.length > 0);
+  const backupPromise = deletesData ? [BACKUP_PROMISE] : [];
+  return joinTexts([effect, ...(patch.backups ?? backupPromise)], ' ') ?? effect;
 }
 
 function stepSentences(
-  { folder, commands, emptied, isCopied, atRisk, interrupted, keepsKeys }: NextStep,
+  { folder, commands, emptied, isCopied, atRisk, interrupted, keepsKeys }: PatchRolloutStep,
   isUnsafe: boolean,
   areListedBelow: boolean,
 ): Text[] {
-  const inOrder = commands
+  const commandList = commands
     .map((command) => text('“{0}”', command))
     .reduce((first, later) => text('{0}, then {1}', first, later));
   const sentences = [
     areListedBelow
       ? text('It takes effect when you run the following in {0}.', folder)
-      : text('It takes effect with {0}, run in {1}.', inOrder, folder),
+      : text('It takes effect with {0}, run in {1}.', commandList, folder),
   ];
   if (emptied.length > 0)
     sentences.push(

@@ -6,81 +6,84 @@
  * - It removes the containers that a service has beyond its scale.
  */
 
-import { isAnonymous, mountAt } from '../core/model/config/data-files';
-import { isBelow } from '../core/model/observed/evidence';
-import type { DataKeeping, NextStep, Patch } from '../core/model/observed/next-start';
-import { slashed, volumeOfFile } from './built-files';
-import { changedKeys, differingKeys } from './read/compare-readings';
-import type { Project, Service } from './read/model';
+import { findMountOf, isAnonymousVolume } from '../core/model/config/data-files';
+import { isWithinPath } from '../core/model/observed/evidence';
+import type { ComposePatch, DataRetention, PatchRolloutStep } from '../core/model/observed/next-start';
+import { configFileVolume, toForwardSlashes } from './built-files';
+import { changedServiceKeys, differingKeys } from './read/compare-readings';
+import type { ComposeProject, ComposeService } from './read/model';
 import { dataFolder, keepsFile } from './saved-data';
-import { isSentinel, isServer, type Member, type ProjectContainer, type Setup } from './setup';
+import { type ComposeMember, type ComposeSetup, isSentinel, isServer, type ProjectContainer } from './setup';
 
 /** What is known about a project besides its files. */
-export interface ProjectState {
+export interface ComposeProjectState {
   readonly containers: readonly ProjectContainer[];
   /** The services whose containers `up` would have left alone before the patch, as Compose's own hashes show. */
-  readonly upToDate: ReadonlySet<string>;
+  readonly upToDateServices: ReadonlySet<string>;
   /** The networks that Compose replaces when their definition changes. Older versions do not. */
-  readonly replaceable: ReadonlySet<string>;
+  readonly replaceableNetworks: ReadonlySet<string>;
   readonly shape: 'cluster' | 'sentinel' | 'other';
 }
 
 /** A command, but for the words that select the project. */
-export interface Invocation {
+export interface ProjectCommand {
   readonly program: 'compose' | 'docker';
   readonly args: readonly string[];
 }
 
-export interface PlannedStep extends Omit<NextStep, 'folder' | 'commands'> {
-  readonly invocations: readonly Invocation[];
+export interface PlannedNextStep extends Omit<PatchRolloutStep, 'folder' | 'commands'> {
+  readonly invocations: readonly ProjectCommand[];
 }
 
 /** What happens to the containers of some services. */
-interface Action {
+interface ContainerAction {
   readonly kind: 'restart' | 'recreate' | 'down';
   readonly services: ReadonlySet<string>;
-  readonly invocations: readonly Invocation[];
+  readonly invocations: readonly ProjectCommand[];
 }
 
-const OUTLASTS: Readonly<Record<Action['kind'], readonly DataKeeping['keptBy'][]>> = {
+const SURVIVING_STORAGE: Readonly<Record<ContainerAction['kind'], readonly DataRetention['keptBy'][]>> = {
   restart: ['mount', 'anonymousVolume', 'container'],
   recreate: ['mount', 'anonymousVolume'],
   down: ['mount'],
 };
 
 /** The keys of a service that can change without Compose replacing its container. */
-const NOT_IN_CONTAINER = ['depends_on', 'profiles', 'scale', 'build'];
+const KEYS_WITHOUT_RECREATION = ['depends_on', 'profiles', 'scale', 'build'];
 
 /** Compose copies these into a container when it creates that, and does not notice when they change. */
-const COPIED_IN = ['volumes'];
+const KEYS_COPIED_AT_CREATION = ['volumes'];
 
-const compose = (...args: string[]): Invocation => ({ program: 'compose', args });
+const composeCommand = (...args: string[]): ProjectCommand => ({ program: 'compose', args });
 
 /** The step for one project; undefined if the patch changes nothing in it. */
 export function planNextStep(
-  name: string,
-  setups: { readonly before: Setup; readonly after: Setup },
-  patch: Pick<Patch, 'files' | 'dataKeeping'>,
-  state: ProjectState,
-): PlannedStep | undefined {
+  projectName: string,
+  setups: { readonly before: ComposeSetup; readonly after: ComposeSetup },
+  patch: Pick<ComposePatch, 'files' | 'dataKeeping'>,
+  state: ComposeProjectState,
+): PlannedNextStep | undefined {
   const [before, after] = [setups.before, setups.after].map(({ projects }) =>
-    projects.find((one) => one.name === name),
+    projects.find((one) => one.name === projectName),
   );
   if (!before || !after) return undefined;
-  const members = ({ members: all }: Setup) => all.filter(({ service }) => service.project === name);
-  const nodes = patch.dataKeeping.filter(({ project }) => project === name);
+  const projectMembers = ({ members: allMembers }: ComposeSetup) =>
+    allMembers.filter(({ service }) => service.project === projectName);
+  const nodes = patch.dataKeeping.filter(({ project }) => project === projectName);
   const action = new StepPlanner(
-    { project: before, members: members(setups.before) },
-    { project: after, members: members(setups.after) },
+    { project: before, members: projectMembers(setups.before) },
+    { project: after, members: projectMembers(setups.after) },
     patch.files.map(({ path }) => path).filter((path) => !after.inputFiles.includes(path)),
     nodes,
     state,
-  ).action();
+  ).planAction();
   if (!action) return undefined;
   // Beside a master that runs, whatever a stopped node has saved is outdated.
-  const isReplaced = state.shape !== 'cluster' && patch.dataKeeping.some(({ isMaster }) => isMaster);
-  const atRisk = isReplaced ? [] : members(setups.before).filter((member) => losesSavedData(member, action));
-  const effect = effectOn(nodes, patch.dataKeeping, action, state.shape);
+  const isSavedDataOutdated = state.shape !== 'cluster' && patch.dataKeeping.some(({ isMaster }) => isMaster);
+  const atRisk = isSavedDataOutdated
+    ? []
+    : projectMembers(setups.before).filter((member) => losesSavedData(member, action));
+  const effect = effectOnData(nodes, patch.dataKeeping, action, state.shape);
   return {
     ...effect,
     invocations: action.invocations,
@@ -90,201 +93,236 @@ export function planNextStep(
 }
 
 /** A data node that is stopped cannot tell whether it has saved any keys. */
-function losesSavedData(member: Member, { kind, services }: Action): boolean {
+function losesSavedData(member: ComposeMember, { kind, services }: ContainerAction): boolean {
   const { node, service } = member;
   if (!node || node.answer.kind === 'data' || kind === 'restart' || !services.has(service.name)) return false;
   if (!isServer(member) || member.start.isSentinel || keepsFile(member, dataFolder(member))) return false;
   return (
-    kind === 'down' || mountAt(dataFolder(member), node.evidence?.container?.mounts ?? [])?.type !== 'volume'
+    kind === 'down' ||
+    findMountOf(dataFolder(member), node.evidence?.container?.mounts ?? [])?.type !== 'volume'
   );
 }
 
-function effectOn(
-  own: readonly DataKeeping[],
-  all: readonly DataKeeping[],
-  { kind, services }: Action,
-  shape: ProjectState['shape'],
-): Omit<PlannedStep, 'invocations' | 'atRisk'> {
-  const affected = own.filter(({ service }) => services.has(service));
-  const empty = affected.filter(({ keptBy }) => !OUTLASTS[kind].includes(keptBy));
-  const replicas = all.filter(({ isMaster }) => !isMaster);
-  const hasMaster = replicas.length < all.length;
+function effectOnData(
+  projectNodes: readonly DataRetention[],
+  allNodes: readonly DataRetention[],
+  { kind, services }: ContainerAction,
+  shape: ComposeProjectState['shape'],
+): Omit<PlannedNextStep, 'invocations' | 'atRisk'> {
+  const affected = projectNodes.filter(({ service }) => services.has(service));
+  const losingData = affected.filter(({ keptBy }) => !SURVIVING_STORAGE[kind].includes(keptBy));
+  const replicas = allNodes.filter(({ isMaster }) => !isMaster);
+  const hasMaster = replicas.length < allNodes.length;
   // A replica gets its keys again from its master, and loses them to one that is empty.
   const replicasHaveKeys = shape !== 'cluster' && replicas.some(({ keys }) => keys > 0);
-  const emptied = empty.filter(({ isMaster, keys }) =>
+  const emptied = losingData.filter(({ isMaster, keys }) =>
     isMaster ? keys > 0 || replicasHaveKeys : !hasMaster && keys > 0,
   );
   const canFailOver = shape !== 'other' && replicas.length > 0 && kind !== 'down';
-  const namesOf = (nodes: readonly DataKeeping[]) => [...new Set(nodes.map(({ service }) => service))];
+  const serviceNamesOf = (nodes: readonly DataRetention[]) => [
+    ...new Set(nodes.map(({ service }) => service)),
+  ];
   return {
-    emptied: namesOf(emptied),
-    isCopied: hasMaster && emptied.length > 0 && replicas.some((one) => !empty.includes(one)),
-    interrupted: canFailOver ? namesOf(affected.filter(({ isMaster }) => isMaster)) : [],
-    keepsKeys: emptied.length === 0 && all.some(({ isMaster, keys }) => isMaster && keys > 0),
+    emptied: serviceNamesOf(emptied),
+    isCopied: hasMaster && emptied.length > 0 && replicas.some((one) => !losingData.includes(one)),
+    interrupted: canFailOver ? serviceNamesOf(affected.filter(({ isMaster }) => isMaster)) : [],
+    keepsKeys: emptied.length === 0 && allNodes.some(({ isMaster, keys }) => isMaster && keys > 0),
   };
 }
 
-interface Side {
-  readonly project: Project;
-  readonly members: readonly Member[];
+interface ProjectVersion {
+  readonly project: ComposeProject;
+  readonly members: readonly ComposeMember[];
 }
 
 class StepPlanner {
   constructor(
-    readonly before: Side,
-    readonly after: Side,
+    readonly before: ProjectVersion,
+    readonly after: ProjectVersion,
     /** The patched files that Compose itself does not read. */
     readonly otherFiles: readonly string[],
-    readonly nodes: readonly DataKeeping[],
-    readonly state: ProjectState,
+    readonly nodes: readonly DataRetention[],
+    readonly state: ComposeProjectState,
   ) {}
 
-  action(): Action | undefined {
+  planAction(): ContainerAction | undefined {
     const networks = this.#changedNetworks();
-    const moved = this.#named(
+    const reconnected = this.#serviceNamesWhere(
       (service) =>
-        this.#count(service) > 0 &&
-        this.#old(service)?.networks.some(({ name }) => networks.includes(name)) === true,
+        this.#containerCount(service) > 0 &&
+        this.#serviceBefore(service)?.networks.some(({ name }) => networks.includes(name)) === true,
     );
-    const built = this.#built();
-    const redefined = this.#named((service) => this.#isRedefined(service));
-    const stale = this.#named((service) => !redefined.includes(service.name) && this.#isStale(service));
-    const changed = this.#withSharers([...moved, ...built, ...redefined, ...stale]);
+    const rebuilt = this.#servicesToRebuild();
+    const redefined = this.#serviceNamesWhere((service) => this.#isRedefined(service));
+    const stale = this.#serviceNamesWhere(
+      (service) => !redefined.includes(service.name) && this.#isStale(service),
+    );
+    const changed = this.#withSharingServices([...reconnected, ...rebuilt, ...redefined, ...stale]);
     if (changed.size === 0) return undefined;
-    const idle = this.#named((service) => !changed.has(service.name) && this.#isIdle(service));
-    const isOnlyMounted = moved.length + built.length + redefined.length + idle.length === 0;
-    if (isOnlyMounted && [...changed].every((name) => stale.includes(name) && this.#readsMountedFile(name))) {
-      const hasFollowers = this.#followers(changed).length > 0;
-      const restart = compose('restart', ...(hasFollowers ? ['--no-deps'] : []), ...changed);
+    const stoppedOrFailed = this.#serviceNamesWhere(
+      (service) => !changed.has(service.name) && this.#isStoppedOrFailed(service),
+    );
+    const isOnlyMounted =
+      reconnected.length + rebuilt.length + redefined.length + stoppedOrFailed.length === 0;
+    if (
+      isOnlyMounted &&
+      [...changed].every((serviceName) => stale.includes(serviceName) && this.#readsMountedFile(serviceName))
+    ) {
+      const hasDependents = this.#restartedDependents(changed).length > 0;
+      const restart = composeCommand('restart', ...(hasDependents ? ['--no-deps'] : []), ...changed);
       return { kind: 'restart', services: changed, invocations: [restart] };
     }
-    const build = built.length > 0 ? ['--build'] : [];
+    const buildFlags = rebuilt.length > 0 ? ['--build'] : [];
     if (this.#breaksCluster(changed, networks.length > 0)) {
-      const all = new Set(this.#named((service) => this.#count(service) > 0 || changed.has(service.name)));
-      return { kind: 'down', services: all, invocations: [compose('down'), this.#up(all, build)] };
+      const allServices = new Set(
+        this.#serviceNamesWhere((service) => this.#containerCount(service) > 0 || changed.has(service.name)),
+      );
+      return {
+        kind: 'down',
+        services: allServices,
+        invocations: [composeCommand('down'), this.#upCommand(allServices, buildFlags)],
+      };
     }
-    const services = new Set([...changed, ...idle]);
-    const isForced = moved.length > 0 || stale.some((name) => !built.includes(name));
-    const kept = networks.filter((name) => !this.state.replaceable.has(name));
-    const removal: Invocation[] = [
-      compose('stop', ...(this.#isAll(services) ? [] : moved)),
-      { program: 'docker', args: ['network', 'rm', ...kept] },
+    const services = new Set([...changed, ...stoppedOrFailed]);
+    const isForced = reconnected.length > 0 || stale.some((name) => !rebuilt.includes(name));
+    const networksToRemove = networks.filter((name) => !this.state.replaceableNetworks.has(name));
+    const removalCommands: ProjectCommand[] = [
+      composeCommand('stop', ...(this.#includesAllServices(services) ? [] : reconnected)),
+      { program: 'docker', args: ['network', 'rm', ...networksToRemove] },
     ];
     // A stopped container may hold the only copy of some keys, so it is started, but never forced to be new.
-    const renewed = [...changed].filter((name) => this.#keepsOldFile(name));
-    const renewal =
-      renewed.length > 0
-        ? [this.#up(new Set(renewed), [...build, '--force-recreate', '--renew-anon-volumes'])]
+    const needingNewVolumes = [...changed].filter((name) => this.#keepsOldFile(name));
+    const renewalCommands =
+      needingNewVolumes.length > 0
+        ? [
+            this.#upCommand(new Set(needingNewVolumes), [
+              ...buildFlags,
+              '--force-recreate',
+              '--renew-anon-volumes',
+            ]),
+          ]
         : [];
-    const ups =
-      renewed.length === services.size
+    const upCommands =
+      needingNewVolumes.length === services.size
         ? []
         : isForced
           ? [
-              this.#up(changed, [...build, '--force-recreate']),
-              ...(idle.length > 0 ? [this.#up(new Set(idle), [])] : []),
+              this.#upCommand(changed, [...buildFlags, '--force-recreate']),
+              ...(stoppedOrFailed.length > 0 ? [this.#upCommand(new Set(stoppedOrFailed), [])] : []),
             ]
-          : [this.#up(services, build)];
+          : [this.#upCommand(services, buildFlags)];
     return {
       kind: 'recreate',
       services: changed,
-      invocations: [...(kept.length > 0 ? removal : []), ...ups, ...renewal],
+      invocations: [
+        ...(networksToRemove.length > 0 ? removalCommands : []),
+        ...upCommands,
+        ...renewalCommands,
+      ],
     };
   }
 
   /** Names the services unless Compose would leave all others alone. */
-  #up(services: ReadonlySet<string>, flags: readonly string[]): Invocation {
-    const all = this.after.project.services;
-    const others = all.filter(({ name }) => !services.has(name));
-    const isPlain =
-      others.length === 0 ||
+  #upCommand(services: ReadonlySet<string>, flags: readonly string[]): ProjectCommand {
+    const allServices = this.after.project.services;
+    const otherServices = allServices.filter(({ name }) => !services.has(name));
+    const needsNoServiceNames =
+      otherServices.length === 0 ||
       (flags.length === 0 &&
-        others.every((service) => this.#isSettled(service)) &&
-        !this.#followers(services).some((name) => this.nodes.some(({ service }) => service === name)));
-    const started = isPlain ? all : all.filter(({ name }) => services.has(name));
-    const scales = started
-      .filter((service) => this.#count(service) > service.scale)
-      .flatMap((service) => ['--scale', `${service.name}=${this.#count(service)}`]);
-    if (isPlain) return compose('up', '-d', ...flags, ...scales);
-    const needsOthers = started.some(({ dependsOn }) =>
+        otherServices.every((service) => this.#isRunningAndUpToDate(service)) &&
+        !this.#restartedDependents(services).some((name) =>
+          this.nodes.some(({ service }) => service === name),
+        ));
+    const startedServices = needsNoServiceNames
+      ? allServices
+      : allServices.filter(({ name }) => services.has(name));
+    const scaleFlags = startedServices
+      .filter((service) => this.#containerCount(service) > service.scale)
+      .flatMap((service) => ['--scale', `${service.name}=${this.#containerCount(service)}`]);
+    if (needsNoServiceNames) return composeCommand('up', '-d', ...flags, ...scaleFlags);
+    const needsOthers = startedServices.some(({ dependsOn }) =>
       [...dependsOn.keys()].some((name) => !services.has(name)),
     );
-    return compose(
+    return composeCommand(
       'up',
       '-d',
       ...flags,
       ...(needsOthers ? ['--no-deps'] : []),
-      ...scales,
-      ...started.map(({ name }) => name),
+      ...scaleFlags,
+      ...startedServices.map(({ name }) => name),
     );
   }
 
-  #named(which: (service: Service) => boolean): string[] {
-    return this.after.project.services.filter(which).map(({ name }) => name);
+  #serviceNamesWhere(predicate: (service: ComposeService) => boolean): string[] {
+    return this.after.project.services.filter(predicate).map(({ name }) => name);
   }
 
-  #isAll(services: ReadonlySet<string>): boolean {
+  #includesAllServices(services: ReadonlySet<string>): boolean {
     return this.after.project.services.every(({ name }) => services.has(name));
   }
 
-  #old({ name }: Service): Service | undefined {
+  #serviceBefore({ name }: ComposeService): ComposeService | undefined {
     return this.before.project.services.find((service) => service.name === name);
   }
 
-  #containers({ name }: Pick<Service, 'name'>): ProjectContainer[] {
+  #containersOf({ name }: Pick<ComposeService, 'name'>): ProjectContainer[] {
     return this.state.containers.filter(({ service }) => service === name);
   }
 
-  #count(service: Service): number {
-    return this.#containers(service).length;
+  #containerCount(service: ComposeService): number {
+    return this.#containersOf(service).length;
   }
 
-  #membersOf({ members }: Side, name: string): Member[] {
+  #membersOf({ members }: ProjectVersion, name: string): ComposeMember[] {
     return members.filter(({ service }) => service.name === name);
   }
 
-  #isSettled(service: Service): boolean {
-    const containers = this.#containers(service);
+  #isRunningAndUpToDate(service: ComposeService): boolean {
+    const containers = this.#containersOf(service);
     const areRunning =
       containers.length >= service.scale && containers.every(({ exitCode }) => exitCode === undefined);
-    return areRunning && this.state.upToDate.has(service.name);
+    return areRunning && this.state.upToDateServices.has(service.name);
   }
 
   /** A node that does not run, or a service that has failed to create the cluster. */
-  #isIdle({ name }: Service): boolean {
+  #isStoppedOrFailed({ name }: ComposeService): boolean {
     return this.#membersOf(this.after, name).some(({ container, node, start }) =>
       start.kind === 'creator' ? (container?.exitCode ?? 0) !== 0 : node && container?.exitCode !== undefined,
     );
   }
 
   /** Whether `up` notices the change. A service that the user has never started is left out. */
-  #isRedefined(service: Service): boolean {
-    const old = this.#old(service);
-    if (!old) return true;
-    const isNoticed = (key: string) =>
-      !NOT_IN_CONTAINER.includes(key) &&
-      (!COPIED_IN.includes(key) || old.meaning.get(key) !== service.meaning.get(key));
+  #isRedefined(service: ComposeService): boolean {
+    const oldService = this.#serviceBefore(service);
+    if (!oldService) return true;
+    const isNoticedByUp = (key: string) =>
+      !KEYS_WITHOUT_RECREATION.includes(key) &&
+      (!KEYS_COPIED_AT_CREATION.includes(key) ||
+        oldService.resolvedValues.get(key) !== service.resolvedValues.get(key));
     const isStarted =
-      this.#count(service) > 0 || this.#membersOf(this.after, service.name)[0]?.start.kind === 'creator';
-    return isStarted && changedKeys(old, service).some(isNoticed);
+      this.#containerCount(service) > 0 ||
+      this.#membersOf(this.after, service.name)[0]?.start.kind === 'creator';
+    return isStarted && changedServiceKeys(oldService, service).some(isNoticedByUp);
   }
 
   /** Whether a service would start differently after the patch, whatever the cause. */
-  #isStale(service: Service): boolean {
-    const startOf = (side: Side): string | undefined => {
-      const { start } = this.#membersOf(side, service.name)[0] ?? {};
+  #isStale(service: ComposeService): boolean {
+    const startFingerprint = (version: ProjectVersion): string | undefined => {
+      const { start } = this.#membersOf(version, service.name)[0] ?? {};
       const lines =
         start?.kind === 'server' ? start.directives : start?.kind === 'creator' ? [start.launch] : [];
-      const how = start?.kind === 'server' ? [start.file?.path, start.isBehindShell] : [];
-      return JSON.stringify([how, lines.map(({ words }) => words.map(({ value }) => value))]);
+      const launchDetails = start?.kind === 'server' ? [start.file?.path, start.isBehindShell] : [];
+      return JSON.stringify([launchDetails, lines.map(({ words }) => words.map(({ value }) => value))]);
     };
-    return this.#count(service) > 0 && startOf(this.before) !== startOf(this.after);
+    return (
+      this.#containerCount(service) > 0 && startFingerprint(this.before) !== startFingerprint(this.after)
+    );
   }
 
   /** A script that copies the file may keep its earlier copy, which outlasts a restart. */
   #readsMountedFile(name: string): boolean {
     return [this.before, this.after]
-      .flatMap((side) => this.#membersOf(side, name))
+      .flatMap((version) => this.#membersOf(version, name))
       .every(
         ({ start }) => start.kind === 'server' && !start.variables && start.file?.mount?.kind === 'bind',
       );
@@ -293,60 +331,70 @@ class StepPlanner {
   /** Whether a sentinel would find its old file in the anonymous volume that `up` hands on. It has no keys there. */
   #keepsOldFile(name: string): boolean {
     const members = this.#membersOf(this.after, name);
-    const keepsIt = (member: Member): boolean => {
-      const volume = volumeOfFile(member);
+    const keepsFile = (member: ComposeMember): boolean => {
+      const volume = configFileVolume(member);
       return (
-        isSentinel(member) && volume !== undefined && isAnonymous(volume) && this.#isStale(member.service)
+        isSentinel(member) &&
+        volume !== undefined &&
+        isAnonymousVolume(volume) &&
+        this.#isStale(member.service)
       );
     };
-    return members.length > 0 && members.every(keepsIt);
+    return members.length > 0 && members.every(keepsFile);
   }
 
   /** The services that have a patched file in their image. */
-  #built(): string[] {
-    const isIn = (file: string, folder: string) => isBelow(slashed(file), slashed(folder));
-    const copiesFile = ({ build, mounts }: Service) =>
+  #servicesToRebuild(): string[] {
+    const isInFolder = (file: string, folder: string) =>
+      isWithinPath(toForwardSlashes(file), toForwardSlashes(folder));
+    const copiesFile = ({ build, mounts }: ComposeService) =>
       this.otherFiles.some(
         (file) =>
           build &&
-          isIn(file, build.context) &&
-          !mounts.some(({ kind, source }) => kind === 'bind' && isIn(file, source)),
+          isInFolder(file, build.context) &&
+          !mounts.some(({ kind, source }) => kind === 'bind' && isInFolder(file, source)),
       );
-    return this.#named((service) => copiesFile(service) && this.#isStale(service));
+    return this.#serviceNamesWhere((service) => copiesFile(service) && this.#isStale(service));
   }
 
   /** The names of the existing networks whose definition the patch changes. */
   #changedNetworks(): string[] {
-    const keys = differingKeys(this.before.project.meaning(), this.after.project.meaning());
+    const changedKeyPaths = differingKeys(
+      this.before.project.resolvedValues(),
+      this.after.project.resolvedValues(),
+    );
     const isUsed = (name: string) =>
       this.before.project.services.some(
-        (service) => this.#count(service) > 0 && service.networks.some((one) => one.name === name),
+        (service) => this.#containerCount(service) > 0 && service.networks.some((one) => one.name === name),
       );
     return this.before.project.networks
-      .filter(({ key, name, isExternal }) => keys.includes(`networks.${key}`) && !isExternal && isUsed(name))
+      .filter(
+        ({ key, name, isExternal }) =>
+          changedKeyPaths.includes(`networks.${key}`) && !isExternal && isUsed(name),
+      )
       .map(({ name }) => name);
   }
 
   /** A container that uses another's network, processes or volumes is bound to that very container. */
-  #withSharers(names: readonly string[]): Set<string> {
-    const all = new Set(names);
-    for (const name of all)
+  #withSharingServices(names: readonly string[]): Set<string> {
+    const allNames = new Set(names);
+    for (const name of allNames)
       for (const service of this.after.project.services) {
-        const modes = ['network_mode', 'pid', 'ipc'].map((key) => service.meaning.get(key));
+        const modes = ['network_mode', 'pid', 'ipc'].map((key) => service.resolvedValues.get(key));
         const shares =
           modes.includes(JSON.stringify(`service:${name}`)) ||
           service.volumesFrom.some((from) => from.split(':')[0] === name);
-        if (shares && this.#count(service) > 0) all.add(service.name);
+        if (shares && this.#containerCount(service) > 0) allNames.add(service.name);
       }
-    return all;
+    return allNames;
   }
 
   /** The other services that Compose restarts together with these. */
-  #followers(services: ReadonlySet<string>): string[] {
-    return this.#named(
+  #restartedDependents(services: ReadonlySet<string>): string[] {
+    return this.#serviceNamesWhere(
       ({ name, dependsOn }) =>
         !services.has(name) &&
-        [...dependsOn].some(([other, { restarts }]) => restarts && services.has(other)),
+        [...dependsOn].some(([dependency, { restarts }]) => restarts && services.has(dependency)),
     );
   }
 
@@ -356,7 +404,7 @@ class StepPlanner {
    */
   #breaksCluster(changed: ReadonlySet<string>, hasNewNetwork: boolean): boolean {
     const nodes = this.nodes.filter(({ service }) => changed.has(service));
-    const remembers = hasNewNetwork ? OUTLASTS.down : OUTLASTS.recreate;
-    return this.state.shape === 'cluster' && nodes.some(({ keptBy }) => !remembers.includes(keptBy));
+    const survivingStorage = hasNewNetwork ? SURVIVING_STORAGE.down : SURVIVING_STORAGE.recreate;
+    return this.state.shape === 'cluster' && nodes.some(({ keptBy }) => !survivingStorage.includes(keptBy));
   }
 }

@@ -1,149 +1,175 @@
-import type { NextStart, Patch, StartProblem } from '../core/model/observed/next-start';
-import { causesIn, type Finding } from '../core/model/rules/rule';
+import type { ComposePatch, NextStart, StartProblem } from '../core/model/observed/next-start';
+import { type Finding, rootCausesIn } from '../core/model/rules/rule';
 import { render, type Text, text } from '../core/model/text';
 import { firstOfEach, groupBy } from '../core/model/util/collections';
-import { placeOf } from '../core/startup/traced';
-import { type Difference, differenceIn } from './changed-since';
-import { isOneOf, keyOf, type LiveState, type Problem } from './checks/check-context';
+import { filePositionOf } from '../core/startup/traced';
+import { findUnappliedEdit, type UnappliedEdit } from './changed-since';
+import { type ComposeProblem, isFindingOfKind, type LiveState, problemKey } from './checks/check-context';
 import { checkStart, type StartCheck } from './checks/check-start';
-import { findMisread } from './checks/misread';
-import { canBePatched, cure } from './cure';
-import { byHand, describeAll, patchOf, shownSpan } from './describe-problems';
-import { joinedByService } from './describe-start';
-import { maskedText, passwordMask } from './passwords';
-import { isServer, namesOf, readSetup, type Setup, type SetupSources } from './setup';
+import { findMisreadSettings } from './checks/misread';
+import { canBePatched, fixProblems } from './cure';
+import { buildPatch, describeChanges, describeManualFix, visibleSpanOf } from './describe-problems';
+import { mergeByService } from './describe-start';
+import { createPasswordMask, maskTextArgs } from './passwords';
+import {
+  type ComposeSetup,
+  type ComposeSources,
+  isServer,
+  joinServiceNames,
+  readComposeSetup,
+} from './setup';
 
 /**
  * Works out the next start from a setup's files, and the smallest patch that cures its problems.
  * @param mayPatch if false, every change is described for the user to make
  * @throws Failure
  */
-export function planNextStart(sources: SetupSources, live: LiveState, { mayPatch = true } = {}): NextStart {
-  const original = readSetup(sources);
-  const misread = findMisread(original, live);
-  const checked = (setup: Setup): StartCheck => checkStart(setup, live, misread);
-  const check = checked(original);
-  const differences = new Map<string, Difference | undefined>(
-    check.problems.map((one) => [keyOf(one), differenceIn(one, original)]),
+export function planNextStart(sources: ComposeSources, live: LiveState, { mayPatch = true } = {}): NextStart {
+  const original = readComposeSetup(sources);
+  const misread = findMisreadSettings(original, live);
+  const checkSetup = (setup: ComposeSetup): StartCheck => checkStart(setup, live, misread);
+  const check = checkSetup(original);
+  const editsByProblem = new Map<string, UnappliedEdit | undefined>(
+    check.problems.map((one) => [problemKey(one), findUnappliedEdit(one, original)]),
   );
-  const found = [...differences.values()];
-  const isOfFiles = (one: Problem): boolean => differences.get(keyOf(one))?.kind !== 'shell';
-  const problems = check.problems.filter(isOfFiles);
-  const edited = found.find((one) => one?.kind === 'edited')?.file;
-  const mayCure = (one: Problem): boolean => mayPatch && edited === undefined && isOfFiles(one);
-  const cured = cure(sources, original, check, { checked, mayCure });
-  const variables = [...new Set(found.flatMap((one) => (one?.kind === 'shell' ? one.variable : [])))];
-  const left = cured.check.problems.filter(isOfFiles);
-  const isLeft = (problem: Problem) => left.some((one) => keyOf(one) === keyOf(problem));
-  const unexplained = mayReturn(
+  const unappliedEdits = [...editsByProblem.values()];
+  const isCausedByFiles = (one: ComposeProblem): boolean =>
+    editsByProblem.get(problemKey(one))?.kind !== 'shell';
+  const problems = check.problems.filter(isCausedByFiles);
+  const editedFile = unappliedEdits.find((one) => one?.kind === 'edited')?.file;
+  const mayFix = (one: ComposeProblem): boolean =>
+    mayPatch && editedFile === undefined && isCausedByFiles(one);
+  const fixResult = fixProblems(sources, original, check, { checkSetup, mayFix });
+  const shellVariables = [
+    ...new Set(unappliedEdits.flatMap((one) => (one?.kind === 'shell' ? one.variable : []))),
+  ];
+  const remainingProblems = fixResult.check.problems.filter(isCausedByFiles);
+  const isRemaining = (problem: ComposeProblem) =>
+    remainingProblems.some((one) => problemKey(one) === problemKey(problem));
+  const unexplainedGaps = describePossibleRecurrence(
     live.findings.filter((finding) => isUnexplained(finding, live.findings, [...problems, ...check.ignored])),
     live.findings,
     original,
   );
-  const report = (
+  const summarizeCheck = (
     { outlook, unchecked, differences: unexplainedValues }: StartCheck,
-    all: readonly Problem[],
-    setup: Setup,
+    checkProblems: readonly ComposeProblem[],
+    setup: ComposeSetup,
   ) => ({
-    outlook: variables.length > 0 ? [] : outlook,
-    problems: groupBy(all, (one) => `${render(one.what(''))} ${isLeft(one)}`).map(
-      (alike): StartProblem => ({
-        ...saidOnce(alike, setup, live),
-        isPatched: !isLeft(alike[0]),
-        isForUser: !alike.every(canBePatched),
-        edits: isLeft(alike[0]) ? [] : byHand(alike, setup),
-        byHand: isLeft(alike[0]) ? byHand(alike, setup, cured.harms.get(keyOf(alike[0]))) : [],
+    outlook: shellVariables.length > 0 ? [] : outlook,
+    problems: groupBy(checkProblems, (one) => `${render(one.what(''))} ${isRemaining(one)}`).map(
+      (similarProblems): StartProblem => ({
+        ...mergeSimilarProblems(similarProblems, setup, live),
+        isPatched: !isRemaining(similarProblems[0]),
+        isForUser: !similarProblems.every(canBePatched),
+        edits: isRemaining(similarProblems[0]) ? [] : describeManualFix(similarProblems, setup),
+        byHand: isRemaining(similarProblems[0])
+          ? describeManualFix(similarProblems, setup, fixResult.harms.get(problemKey(similarProblems[0])))
+          : [],
       }),
     ),
     notChecked: [
-      ...joinedByService(unchecked),
+      ...mergeByService(unchecked),
       ...unexplainedValues,
-      ...unexplained,
-      ...variables.map((name) =>
+      ...unexplainedGaps,
+      ...shellVariables.map((name) =>
         text('what depends on {0} (it had another value when the project was started)', name),
       ),
     ],
   });
-  const patch = patchOf(original, cured.draft);
-  const [refused] = left.some(({ changes }) => changes.length > 0) ? cured.refused : [];
-  const changes = [...cured.solved, ...left].flatMap((one) => one.changes);
-  const next: NextStart = {
+  const patch = buildPatch(original, fixResult.draft);
+  const [unwritableFile] = remainingProblems.some(({ changes }) => changes.length > 0)
+    ? fixResult.unwritableFiles
+    : [];
+  const changes = [...fixResult.fixedProblems, ...remainingProblems].flatMap((one) => one.changes);
+  const nextStart: NextStart = {
     files: sources.projects.flatMap(({ files }) => files),
     isRead: true,
     readNodeIds: original.members.filter(isServer).flatMap(({ node }) => node?.id ?? []),
-    ...report(check, problems, original),
-    obstacle: obstacleOf(edited, refused, original),
+    ...summarizeCheck(check, problems, original),
+    obstacle: describePatchObstacle(editedFile, unwritableFile, original),
     patch: patch && {
       ...patch,
-      dataKeeping: cured.check.dataKeeping,
-      result: report(cured.check, left, cured.draft.setup),
+      dataKeeping: fixResult.check.dataKeeping,
+      result: summarizeCheck(fixResult.check, remainingProblems, fixResult.draft.setup),
     },
-    edits: describeAll(changes, original),
+    edits: describeChanges(changes, original),
   };
-  return withoutPasswords(next, passwordMask([original, cured.draft.setup]));
+  return withoutPasswords(nextStart, createPasswordMask([original, fixResult.draft.setup]));
 }
 
 /** Why the files are left alone: the user has edited one since the start, or the patch may not write one. */
-function obstacleOf(
-  edited: string | undefined,
-  refused: string | undefined,
-  { machine }: Setup,
+function describePatchObstacle(
+  editedFile: string | undefined,
+  unwritableFile: string | undefined,
+  { machine }: ComposeSetup,
 ): Text | undefined {
-  if (edited !== undefined)
-    return text('{0} has been changed since the containers were started', machine.nameOf(edited));
-  if (refused !== undefined)
-    return text('{0} is outside the project, or cannot be written', machine.nameOf(refused));
+  if (editedFile !== undefined)
+    return text('{0} has been changed since the containers were started', machine.displayNameOf(editedFile));
+  if (unwritableFile !== undefined)
+    return text('{0} is outside the project, or cannot be written', machine.displayNameOf(unwritableFile));
   return undefined;
 }
 
 /** Texts quote values from the files, and a misplaced password can be any of them. */
-function withoutPasswords(next: NextStart, mask: (text: string) => string): NextStart {
-  const masked = (one: Text): Text => maskedText(one, mask);
-  const maskedResult = ({ outlook, problems, notChecked }: Patch['result']): Patch['result'] => ({
-    outlook: outlook.map(masked),
-    problems: problems.map((one) => ({
-      ...one,
-      what: masked(one.what),
-      edits: one.edits?.map(masked),
-      byHand: one.byHand.map(masked),
+function withoutPasswords(nextStart: NextStart, mask: (text: string) => string): NextStart {
+  const maskText = (one: Text): Text => maskTextArgs(one, mask);
+  const maskResult = ({ outlook, problems, notChecked }: ComposePatch['result']): ComposePatch['result'] => ({
+    outlook: outlook.map(maskText),
+    problems: problems.map((problem) => ({
+      ...problem,
+      what: maskText(problem.what),
+      edits: problem.edits?.map(maskText),
+      byHand: problem.byHand.map(maskText),
     })),
-    notChecked: notChecked.map(masked),
+    notChecked: notChecked.map(maskText),
   });
-  const { edits, patch } = next;
+  const { edits, patch } = nextStart;
   return {
-    ...next,
-    ...maskedResult(next),
-    edits: edits.map(masked),
-    patch: patch && { ...patch, result: maskedResult(patch.result) },
+    ...nextStart,
+    ...maskResult(nextStart),
+    edits: edits.map(maskText),
+    patch: patch && { ...patch, result: maskResult(patch.result) },
   };
 }
 
 /** Whether an error may come from the files, although no cause was found in them. */
-function isUnexplained(finding: Finding, all: readonly Finding[], problems: readonly Problem[]): boolean {
+function isUnexplained(
+  finding: Finding,
+  allFindings: readonly Finding[],
+  problems: readonly ComposeProblem[],
+): boolean {
   if (finding.severity !== 'error' || finding.causedBy) return false;
-  const isExit = all.some(
-    (one) => (one === finding || one.causedBy === finding.id) && isOneOf(one, ['exited', 'restarting']),
+  const isExit = allFindings.some(
+    (one) =>
+      (one === finding || one.causedBy === finding.id) && isFindingOfKind(one, ['exited', 'restarting']),
   );
   // Only a server's own settings explain its exit.
   // Other findings may be caused elsewhere: a replica's link may be down because of its master's `bind`.
-  const related = problems.filter(({ member }) => !isExit || finding.nodes.includes(member.node?.id ?? ''));
-  if (related.some(({ causes = [] }) => isOneOf(finding, causes))) return false;
+  const relatedProblems = problems.filter(
+    ({ member }) => !isExit || finding.nodes.includes(member.node?.id ?? ''),
+  );
+  if (relatedProblems.some(({ causes = [] }) => isFindingOfKind(finding, causes))) return false;
   // What a repair of the servers can cure is checked again after that repair.
   return isExit || finding.remedy.kind === 'advice';
 }
 
 /** Refers to errors that are shown beside it, without repeating them. */
-function mayReturn(unexplained: readonly Finding[], all: readonly Finding[], { members }: Setup): Text[] {
+function describePossibleRecurrence(
+  unexplained: readonly Finding[],
+  allFindings: readonly Finding[],
+  { members }: ComposeSetup,
+): Text[] {
   if (unexplained.length === 0) return [];
-  if (causesIn(all).every((one) => one.severity === 'info' || unexplained.includes(one)))
+  if (rootCausesIn(allFindings).every((one) => one.severity === 'info' || unexplained.includes(one)))
     return [
       unexplained.length === 1
         ? text('whether the present problem would happen again')
         : text('whether the present problems would happen again'),
     ];
-  return joinedByService(
+  return mergeByService(
     unexplained.map(({ what, nodes }) => {
-      const names = namesOf(members.filter(({ node }) => node && nodes.includes(node.id)));
+      const names = joinServiceNames(members.filter(({ node }) => node && nodes.includes(node.id)));
       return names
         ? text('whether the problem with {0} would happen again', names)
         : text('whether this would happen again: {0}', what);
@@ -151,19 +177,26 @@ function mayReturn(unexplained: readonly Finding[], all: readonly Finding[], { m
   );
 }
 
-function saidOnce(alike: readonly [Problem, ...Problem[]], setup: Setup, { findings }: LiveState) {
-  const nodeIds = alike.flatMap(({ member }) => member.node?.id ?? []);
-  const places = alike
-    .map((one) => shownSpan(one, setup.machine))
-    .map((span) => ({ ...placeOf(span, setup.contentOf(span.file)), name: setup.machine.nameOf(span.file) }));
+function mergeSimilarProblems(
+  similarProblems: readonly [ComposeProblem, ...ComposeProblem[]],
+  setup: ComposeSetup,
+  { findings }: LiveState,
+) {
+  const nodeIds = similarProblems.flatMap(({ member }) => member.node?.id ?? []);
+  const places = similarProblems
+    .map((one) => visibleSpanOf(one, setup.machine))
+    .map((span) => ({
+      ...filePositionOf(span, setup.contentOf(span.file)),
+      name: setup.machine.displayNameOf(span.file),
+    }));
   return {
-    rule: alike[0].rule,
-    what: alike[0].what(namesOf(alike.map(({ member }) => member))),
-    losesData: alike.some(({ losesData }) => losesData === true),
+    rule: similarProblems[0].rule,
+    what: similarProblems[0].what(joinServiceNames(similarProblems.map(({ member }) => member))),
+    losesData: similarProblems.some(({ losesData }) => losesData === true),
     places: firstOfEach(places, ({ file, line }) => `${file} ${line}`),
     nodeIds,
     findingIds: findings
-      .filter((finding) => isOneOf(finding, alike[0].causes ?? []))
+      .filter((finding) => isFindingOfKind(finding, similarProblems[0].causes ?? []))
       .filter(({ nodes }) => nodeIds.length === 0 || nodes.some((id) => nodeIds.includes(id)))
       .map(({ id }) => id),
   };

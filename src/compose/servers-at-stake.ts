@@ -1,70 +1,78 @@
 /** The servers whose data an edit of Compose files may cost at the next `up`, and where they would have saved it. */
 
-import type { DataFolder, ServerAtStake } from '../core/model/observed/next-start';
+import type { DataFolder, ServerToBackUp } from '../core/model/observed/next-start';
 import { firstOfEach, groupBy } from '../core/model/util/collections';
 import { deepEqual } from '../core/model/util/deep-equal';
-import { containerPath } from '../core/startup/container';
-import { isRedis } from './checks/groups';
+import { resolveContainerPath } from '../core/startup/container';
+import { seemsToRunRedis } from './checks/groups';
 import { changedMembers } from './edit/edit-effects';
-import { mountAt } from './read/container-files';
-import type { Project } from './read/model';
-import { directivesNamed, settingOf } from './read/service-start';
-import { dataFolder, keepsData, wantsAof } from './saved-data';
-import { isSame, isServer, type Member, memberOf, projectOf, type Setup, settingText } from './setup';
+import { serviceMountAt } from './read/container-files';
+import type { ComposeProject } from './read/model';
+import { directivesNamed, effectiveSetting } from './read/service-start';
+import { dataFolder, isAofConfigured, keepsData } from './saved-data';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  findMember,
+  isSameService,
+  isServer,
+  projectOfService,
+  settingText,
+} from './setup';
 
 /**
  * A server is at stake if it may get a new container, or may replicate afterwards: whatever lets a master start, or a
  * replica reach it, leads to a full synchronization.
  * @param survivors the members that are known to keep their keys in a new container
  */
-export function serversAtStake(
-  before: Setup,
-  after: Setup,
-  survivors: readonly Member[] = [],
-): ServerAtStake[] {
-  const networksOf = ({ projects }: Setup): unknown => projects.map(({ networks }) => networks);
-  const added = after.members.filter(({ service }) => !memberOf(before, service));
-  const edited = [...changedMembers(before, after), ...added];
+export function findServersAtStake(
+  before: ComposeSetup,
+  after: ComposeSetup,
+  survivors: readonly ComposeMember[] = [],
+): ServerToBackUp[] {
+  const networksOf = ({ projects }: ComposeSetup): unknown => projects.map(({ networks }) => networks);
+  const addedMembers = after.members.filter(({ service }) => !findMember(before, service));
+  const editedMembers = [...changedMembers(before, after), ...addedMembers];
   // An edit that shows in no member is in a file that was not read, which any of them may use.
-  const changesAll = edited.length === 0 || !deepEqual(networksOf(before), networksOf(after));
-  const recreated = withDependents(changesAll ? before.members : edited, before);
+  const changesAll = editedMembers.length === 0 || !deepEqual(networksOf(before), networksOf(after));
+  const recreated = withDependents(changesAll ? before.members : editedMembers, before);
   // `redis-cli --cluster create` refuses nodes that have keys.
   if (recreated.every(({ start }) => start.kind === 'creator')) return [];
   const endangered = before.members.filter(
     (member) =>
       mayHaveData(member) &&
-      (mayReplicate(memberOf(after, member.service) ?? member) ||
+      (mayReplicate(findMember(after, member.service) ?? member) ||
         (recreated.includes(member) && !survivors.includes(member))),
   );
   return groupBy(endangered, ({ service }) => `${service.project} ${service.name}`).map(([member]) =>
-    describe(member, before, after),
+    toServerAtStake(member, before, after),
   );
 }
 
-const mayHaveData = (member: Member): boolean =>
-  isServer(member) ? !member.start.isSentinel : member.start.kind !== 'creator' && isRedis(member);
+const mayHaveData = (member: ComposeMember): boolean =>
+  isServer(member) ? !member.start.isSentinel : member.start.kind !== 'creator' && seemsToRunRedis(member);
 
-export const mayReplicate = (member: Member): boolean =>
-  !isServer(member) || settingOf(member.start, 'replicaof') !== undefined;
+export const mayReplicate = (member: ComposeMember): boolean =>
+  !isServer(member) || effectiveSetting(member.start, 'replicaof') !== undefined;
 
 /** Compose may restart or replace a container along with one on which it depends. */
-function withDependents(changed: readonly Member[], { members }: Setup): Member[] {
-  const all = new Set(changed);
-  for (const { service } of all)
-    for (const other of members)
+function withDependents(changed: readonly ComposeMember[], { members }: ComposeSetup): ComposeMember[] {
+  const result = new Set(changed);
+  for (const { service } of result)
+    for (const candidate of members)
       if (
-        isSame(other.service, service) ||
-        (other.service.project === service.project && other.service.dependsOn.has(service.name))
+        isSameService(candidate.service, service) ||
+        (candidate.service.project === service.project && candidate.service.dependsOn.has(service.name))
       )
-        all.add(other);
-  return [...all];
+        result.add(candidate);
+  return [...result];
 }
 
-function describe(member: Member, before: Setup, after: Setup): ServerAtStake {
+function toServerAtStake(member: ComposeMember, before: ComposeSetup, after: ComposeSetup): ServerToBackUp {
   const { service, baseImage } = member;
-  const { name, folder } = projectOf(before, service) as Project;
-  const next = memberOf(after, service) ?? member;
-  const folders = firstOfEach([member, next].flatMap(foldersOf), (one) => JSON.stringify(one));
+  const { name, folder } = projectOfService(before, service) as ComposeProject;
+  const memberAfter = findMember(after, service) ?? member;
+  const folders = firstOfEach([member, memberAfter].flatMap(dataFoldersOf), (one) => JSON.stringify(one));
   const modules = isServer(member) ? directivesNamed(member.start, 'loadmodule') : [];
   return {
     project: { name, folder },
@@ -72,16 +80,16 @@ function describe(member: Member, before: Setup, after: Setup): ServerAtStake {
     images: [service.image || `${name}-${service.name}`, baseImage].filter(Boolean),
     modules: modules.map(({ words }) => ['loadmodule', ...words.slice(1).map(({ value }) => value)]),
     folders,
-    reloads: folders.length === 1 ? reloadOf(next) : undefined,
+    reloads: folders.length === 1 ? reloadedFormatOf(memberAfter) : undefined,
   };
 }
 
-function reloadOf(member: Member): ServerAtStake['reloads'] {
+function reloadedFormatOf(member: ComposeMember): ServerToBackUp['reloads'] {
   if (!isServer(member) || mayReplicate(member) || !keepsData(member)) return undefined;
-  return wantsAof(member) ? 'aof' : 'rdb';
+  return isAofConfigured(member) ? 'aof' : 'rdb';
 }
 
-function foldersOf(member: Member): DataFolder[] {
+function dataFoldersOf(member: ComposeMember): DataFolder[] {
   const { service } = member;
   const setting = (name: string): string | undefined =>
     isServer(member) ? settingText(member, name) : undefined;
@@ -91,14 +99,18 @@ function foldersOf(member: Member): DataFolder[] {
     : service.mounts.flatMap(({ target, isReadOnly }) => (isReadOnly ? [] : [target, `${target}/data`]));
   const appendOnlyName = setting('appendfilename') ?? 'appendonly.aof';
   return folders.map((folder) => {
-    const snapshotFile = containerPath(folder, setting('dbfilename') ?? 'dump.rdb');
-    const appendOnlyFolder = containerPath(folder, setting('appenddirname') ?? 'appendonlydir');
+    const snapshotFile = resolveContainerPath(folder, setting('dbfilename') ?? 'dump.rdb');
+    const appendOnlyFolder = resolveContainerPath(folder, setting('appenddirname') ?? 'appendonlydir');
     const appendOnlyManifest = `${appendOnlyFolder}/${appendOnlyName}.manifest`;
-    const kept = [snapshotFile, appendOnlyManifest, containerPath(folder, appendOnlyName)].flatMap((path) => {
-      const mount = mountAt(service, path);
+    const keptFiles = [
+      snapshotFile,
+      appendOnlyManifest,
+      resolveContainerPath(folder, appendOnlyName),
+    ].flatMap((path) => {
+      const mount = serviceMountAt(service, path);
       if (!mount || mount.kind === 'fresh' || mount.isReadOnly) return [];
       return { path, mount: { kind: mount.kind, source: mount.source, target: mount.target } };
     });
-    return { snapshotFile, appendOnlyManifest, kept };
+    return { snapshotFile, appendOnlyManifest, kept: keptFiles };
   });
 }

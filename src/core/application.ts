@@ -1,5 +1,5 @@
-import type { Migrations } from './activity/running-migrations';
-import type { Timelines } from './activity/timelines';
+import type { MigrationRegistry } from './activity/running-migrations';
+import type { ActivityLogs } from './activity/timelines';
 import type { TopologyLocks } from './locks/topology-locks';
 import type { Log } from './model/log';
 import type { NextStart } from './model/observed/next-start';
@@ -19,7 +19,7 @@ export interface Features {
     topology: TopologySnapshot,
     cause: Text,
     operation: OperationContext,
-    act: () => Promise<T>,
+    action: () => Promise<T>,
     options?: { readonly slotsMove?: boolean },
   ): Promise<T>;
   /** The names of the user's programs that are connected to these nodes. */
@@ -27,14 +27,14 @@ export interface Features {
   /** Undoes the faults of the drills on a topology whose processes died. @returns sentences for the user */
   undoInterruptedDrills(app: Application, topologyId: string, operation: OperationContext): Promise<Text[]>;
   /** Runs Docker's `verb` through `act`, and records it for the nodes that belong to an exercise. */
-  recordAction<T>(
+  recordExerciseAction<T>(
     monitor: EngineMonitor,
     verb: string,
-    chosen: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
-    act: () => Promise<T>,
+    targets: readonly { readonly node: NodeSnapshot; readonly topology: TopologySnapshot }[],
+    action: () => Promise<T>,
   ): Promise<T>;
   /** Keeps the work of a topology that is or was an exercise, so that it outlives the topology. */
-  keepResult(app: Application, topologyId: string): Promise<void>;
+  saveExerciseResult(app: Application, topologyId: string): Promise<void>;
   /** What `docker compose down` and `up` would make of a topology; undefined unless Compose has started it. */
   nextStartOf(
     app: Application,
@@ -52,13 +52,13 @@ export interface Application {
   /**
    * The application for the engine that hosts the row, topology or node with this id; this one if the id is unknown.
    */
-  at(id: unknown): Application;
+  forId(id: unknown): Application;
   readonly features: Features;
   readonly log: Log;
   /** Records what operations did. */
-  readonly timeline: Timelines;
+  readonly activity: ActivityLogs;
   /** Slot migrations running in this process. */
-  readonly migrations: Migrations;
+  readonly migrations: MigrationRegistry;
   /** Findings of the topologies being watched. */
   readonly diagnostics: Diagnoser;
   readonly locks: TopologyLocks;
@@ -66,7 +66,7 @@ export interface Application {
   /** The longest that a single call that moves keys may block a server, ms. */
   blockBudgetMs(): number;
   /** Tells the user of a side effect that no result mentions. */
-  notify(what: Text): void;
+  notify(message: Text): void;
   /** Whether the files that containers name in their labels may be read. By default, they may. */
   isTrusted?(): boolean;
 }

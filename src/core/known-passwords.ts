@@ -4,12 +4,12 @@
  */
 import { parseLog } from './logs/parse-log';
 import { maskSecrets } from './model/mask';
-import { isOrdinaryWord, valueMask, wordsIn } from './model/mask-values';
-import type { LogEntry } from './model/observed/evidence';
+import { createPasswordMasker, isOrdinaryWord, wordsInNames } from './model/mask-values';
+import type { ServerLogEntry } from './model/observed/evidence';
 import { passwordForSentinels } from './model/secrets';
 
 /** Likely passwords that servers also print as words. Hiding them would garble the messages that explain a problem. */
-const SERVER_WORDS =
+const COMMON_SERVER_WORD =
   /^(redis|valkey|(my)?master|primary|replica(tion)?|slave|sentinel|cluster|server|client|node|default|admin|user|root|pass(word)?|auth|config|data(base)?|docker|local(host)?|error|warning|memory|off)$/i;
 
 const passwords = new Set<string>();
@@ -17,11 +17,15 @@ const ordinaryWords = new Set<string>();
 let mask: ((text: string) => string) | undefined;
 
 /** @param names those of the servers, users and images that go with the passwords */
-export function rememberPasswords(found: readonly (string | undefined)[], names: readonly string[]): void {
-  const before = passwords.size + ordinaryWords.size;
-  for (const password of found) if (password) passwords.add(password).add(passwordForSentinels(password));
-  for (const word of wordsIn(names)) ordinaryWords.add(word);
-  if (passwords.size + ordinaryWords.size > before) mask = undefined;
+export function rememberPasswords(
+  newPasswords: readonly (string | undefined)[],
+  names: readonly string[],
+): void {
+  const sizeBefore = passwords.size + ordinaryWords.size;
+  for (const password of newPasswords)
+    if (password) passwords.add(password).add(passwordForSentinels(password));
+  for (const word of wordsInNames(names)) ordinaryWords.add(word);
+  if (passwords.size + ordinaryWords.size > sizeBefore) mask = undefined;
 }
 
 /** For tests, whose files share a process. */
@@ -32,8 +36,8 @@ export function forgetPasswords(): void {
 }
 
 export function maskKnownPasswords(text: string): string {
-  mask ??= valueMask(
-    [...passwords].filter((one) => !SERVER_WORDS.test(one) && !isOrdinaryWord(one, ordinaryWords)),
+  mask ??= createPasswordMasker(
+    [...passwords].filter((one) => !COMMON_SERVER_WORD.test(one) && !isOrdinaryWord(one, ordinaryWords)),
   );
   return mask(text);
 }
@@ -42,4 +46,4 @@ export function maskKnownPasswords(text: string): string {
 export const maskOutput = (text: string): string => maskSecrets(maskKnownPasswords(text));
 
 /** The entries of a log, for showing or storing them. */
-export const maskedEntries = (log: string): LogEntry[] => parseLog(log, maskKnownPasswords);
+export const parseMaskedLog = (log: string): ServerLogEntry[] => parseLog(log, maskKnownPasswords);

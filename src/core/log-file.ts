@@ -8,17 +8,17 @@ export const LOG_FILE_VARIABLE = 'TOPOLOGY_LAB_LOG_FILE';
  * processes may share the file. If it cannot be written, `log` gets one warning, and the work goes on.
  */
 export function withLogFile(log: Log, env: NodeJS.ProcessEnv = process.env): Log {
-  let unwritable: string | undefined;
+  let unwritableFile: string | undefined;
   const writer = (level: Exclude<keyof Log, 'trace'>) => (message: string) => {
     log[level](message);
     const file = env[LOG_FILE_VARIABLE];
-    if (!file || file === unwritable) return;
+    if (!file || file === unwritableFile) return;
     try {
       appendFileSync(file, `${new Date().toISOString()} ${process.pid} [${level}] ${message}\n`, {
         mode: 0o600,
       });
     } catch (error) {
-      unwritable = file;
+      unwritableFile = file;
       log.warn(`${LOG_FILE_VARIABLE} names a file that cannot be written: ${(error as Error).message}`);
     }
   };

@@ -1,5 +1,5 @@
 import { Failure } from './model/failure';
-import { isRoleName, namesOf } from './model/node-names';
+import { isRoleName, joinNames } from './model/node-names';
 import { isPaused } from './model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
 import { text } from './model/text';
@@ -7,31 +7,34 @@ import { findNodeByName, hasContainer, observedRole } from './model/topology';
 
 /**
  * Finds a node by one of its names, or the first that has the role `master`, `replica` or `sentinel`.
- * @param wanted the first master if omitted
+ * @param selector the first master if omitted
  * @throws Failure that lists the nodes
  */
-export function selectNode(topology: TopologySnapshot, wanted?: string): NodeSnapshot {
-  const role = wanted ?? 'master';
+export function selectNode(topology: TopologySnapshot, selector?: string): NodeSnapshot {
+  const role = selector ?? 'master';
   // Names come first: in many Compose files, a container is named "master", whatever its role is now.
-  if (!isRoleName(role) || topology.nodes.some(({ name }) => name === wanted))
+  if (!isRoleName(role) || topology.nodes.some(({ name }) => name === selector))
     return findNodeByName(topology, role);
-  const found = topology.nodes.find((node) => observedRole(node) === role);
-  if (found) return found;
+  const match = topology.nodes.find((node) => observedRole(node) === role);
+  if (match) return match;
   throw new Failure(text('No {0} of {1} is responding', role, topology.name), {
-    why: `known: ${namesOf(topology.nodes) || 'none'}`,
+    why: `known: ${joinNames(topology.nodes) || 'none'}`,
   });
 }
 
 /**
  * Finds nodes in order to do something with their containers.
- * @param wanted as for {@link selectNode}; if empty, all that have a container
+ * @param selectors as for {@link selectNode}; if empty, all that have a container
  * @throws Failure
  */
-export function selectContainerNodes(topology: TopologySnapshot, wanted: readonly string[]): NodeSnapshot[] {
-  if (wanted.length === 0) return topology.nodes.filter(hasContainer);
-  const nodes = [...new Set(wanted.map((one) => selectNode(topology, one)))];
-  const absent = nodes.find(({ container }) => !container);
-  if (absent) throw new Failure(text('{0} has no container on this engine', absent.name));
+export function selectContainerNodes(
+  topology: TopologySnapshot,
+  selectors: readonly string[],
+): NodeSnapshot[] {
+  if (selectors.length === 0) return topology.nodes.filter(hasContainer);
+  const nodes = [...new Set(selectors.map((one) => selectNode(topology, one)))];
+  const withoutContainer = nodes.find(({ container }) => !container);
+  if (withoutContainer) throw new Failure(text('{0} has no container on this engine', withoutContainer.name));
   return nodes;
 }
 
@@ -40,13 +43,13 @@ export function selectContainerNodes(topology: TopologySnapshot, wanted: readonl
  * @returns its name; otherwise what was wanted
  * @throws Failure if several could be meant
  */
-export function pausedNodeFor({ nodes }: TopologySnapshot, wanted: string): string {
-  if (!isRoleName(wanted) || nodes.some(({ name }) => name === wanted)) return wanted;
-  const isSentinel = wanted === 'sentinel';
+export function resolvePausedNodeName({ nodes }: TopologySnapshot, selector: string): string {
+  if (!isRoleName(selector) || nodes.some(({ name }) => name === selector)) return selector;
+  const isSentinel = selector === 'sentinel';
   const names = nodes
     .filter((node) => isPaused(node) && (node.intended === 'sentinel') === isSentinel)
     .map(({ name }) => name);
-  if (names.length <= 1 || isSentinel) return names[0] ?? wanted;
+  if (names.length <= 1 || isSentinel) return names[0] ?? selector;
   throw new Failure(text('Several nodes are paused, and they cannot tell their roles'), {
     next: text('Name the one that you mean: {0}.', names.join(', ')),
   });

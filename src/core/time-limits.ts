@@ -8,7 +8,7 @@
 import { Failure } from './model/failure';
 import { text } from './model/text';
 
-export const SCALE_VARIABLE = 'TOPOLOGY_LAB_TIMEOUT_SCALE';
+export const TIMEOUT_SCALE_VARIABLE = 'TOPOLOGY_LAB_TIMEOUT_SCALE';
 
 /** No limit may shrink: the holder of a lease counts on the time that others wait for it (core/locks/lease.ts). */
 const MIN_SCALE = 1;
@@ -16,7 +16,7 @@ const MIN_SCALE = 1;
 const MAX_SCALE = 10;
 
 /** ms */
-const DEFAULTS = {
+const DEFAULT_TIMEOUTS_MS = {
   /** A TCP connection. Without a reply, the kernel would only retry after a second; a new attempt is faster. */
   connect: 1000,
   /** The TLS handshake, and at least this for each reply over a tunnel, where every byte is slow. */
@@ -59,41 +59,45 @@ let scale: number | undefined;
 export const timeLimits = Object.defineProperties(
   {},
   Object.fromEntries(
-    Object.entries(DEFAULTS).map(([name, ms]) => [name, { enumerable: true, get: () => scaled(ms) }]),
+    Object.entries(DEFAULT_TIMEOUTS_MS).map(([name, ms]) => [
+      name,
+      { enumerable: true, get: () => scaleTimeout(ms) },
+    ]),
   ),
-) as Readonly<Record<keyof typeof DEFAULTS, number>>;
+) as Readonly<Record<keyof typeof DEFAULT_TIMEOUTS_MS, number>>;
 
 /** Scales a limit that has a reason of its own for its length. ms */
-export function scaled(milliseconds: number): number {
+export function scaleTimeout(milliseconds: number): number {
   scale ??= scaleInEnvironment();
   return Math.round(milliseconds * scale);
 }
 
 /** Sets the factor for the whole process. @throws Failure; the defaults then apply */
-export function setScale(value: unknown, source: string): void {
+export function setTimeoutScale(value: unknown, source: string): void {
   scale = 1;
   scale = parseScale(value, source);
 }
 
-/** Takes the factor from {@link SCALE_VARIABLE}, which is also where it comes from if nobody sets it. @throws Failure */
-export function setScaleFromEnvironment(): void {
+/** Takes the factor from {@link TIMEOUT_SCALE_VARIABLE}, which is also where it comes from if nobody sets it. @throws Failure */
+export function setTimeoutScaleFromEnvironment(): void {
   scale = scaleInEnvironment();
 }
 
-const scaleInEnvironment = (): number => parseScale(process.env[SCALE_VARIABLE]?.trim() || 1, SCALE_VARIABLE);
+const scaleInEnvironment = (): number =>
+  parseScale(process.env[TIMEOUT_SCALE_VARIABLE]?.trim() || 1, TIMEOUT_SCALE_VARIABLE);
 
 function parseScale(value: unknown, source: string): number {
   const factor = typeof value === 'string' && /^\d+(\.\d+)?$/.test(value) ? Number(value) : value;
   if (typeof factor === 'number' && factor >= MIN_SCALE && factor <= MAX_SCALE) return factor;
-  const given = typeof value === 'string' ? value : JSON.stringify(value);
+  const valueText = typeof value === 'string' ? value : JSON.stringify(value);
   throw new Failure(
-    text('{0} must be a number from {1} to {2}, not “{3}”', source, MIN_SCALE, MAX_SCALE, given),
+    text('{0} must be a number from {1} to {2}, not “{3}”', source, MIN_SCALE, MAX_SCALE, valueText),
     { next: text('It multiplies the time limits: with 2, servers and Docker get twice as long to reply.') },
   );
 }
 
 /** If a timer fires this late, our own process was not running or the machine slept. ms */
-const LATE_MS = 1000;
+const TIMER_TOLERANCE_MS = 1000;
 
 /**
  * Calls `onTimeout` after a time limit, unless the delay was our own. After this process was busy, timers are due first,
@@ -103,18 +107,18 @@ const LATE_MS = 1000;
  */
 export function startTimeout(milliseconds: number, onTimeout: () => void): () => void {
   let timer: NodeJS.Timeout;
-  let reading: NodeJS.Immediate | undefined;
+  let immediate: NodeJS.Immediate | undefined;
   const start = (): void => {
-    const due = performance.now() + milliseconds;
+    const dueAt = performance.now() + milliseconds;
     timer = setTimeout(() => {
-      if (performance.now() > due + LATE_MS) start();
-      else reading = setImmediate(onTimeout);
+      if (performance.now() > dueAt + TIMER_TOLERANCE_MS) start();
+      else immediate = setImmediate(onTimeout);
     }, milliseconds);
   };
   start();
   return () => {
     clearTimeout(timer);
-    clearImmediate(reading);
+    clearImmediate(immediate);
   };
 }
 

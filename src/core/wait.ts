@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled } from './model/failure';
 import { Backoff } from './model/util/backoff';
 
-export interface Pace {
+export interface PollOptions {
   /** ms */
   readonly timeoutMs: number;
   /** The pause between two looks. ms */
@@ -18,36 +18,36 @@ export interface Pace {
  * @returns what the last look found, awaited or not
  */
 export async function poll<T>(
-  look: () => T | Promise<T>,
-  isAwaited: (found: T) => boolean,
-  { timeoutMs, everyMs, signal }: Pace,
+  check: () => T | Promise<T>,
+  isDone: (result: T) => boolean,
+  { timeoutMs, everyMs, signal }: PollOptions,
 ): Promise<T> {
-  for (const end = performance.now() + timeoutMs; ; await rest(everyMs, signal)) {
-    const found = await look();
-    if (isAwaited(found) || performance.now() >= end) return found;
+  for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(everyMs, signal)) {
+    const result = await check();
+    if (isDone(result) || performance.now() >= deadline) return result;
   }
 }
 
 /** Returns when the condition no longer holds, or at the deadline. It is not checked after that. */
 export async function waitWhile(
-  holds: () => boolean | Promise<boolean>,
-  { timeoutMs, everyMs, signal }: Pace,
+  condition: () => boolean | Promise<boolean>,
+  { timeoutMs, everyMs, signal }: PollOptions,
 ): Promise<void> {
-  const end = performance.now() + timeoutMs;
-  while (performance.now() < end && (await holds())) await rest(everyMs, signal);
+  const deadline = performance.now() + timeoutMs;
+  while (performance.now() < deadline && (await condition())) await cancelableDelay(everyMs, signal);
 }
 
 /** Tries again after an error that may pass. @throws any other error, or the last one after the deadline */
 export async function retry<T>(
   attempt: () => Promise<T>,
-  mayPass: (error: unknown) => boolean,
-  { timeoutMs, everyMs, signal }: Pace,
+  isTransient: (error: unknown) => boolean,
+  { timeoutMs, everyMs, signal }: PollOptions,
 ): Promise<T> {
-  for (const end = performance.now() + timeoutMs; ; await rest(everyMs, signal)) {
+  for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(everyMs, signal)) {
     try {
       return await attempt();
     } catch (error) {
-      if (!mayPass(error) || performance.now() >= end) throw error;
+      if (!isTransient(error) || performance.now() >= deadline) throw error;
     }
   }
 }
@@ -55,28 +55,28 @@ export async function retry<T>(
 /** Listens again, after a pause, whenever a connection has ended. Never rejects: errors go to `onTrouble`, and it ends with the signal. */
 export async function keepListening(
   listen: (onConnected: () => void) => Promise<void>,
-  onTrouble: (error: unknown) => void,
+  onError: (error: unknown) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const backoff = new Backoff();
   while (!signal.aborted) {
     try {
-      await listen(() => backoff.connected(performance.now()));
+      await listen(() => backoff.onConnected(performance.now()));
     } catch (error) {
       if (signal.aborted) return;
-      onTrouble(error);
+      onError(error);
     }
     // Rejects only if the signal is aborted, which the loop condition checks.
-    await sleep(backoff.pause(performance.now()), undefined, { signal }).catch(() => {});
+    await sleep(backoff.nextDelayMs(performance.now()), undefined, { signal }).catch(() => {});
   }
 }
 
 /** A timer that is set to more fires at once. About 25 days, in ms. */
-export const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_DELAY_MS = 2 ** 31 - 1;
 
 /** Does nothing for a while. @throws Cancelled as soon as the signal is aborted */
-export async function rest(ms: number, signal?: AbortSignal): Promise<void> {
-  await sleep(Math.min(ms, MAX_TIMER_MS), undefined, { signal }).catch(() => {
+export async function cancelableDelay(ms: number, signal?: AbortSignal): Promise<void> {
+  await sleep(Math.min(ms, MAX_TIMER_DELAY_MS), undefined, { signal }).catch(() => {
     throw new Cancelled();
   });
 }

@@ -1,70 +1,77 @@
 import type { Application } from '../core/application';
 import { Failure } from '../core/model/failure';
-import { namesOf, nodesNamed } from '../core/model/node-names';
+import { findNodesByName, joinNames } from '../core/model/node-names';
 import type { InterruptedDrill } from '../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../core/model/operation-context';
 import type { TopologySnapshot } from '../core/model/snapshot';
 import { type Text, text } from '../core/model/text';
 import type { TopologyLocation } from '../core/monitor/engine-sessions';
-import { refreshAll, topologyNamed } from '../core/monitor/lookup';
-import { checkLeftChanges } from './temporary-changes/check-left-changes';
+import { relistAllEngines, topologyNamed } from '../core/monitor/lookup';
+import { checkLeftoverChanges } from './temporary-changes/check-left-changes';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
 export async function listTopologies({ sessions }: Application): Promise<readonly TopologyLocation[]> {
-  await refreshAll(sessions);
-  await Promise.all(sessions.topologies.map(({ session, topology }) => session.monitor.askAll(topology.id)));
+  await relistAllEngines(sessions);
+  await Promise.all(
+    sessions.topologies.map(({ session, topology }) => session.monitor.queryNodes(topology.id)),
+  );
   return sessions.topologies;
 }
 
 /**
  * Finds a topology on any engine, and queries its nodes. Changes nothing.
- * @param wanted its name or id; undefined for the only one
+ * @param nameOrId its name or id; undefined for the only one
  * @throws Failure that lists the existing ones
  */
-export async function readTopology(app: Application, wanted: string | undefined): Promise<TopologySnapshot> {
-  return queryTopology(app, await locate(app, wanted));
+export async function readTopology(
+  app: Application,
+  nameOrId: string | undefined,
+): Promise<TopologySnapshot> {
+  return queryTopology(app, await findTopologyId(app, nameOrId));
 }
 
 /**
  * Like {@link readTopology}, for callers that may change it: first undoes the faults that interrupted drills left behind,
  * and the temporary changes of any interrupted operation.
- * @param onNote is told what was undone
+ * @param onRemark is told what was undone
  * @throws Failure, Cancelled
  */
 export async function openTopology(
   app: Application,
-  wanted: string | undefined,
+  nameOrId: string | undefined,
   operation: OperationContext,
-  onNote: (note: Text) => void = (note) => operation.step(note),
+  onRemark: (remark: Text) => void = (remark) => operation.step(remark),
 ): Promise<TopologySnapshot> {
-  const id = await locate(app, wanted);
-  await checkLeftChanges(app.at(id), id, onNote);
-  for (const note of await app.features.undoInterruptedDrills(app.at(id), id, operation)) onNote(note);
+  const id = await findTopologyId(app, nameOrId);
+  await checkLeftoverChanges(app.forId(id), id, onRemark);
+  for (const remark of await app.features.undoInterruptedDrills(app.forId(id), id, operation))
+    onRemark(remark);
   return queryTopology(app, id);
 }
 
 /** Queries the nodes of a topology that is listed already. @throws Failure */
 export const queryTopology = (app: Application, id: string): Promise<TopologySnapshot> =>
-  app.at(id).monitor.query(id);
+  app.forId(id).monitor.query(id);
 
 /** Says that the list may be incomplete; undefined if all containers have been examined. */
-export const unfinishedDiscovery = ({ all }: Application['sessions']): Text | undefined =>
+export const unfinishedDiscoveryWarning = ({ all }: Application['sessions']): Text | undefined =>
   all.some(({ monitor }) => monitor.discovery.busy)
     ? text('Some containers could not be examined in time, so topologies may be missing. Try again.')
     : undefined;
 
-async function locate({ sessions }: Application, wanted: string | undefined): Promise<string> {
-  await refreshAll(sessions);
-  const all = sessions.topologies;
-  const found = wanted === undefined ? all.length === 1 && all[0] : topologyNamed(sessions, wanted);
-  if (found) return found.topology.id;
-  if (wanted !== undefined) throw unknownTopology(sessions, wanted);
-  const names = all.map(({ topology }) => topology.name).join(', ');
+async function findTopologyId({ sessions }: Application, nameOrId: string | undefined): Promise<string> {
+  await relistAllEngines(sessions);
+  const locations = sessions.topologies;
+  const match =
+    nameOrId === undefined ? locations.length === 1 && locations[0] : topologyNamed(sessions, nameOrId);
+  if (match) return match.topology.id;
+  if (nameOrId !== undefined) throw unknownTopologyFailure(sessions, nameOrId);
+  const names = locations.map(({ topology }) => topology.name).join(', ');
   throw new Failure(
-    all.length === 0
+    locations.length === 0
       ? text('There are no topologies')
       : text('There are several topologies. Name one: {0}', names),
-    { next: unfinishedDiscovery(sessions) },
+    { next: unfinishedDiscoveryWarning(sessions) },
   );
 }
 
@@ -72,7 +79,7 @@ async function locate({ sessions }: Application, wanted: string | undefined): Pr
 export class StoppedContainer extends Failure {}
 
 /** A topology that has a node of some name. */
-export interface Home {
+export interface NodeOwner {
   readonly topology: TopologySnapshot;
   /** What a command has to call it: its name, or its id if that name means another one. */
   readonly name: string;
@@ -81,102 +88,111 @@ export interface Home {
 /** A name is that of a node, in one topology or in several. */
 export class NodeInsteadOfTopology extends Failure {
   constructor(
-    wanted: string,
-    readonly homes: readonly [Home, ...Home[]],
+    nameOrId: string,
+    readonly owners: readonly [NodeOwner, ...NodeOwner[]],
   ) {
-    const names = namesOf(homes);
-    super(homes[1] ? text('The name {0} is ambiguous', wanted) : text('There is no topology {0}', wanted), {
-      next: homes[1]
-        ? text('These topologies have a node of that name: {0}', names)
-        : text('That container is a node of {0}.', names),
-    });
+    const names = joinNames(owners);
+    super(
+      owners[1] ? text('The name {0} is ambiguous', nameOrId) : text('There is no topology {0}', nameOrId),
+      {
+        next: owners[1]
+          ? text('These topologies have a node of that name: {0}', names)
+          : text('That container is a node of {0}.', names),
+      },
+    );
   }
 }
 
-const homesOf = (sessions: Application['sessions'], node: string): Home[] =>
+const findNodeOwners = (sessions: Application['sessions'], nodeName: string): NodeOwner[] =>
   sessions.topologies.flatMap(({ topology }) => {
-    if (nodesNamed(topology.nodes, node).length === 0) return [];
+    if (findNodesByName(topology.nodes, nodeName).length === 0) return [];
     const { id, name } = topology;
     return { topology, name: topologyNamed(sessions, name)?.topology.id === id ? name : id };
   });
 
 /** Where a node of this name is; undefined if there is none, or if it is not certain to be the only one. */
-function nodeInstead(sessions: Application['sessions'], wanted: string): NodeInsteadOfTopology | undefined {
-  const [home, ...others] = homesOf(sessions, wanted);
+function nodeInsteadOfTopologyFailure(
+  sessions: Application['sessions'],
+  nameOrId: string,
+): NodeInsteadOfTopology | undefined {
+  const [owner, ...others] = findNodeOwners(sessions, nameOrId);
   // A node of the same name may be among the containers that have not been examined.
-  if (!home || (others.length === 0 && unfinishedDiscovery(sessions))) return undefined;
-  return new NodeInsteadOfTopology(wanted, [home, ...others]);
+  if (!owner || (others.length === 0 && unfinishedDiscoveryWarning(sessions))) return undefined;
+  return new NodeInsteadOfTopology(nameOrId, [owner, ...others]);
 }
 
 /** Looks a name up as that of a node, also if a topology has it. @throws Failure if no engine can be reached */
 export async function locateNode(
   { sessions }: Application,
-  wanted: string,
+  nameOrId: string,
 ): Promise<NodeInsteadOfTopology | undefined> {
-  await refreshAll(sessions);
-  return nodeInstead(sessions, wanted);
+  await relistAllEngines(sessions);
+  return nodeInsteadOfTopologyFailure(sessions, nameOrId);
 }
 
 /** @throws Failure if no engine can be reached */
-export async function hasTopology({ sessions }: Application, wanted: string): Promise<boolean> {
-  await refreshAll(sessions);
-  return topologyNamed(sessions, wanted) !== undefined;
+export async function hasTopology({ sessions }: Application, nameOrId: string): Promise<boolean> {
+  await relistAllEngines(sessions);
+  return topologyNamed(sessions, nameOrId) !== undefined;
 }
 
 /** Why no topology has this name, which may be that of a container. */
-export function unknownTopology(sessions: Application['sessions'], wanted: string): Failure {
-  const all = sessions.topologies.map(({ topology }) => topology);
+export function unknownTopologyFailure(sessions: Application['sessions'], nameOrId: string): Failure {
+  const topologies = sessions.topologies.map(({ topology }) => topology);
   // Service names do not count here: a stopped container "redis" wins over another project's service "redis".
-  const home = all.find(({ nodes }) =>
-    nodes.some(({ name, container }) => name === wanted || container?.name === wanted),
+  const owner = topologies.find(({ nodes }) =>
+    nodes.some(({ name, container }) => name === nameOrId || container?.name === nameOrId),
   );
-  const state = sessions.all.flatMap(({ monitor }) => monitor.discovery.containerNamed(wanted) ?? [])[0]
+  const state = sessions.all.flatMap(({ monitor }) => monitor.discovery.containerNamed(nameOrId) ?? [])[0]
     ?.state;
-  if (!home && (state === 'exited' || state === 'created'))
+  if (!owner && (state === 'exited' || state === 'created'))
     return new StoppedContainer(
-      text('The container {0} is stopped, and the topology that it belongs to cannot be determined', wanted),
+      text(
+        'The container {0} is stopped, and the topology that it belongs to cannot be determined',
+        nameOrId,
+      ),
       {
         remedies: ['startTopology'],
       },
     );
   // Without Compose, shop-1 and shop-2 form the topology "shop". While they are stopped, we may not know that they do.
-  const stopped = sessions.all
+  const stoppedNames = sessions.all
     .flatMap(({ monitor }) => monitor.discovery.stoppedNames)
-    .filter((name) => name.startsWith(wanted) && /^[-_.]/.test(name.slice(wanted.length)));
-  if (!home && stopped.length > 1)
-    return new Failure(text('There is no topology {0}', wanted), {
+    .filter((name) => name.startsWith(nameOrId) && /^[-_.]/.test(name.slice(nameOrId.length)));
+  if (!owner && stoppedNames.length > 1)
+    return new Failure(text('There is no topology {0}', nameOrId), {
       next: text(
         'If you mean these stopped containers, give their names instead: {0}',
-        stopped.sort().join(','),
+        stoppedNames.sort().join(','),
       ),
     });
-  const namesakes = all.filter(({ name }) => name.startsWith(`${wanted} (`));
-  if (namesakes.length > 1)
-    return new Failure(text('There is no topology {0}', wanted), {
-      why: `known: ${namesakes.map(({ name, id }) => `"${name}" with the id ${id}`).join(', ')}`,
+  const sameName = topologies.filter(({ name }) => name.startsWith(`${nameOrId} (`));
+  if (sameName.length > 1)
+    return new Failure(text('There is no topology {0}', nameOrId), {
+      why: `known: ${sameName.map(({ name, id }) => `"${name}" with the id ${id}`).join(', ')}`,
       next: text('Give the topology’s full name in quotes, or its id.'),
     });
   return (
-    (home || !state ? nodeInstead(sessions, wanted) : undefined) ??
-    new Failure(text('There is no topology {0}', wanted), {
-      why: `known: ${namesOf(all) || 'none'}`,
-      next: unfinishedDiscovery(sessions),
+    (owner || !state ? nodeInsteadOfTopologyFailure(sessions, nameOrId) : undefined) ??
+    new Failure(text('There is no topology {0}', nameOrId), {
+      why: `known: ${joinNames(topologies) || 'none'}`,
+      next: unfinishedDiscoveryWarning(sessions),
     })
   );
 }
 
-export function drillsOf(
+export function interruptedDrillsOf(
   { monitor: { store } }: Application,
   topologyId: string,
 ): [InterruptedDrill, string][] {
   return store.interruptedDrills.flatMap((drill) => {
-    const found = store.findNode(drill.node);
-    return found?.topology.id === topologyId ? [[drill, found.node.name]] : [];
+    const location = store.findNode(drill.node);
+    return location?.topology.id === topologyId ? [[drill, location.node.name]] : [];
   });
 }
 
 /** One sentence for each drill on a topology whose process died, for callers that must not change anything. */
-export const interruptedDrillNotes = (app: Application, topologyId: string): Text[] =>
-  drillsOf(app, topologyId).map(([, node]) =>
+export const interruptedDrillRemarks = (app: Application, topologyId: string): Text[] =>
+  interruptedDrillsOf(app, topologyId).map(([, node]) =>
     text('A failure drill on {0} was interrupted, and its fault has not been undone.', node),
   );

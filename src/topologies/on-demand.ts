@@ -2,6 +2,6 @@
 // into many small files.
 
 export { importIntoTopology } from './backup/backup';
-export { findData, imageForSources } from './backup/data-sources';
-export { undoLeftChanges } from './temporary-changes/undo-left-changes';
+export { findImportData, imageForSources } from './backup/data-sources';
+export { undoLeftoverChanges } from './temporary-changes/undo-left-changes';
 export { loadTopologyFile } from './topology-file/load-topology-file';

@@ -2,7 +2,7 @@ import { LossRefused, type OperationContext } from '../core/model/operation-cont
 import type { Text } from '../core/model/text';
 
 /** What a user reads before agreeing to a change. */
-export interface Question {
+export interface Confirmation {
   readonly title: Text;
   /** The consequences, one sentence each. */
   readonly remarks: readonly Text[];
@@ -13,14 +13,14 @@ export interface Question {
 }
 
 /** Leaves out the remarks that have the template of a routine one. Whatever a plan adds later thus stays visible. */
-export const without = (remarks: readonly Text[], ...routine: readonly Text[]): Text[] =>
+export const withoutRoutineRemarks = (remarks: readonly Text[], ...routine: readonly Text[]): Text[] =>
   remarks.filter(({ key }) => !routine.some((one) => one.key === key));
 
 /**
  * A use case that has been planned, but has not changed anything. A dry run prints it, the editor and the tools have it
  * confirmed, and the API and the library run it at once.
  */
-export interface Proposal<Result> extends Question {
+export interface Proposal<Result> extends Confirmation {
   /**
    * The checks of the servers with which `run` begins. They change nothing, but take too long for every plan.
    * @throws LossRefused, Failure, Cancelled
@@ -31,7 +31,7 @@ export interface Proposal<Result> extends Question {
 }
 
 /** The loss for which a proposal's checks would refuse it now. @throws Failure if it cannot run at all; Cancelled */
-export async function foreseenLoss(
+export async function predictLoss(
   proposal: Proposal<unknown>,
   operation: OperationContext,
 ): Promise<Text | undefined> {

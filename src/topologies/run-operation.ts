@@ -1,37 +1,37 @@
-import type { Severity } from '../core/activity/entry';
-import type { OperationStart, Timelines } from '../core/activity/timelines';
+import type { ActivitySeverity } from '../core/activity/entry';
+import type { ActivityLogs, OperationStart } from '../core/activity/timelines';
 import type { Application } from '../core/application';
-import { removeNeverStarted } from '../core/docker/containers/helper-container';
+import { removeUnstartedHelpersOfVolume } from '../core/docker/containers/helper-container';
 import { LABEL } from '../core/docker/labels';
 import { listBackupVolumes, removeVolume } from '../core/docker/volumes/volumes';
 import { TopologyBusy } from '../core/locks/topology-locks';
-import { beginWork, isWorkOn, revokeWork } from '../core/locks/work-lease';
+import { isWorkLeaseOf, revokeWorkLeases, takeWorkLease } from '../core/locks/work-lease';
 import { isStopped } from '../core/model/capabilities';
-import { assertPossible } from '../core/model/conditions';
-import { Cancelled, errorMessage, Failure, warnOf, withCause } from '../core/model/failure';
-import { isUp } from '../core/model/node-presence';
+import { assertActionPossible } from '../core/model/conditions';
+import { Cancelled, describeWithCause, errorMessage, Failure, warnOnError } from '../core/model/failure';
+import { hasProcess } from '../core/model/node-presence';
 import { LockLost, type OperationContext } from '../core/model/operation-context';
-import type { Effects, TopologySnapshot } from '../core/model/snapshot';
+import type { OperationEffects, TopologySnapshot } from '../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../core/model/sources';
 import { joinTexts, type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
-import { rest } from '../core/wait';
+import { cancelableDelay } from '../core/wait';
 import { refreshTimeSeries } from './nodes/modules';
-import { closeSentinels } from './servers/close-sentinels';
-import { keepTopology, whileReading } from './temporary/keep-topology';
-import { undoLeftChanges } from './temporary-changes/undo-left-changes';
+import { secureSentinels } from './servers/close-sentinels';
+import { makeTopologyPermanent, withUncountedReads } from './temporary/keep-topology';
+import { undoLeftoverChanges } from './temporary-changes/undo-left-changes';
 
-interface Ending {
-  readonly severity: Severity;
+interface OperationOutcome {
+  readonly severity: ActivitySeverity;
   readonly what: Text;
 }
 
 /** How an operation appears to others. */
-interface Shown<T> {
+interface OperationOptions<T> {
   /** Shown to anyone who tries to start another operation on the topology. */
   readonly doing: Text;
   /** What it does on purpose, which views then show as `doing`. Without them, it explains no symptom. */
-  readonly effects?: Effects | undefined;
+  readonly effects?: OperationEffects | undefined;
   /** For an operation that also returns when it was canceled. */
   readonly hasSucceeded?: (result: T) => boolean;
   /**
@@ -49,7 +49,9 @@ interface Shown<T> {
    * The timeline entry, which also collects the engine events of the topology's nodes. Without it, the operation writes
    * to the timeline itself.
    */
-  readonly entry?: Omit<OperationStart, 'what'> & { readonly ended: (result: T) => Ending };
+  readonly entry?: Omit<OperationStart, 'what'> & {
+    readonly describeOutcome: (result: T) => OperationOutcome;
+  };
 }
 
 /**
@@ -70,139 +72,160 @@ export async function runOperation<O extends OperationContext, T>(
     leavesNothing = false,
     duringPartition = leavesNothing || effects?.removesAll,
     entry,
-  }: Shown<T>,
+  }: OperationOptions<T>,
   operation: O,
-  act: (operation: O) => Promise<T>,
+  action: (operation: O) => Promise<T>,
 ): Promise<T> {
-  const { locks, monitor, timeline } = app;
+  const { locks, monitor, activity } = app;
   // Also those that take no lock.
   if (isReadOnly(topology)) throw readOnlyFailure();
-  if (!leavesNothing) await keepTopology(app, topology, operation);
-  const acted = async (own: O): Promise<T> => {
-    const end = effects && monitor.store.activities.begin(topology.id, doing, effects);
-    const giveUp = (): void => end?.(false);
-    own.signal.addEventListener('abort', giveUp);
+  if (!leavesNothing) await makeTopologyPermanent(app, topology, operation);
+  const runTracked = async (context: O): Promise<T> => {
+    const endOperation = effects && monitor.store.runningOperations.begin(topology.id, doing, effects);
+    const endAsFailed = (): void => endOperation?.(false);
+    context.signal.addEventListener('abort', endAsFailed);
     try {
-      const result = await (leavesNothing ? whileReading(app, topology, () => act(own)) : act(own));
-      end?.(hasSucceeded(result) && !isStopped(monitor.store.get(topology.id) ?? topology));
+      const result = await (leavesNothing
+        ? withUncountedReads(app, topology, () => action(context))
+        : action(context));
+      endOperation?.(hasSucceeded(result) && !isStopped(monitor.store.get(topology.id) ?? topology));
       return result;
     } finally {
-      own.signal.removeEventListener('abort', giveUp);
-      giveUp();
+      context.signal.removeEventListener('abort', endAsFailed);
+      endAsFailed();
     }
   };
-  const undoOthers = async (started?: readonly string[]): Promise<void> => {
+  const undoOthers = async (startedNodeIds?: readonly string[]): Promise<void> => {
     if (!monitor.store.get(topology.id)?.temporaryChanges) return;
-    for (const note of await undoLeftChanges(monitor, topology.id, started))
-      (operation.onRemark ?? app.notify)(note);
+    for (const remark of await undoLeftoverChanges(monitor, topology.id, startedNodeIds))
+      (operation.onRemark ?? app.notify)(remark);
   };
-  const told = async (own: O): Promise<T> => {
+  const runWithHooks = async (context: O): Promise<T> => {
     // Other operations only read, or inject a fault.
     const changesNodes = exclusive === true || startsNodes;
     if ((changesNodes || effects?.starts) && !duringPartition)
-      assertPossible(monitor.store.get(topology.id) ?? topology, 'change');
-    if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
+      assertActionPossible(monitor.store.get(topology.id) ?? topology, 'change');
+    if (startsNodes || effects?.starts) await secureSentinels(monitor, topology.id);
     await undoOthers();
-    const stopped = (monitor.store.get(topology.id) ?? topology).nodes.filter((node) => !isUp(node));
+    const stoppedNodes = (monitor.store.get(topology.id) ?? topology).nodes.filter(
+      (node) => !hasProcess(node),
+    );
     const result = await (entry
-      ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))
-      : acted(own)
+      ? runAsActivityEntry(activity, topology.id, { what: doing, ...entry }, () => runTracked(context))
+      : runTracked(context)
     ).catch(async (error: unknown) => {
       // It may have started nodes or moved slots before it failed.
       if (changesNodes && !(error instanceof LockLost)) await refreshTimeSeries(monitor, topology.id);
       throw error;
     });
     // A node that was paused or down when an earlier operation ended may come back with that one's temporary changes.
-    if (changesNodes || entry?.gathers.includes('unpause')) await undoOthers(stopped.map(({ id }) => id));
-    if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? own : undefined);
-    if (changesNodes || entry?.gathers.includes('unpause')) await closeSentinels(monitor, topology.id);
+    if (changesNodes || entry?.stepActions.includes('unpause'))
+      await undoOthers(stoppedNodes.map(({ id }) => id));
+    if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? context : undefined);
+    if (changesNodes || entry?.stepActions.includes('unpause')) await secureSentinels(monitor, topology.id);
     return result;
   };
   const announcement = effects && {
     topology: topology.id,
-    origin: monitor.store.activities.origin,
+    origin: monitor.store.runningOperations.origin,
     doing,
     effects,
   };
-  const unlocked = async (own: O): Promise<T> => {
-    if (!announcement) return told(own);
+  const runUnlocked = async (context: O): Promise<T> => {
+    if (!announcement) return runWithHooks(context);
     // Nodes must also start on a Swarm without managers, which has no leases.
-    const work = await monitor
+    const workLease = await monitor
       .connect()
-      .then((engine) => beginWork(engine, topology.id, monitor.log, undefined, announcement))
-      .catch(warnOf(monitor.log, `announcing an operation on ${topology.name}`));
-    return told(own).finally(() => work?.release());
+      .then((engine) => takeWorkLease(engine, topology.id, monitor.log, undefined, announcement))
+      .catch(warnOnError(monitor.log, `announcing an operation on ${topology.name}`));
+    return runWithHooks(context).finally(() => workLease?.release());
   };
-  if (!exclusive) return unlocked(operation);
-  const lock = <P extends OperationContext, R>(outer: P, locked: (own: P) => Promise<R>): Promise<R> =>
+  if (!exclusive) return runUnlocked(operation);
+  const runLocked = <P extends OperationContext, R>(
+    outer: P,
+    lockedAction: (context: P) => Promise<R>,
+  ): Promise<R> =>
     locks.whileLocked(
       monitor,
       topology,
       doing,
       outer,
-      async (own) => {
+      async (context) => {
         await clearEndedWork(monitor, topology.id);
-        return locked(own);
+        return lockedAction(context);
       },
       exclusive === true ? announcement : undefined,
     );
   // An operation on several topologies has to lock the outer ones too.
-  const lockAll = <R>(locked: (own: O) => Promise<R>): Promise<R> =>
+  const runWithAllLocks = <R>(lockedAction: (context: O) => Promise<R>): Promise<R> =>
     operation.withLock
-      ? operation.withLock((outer) => lock({ ...operation, ...outer, withLock: undefined }, locked))
-      : lock(operation, locked);
-  if (exclusive === true) return lockAll(told);
-  const withLock: OperationContext['withLock'] = async (locked) => {
-    for (const end = performance.now() + IN_TURN_MS; ; await rest(200, operation.signal))
+      ? operation.withLock((outer) =>
+          runLocked({ ...operation, ...outer, withLock: undefined }, lockedAction),
+        )
+      : runLocked(operation, lockedAction);
+  if (exclusive === true) return runWithAllLocks(runWithHooks);
+  const withLock: OperationContext['withLock'] = async (lockedAction) => {
+    for (
+      const deadline = performance.now() + SAME_KIND_WAIT_TIMEOUT_MS;
+      ;
+      await cancelableDelay(200, operation.signal)
+    )
       try {
-        return await lockAll(locked);
+        return await runWithAllLocks(lockedAction);
       } catch (error) {
         // Scripts start several nodes side by side, so operations of the same kind take turns.
-        if (!(error instanceof TopologyBusy) || error.doing?.key !== doing.key || performance.now() > end)
+        if (
+          !(error instanceof TopologyBusy) ||
+          error.doing?.key !== doing.key ||
+          performance.now() > deadline
+        )
           throw error;
         operation.step(text('Waiting for another operation on {0} to finish', topology.name));
       }
   };
-  return unlocked({ ...operation, withLock });
+  return runUnlocked({ ...operation, withLock });
 }
 
 /** How long an operation waits for another of its kind, in ms. */
-const IN_TURN_MS = 120_000;
+const SAME_KIND_WAIT_TIMEOUT_MS = 120_000;
 
 /** Runs `act` as an entry of the timeline that collects the engine events meanwhile and ends with the outcome. */
-async function onTimeline<T>(
-  timeline: Timelines,
+async function runAsActivityEntry<T>(
+  activity: ActivityLogs,
   topologyId: string,
-  { ended, ...begun }: OperationStart & { readonly ended: (result: T) => Ending },
-  act: () => Promise<T>,
+  {
+    describeOutcome,
+    ...start
+  }: OperationStart & { readonly describeOutcome: (result: T) => OperationOutcome },
+  action: () => Promise<T>,
 ): Promise<T> {
-  const end = timeline.begin(topologyId, begun);
+  const endEntry = activity.beginOperation(topologyId, start);
   try {
-    const result = await act();
-    end(ended(result));
+    const result = await action();
+    endEntry(describeOutcome(result));
     return result;
   } catch (error) {
-    end(failedEntry(begun.what, error));
+    endEntry(failedOutcome(start.what, error));
     throw error;
   }
 }
 
 /** The outcome of an operation, followed by its remarks. */
-export const endedWith =
-  (done: Text) =>
-  (remarks: readonly Text[]): Ending => {
-    const all = joinTexts(remarks, ' ');
-    return all
-      ? { severity: 'warning', what: text('{0}. {1}', done, all) }
-      : { severity: 'good', what: done };
+export const outcomeWithRemarks =
+  (successMessage: Text) =>
+  (remarks: readonly Text[]): OperationOutcome => {
+    const joinedRemarks = joinTexts(remarks, ' ');
+    return joinedRemarks
+      ? { severity: 'warning', what: text('{0}. {1}', successMessage, joinedRemarks) }
+      : { severity: 'good', what: successMessage };
   };
 
 /** The timeline's description of an operation that failed or was canceled. */
-export function failedEntry(doing: Text, error: unknown): Ending {
+export function failedOutcome(doing: Text, error: unknown): OperationOutcome {
   if (error instanceof Cancelled) return { severity: 'info', what: text('{0}: canceled', doing) };
   if (!(error instanceof Failure))
     return { severity: 'error', what: text('{0}: {1}', doing, errorMessage(error)) };
-  return { severity: 'error', what: withCause(error) };
+  return { severity: 'error', what: describeWithCause(error) };
 }
 
 /**
@@ -215,13 +238,13 @@ async function clearEndedWork(monitor: NodeControl, topologyId: string): Promise
   // Volumes are listed before leases. An import takes its lease before it creates its volume,
   // so in the other order, one that has just begun could seem to have no lease, and lose its volume.
   const volumes = await listBackupVolumes(engine);
-  const hasEnded = await monitor.endedWork(topologyId);
-  await revokeWork(engine, topologyId, hasEnded);
+  const hasEnded = await monitor.readWorkEndedCheck(topologyId);
+  await revokeWorkLeases(engine, topologyId, hasEnded);
   for (const { name, labels } of volumes) {
     const creator = labels[LABEL.creator] ?? '';
-    if (!isWorkOn(topologyId, creator) || !hasEnded(creator)) continue;
+    if (!isWorkLeaseOf(topologyId, creator) || !hasEnded(creator)) continue;
     try {
-      await removeNeverStarted(engine, name);
+      await removeUnstartedHelpersOfVolume(engine, name);
       await removeVolume(engine, name);
     } catch (error) {
       // Say the importing process is suspended, not dead.

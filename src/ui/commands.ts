@@ -2,15 +2,21 @@ import { text } from '../core/model/text';
 import type { CommandId } from './command-ids';
 import { fixFilesCommand } from './compose/fix-files';
 import { checkComposeCommand, fixComposeCommand } from './compose/lint';
-import { applyPreview } from './compose/patch-preview';
-import type { Command } from './core/command-context';
-import { chooseContext, hideEngine, removeBuiltIn, showAnotherEngine, startBuiltIn } from './core/engines';
-import { GROUPS, groupCommand } from './core/groups';
+import { applyPreviewedPatch } from './compose/patch-preview';
+import type { CommandHandler } from './core/command-context';
+import {
+  chooseContext,
+  hideEngine,
+  removeBuiltInEngineCommand,
+  showAnotherEngine,
+  startBuiltInEngineCommand,
+} from './core/engines';
+import { COMMAND_GROUPS, groupCommand } from './core/groups';
 import { setRegistryPrefix } from './core/registry-prefix';
 import { addFromKubernetes, addServers, removeServers } from './diagnosis/addresses';
-import { belongsTo } from './diagnosis/belongs-to';
+import { belongsToCommand } from './diagnosis/belongs-to';
 import { copyDiagnosis, fixCommand, verifyCommand } from './diagnosis/repair';
-import { howBuilt, saveReport } from './diagnosis/report';
+import { howBuiltCommand, saveTopologyReport } from './diagnosis/report';
 import { checkClusterCommand, stopClusterCheckCommand } from './drills/cluster-check';
 import { drillCommand, drillProgramCommand } from './drills/drill';
 import { openEndpointCommand } from './drills/endpoint';
@@ -23,7 +29,7 @@ import {
   startExerciseFileCommand,
 } from './learn/exercise';
 import * as access from './topologies/access';
-import { changeSettings, changeVersion } from './topologies/apply';
+import { changeSettingsCommand, changeVersionCommand } from './topologies/apply';
 import * as backup from './topologies/backup';
 import { exportTopology, saveOrExport } from './topologies/export';
 import { failoverCommand } from './topologies/failover';
@@ -37,7 +43,7 @@ import { applyFile, saveAsFile, showFileDifferences, upFromFile } from './topolo
 import { chooseTrafficCommand, removeTrafficCommand, startTrafficCommand } from './topologies/traffic';
 
 /** The implementation of every command in the manifest; the type makes sure that none is missing. */
-export const COMMANDS: Readonly<Record<CommandId, Command>> = {
+export const COMMANDS: Readonly<Record<CommandId, CommandHandler>> = {
   'redisTopologyLab.createTopology': topologies.createTopologyCommand,
   'redisTopologyLab.createTopologyHere': topologies.createTopologyHere,
   'redisTopologyLab.finishTopology': topologies.finishTopologyCommand,
@@ -52,17 +58,17 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.fixFiles': fixFilesCommand,
   'redisTopologyLab.checkCompose': checkComposeCommand,
   'redisTopologyLab.fixCompose': fixComposeCommand,
-  'redisTopologyLab.applyPatch': applyPreview,
+  'redisTopologyLab.applyPatch': applyPreviewedPatch,
   'redisTopologyLab.fix': fixCommand,
   'redisTopologyLab.failover': failoverCommand,
   'redisTopologyLab.drill': drillCommand,
   'redisTopologyLab.drillProgram': drillProgramCommand,
   'redisTopologyLab.openEndpoint': openEndpointCommand,
   'redisTopologyLab.watchPrograms': watchProgramsCommand,
-  'redisTopologyLab.reshard': migration.moveForm('reshard', text('Select a cluster to reshard')),
-  'redisTopologyLab.rebalance': migration.moveForm('rebalance', text('Select a cluster to rebalance')),
-  'redisTopologyLab.drain': migration.moveForm('drain', text('Select a cluster to drain a master in')),
-  'redisTopologyLab.moveSlotOfKey': migration.moveForm(
+  'redisTopologyLab.reshard': migration.moveFormCommand('reshard', text('Select a cluster to reshard')),
+  'redisTopologyLab.rebalance': migration.moveFormCommand('rebalance', text('Select a cluster to rebalance')),
+  'redisTopologyLab.drain': migration.moveFormCommand('drain', text('Select a cluster to drain a master in')),
+  'redisTopologyLab.moveSlotOfKey': migration.moveFormCommand(
     'moveSlot',
     text('Select the cluster that contains the key'),
   ),
@@ -95,28 +101,28 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.copyAddress': nodes.copyAddress,
   'redisTopologyLab.copyConnectionCode': access.copyConnectionCode,
   'redisTopologyLab.copyPassword': access.copyPassword,
-  'redisTopologyLab.chooseClientPlace': access.chooseClientPlace,
+  'redisTopologyLab.chooseClientPlace': access.chooseClientLocationCommand,
   'redisTopologyLab.exportTopology': exportTopology,
-  'redisTopologyLab.belongsTo': belongsTo,
+  'redisTopologyLab.belongsTo': belongsToCommand,
   'redisTopologyLab.enterPassword': access.enterPasswordCommand,
   'redisTopologyLab.ignoreContainer': nodes.ignoreContainer,
   'redisTopologyLab.upFromFile': upFromFile,
   'redisTopologyLab.saveAsFile': saveAsFile,
   'redisTopologyLab.showFileDifferences': showFileDifferences,
-  'redisTopologyLab.runWith': access.runWith,
-  'redisTopologyLab.runWithout': access.runWithout,
+  'redisTopologyLab.runWith': access.setTerminalVariablesCommand,
+  'redisTopologyLab.runWithout': access.clearTerminalVariablesCommand,
   'redisTopologyLab.showAnotherEngine': showAnotherEngine,
   'redisTopologyLab.hideEngine': hideEngine,
-  'redisTopologyLab.startBuiltInEngine': startBuiltIn,
-  'redisTopologyLab.removeBuiltInEngine': removeBuiltIn,
+  'redisTopologyLab.startBuiltInEngine': startBuiltInEngineCommand,
+  'redisTopologyLab.removeBuiltInEngine': removeBuiltInEngineCommand,
   'redisTopologyLab.exportCa': access.exportCa,
-  'redisTopologyLab.saveData': backup.saveDataCommand,
+  'redisTopologyLab.saveData': backup.backUpCommand,
   'redisTopologyLab.showLostWrites': showLostWritesCommand,
   'redisTopologyLab.compareBackup': backup.compareBackupCommand,
-  'redisTopologyLab.restoreData': backup.restoreDataCommand,
+  'redisTopologyLab.restoreData': backup.restoreBackupCommand,
   'redisTopologyLab.importData': backup.importDataCommand,
   'redisTopologyLab.exportBackup': backup.exportBackupCommand,
-  'redisTopologyLab.deleteSavedData': backup.deleteSavedDataCommand,
+  'redisTopologyLab.deleteSavedData': backup.deleteBackupsCommand,
   'redisTopologyLab.showIgnored': nodes.showIgnored,
   'redisTopologyLab.showLog': nodes.showLog,
   'redisTopologyLab.startExercise': startExerciseCommand,
@@ -125,20 +131,20 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.startExerciseFile': startExerciseFileCommand,
   'redisTopologyLab.endExercise': endExerciseCommand,
   'redisTopologyLab.applyFile': applyFile,
-  'redisTopologyLab.changeSettings': changeSettings,
-  'redisTopologyLab.changeVersion': changeVersion,
-  'redisTopologyLab.howBuilt': howBuilt,
-  'redisTopologyLab.saveTopologyReport': saveReport,
+  'redisTopologyLab.changeSettings': changeSettingsCommand,
+  'redisTopologyLab.changeVersion': changeVersionCommand,
+  'redisTopologyLab.howBuilt': howBuiltCommand,
+  'redisTopologyLab.saveTopologyReport': saveTopologyReport,
   'redisTopologyLab.startTraffic': startTrafficCommand,
   'redisTopologyLab.chooseTraffic': chooseTrafficCommand,
   'redisTopologyLab.removeTraffic': removeTrafficCommand,
-  'redisTopologyLab.nodeCommands': groupCommand(GROUPS.nodeCommands),
-  'redisTopologyLab.slotCommands': groupCommand(GROUPS.slotCommands),
-  'redisTopologyLab.changeCommands': groupCommand(GROUPS.changeCommands),
-  'redisTopologyLab.connectCommands': groupCommand(GROUPS.connectCommands),
-  'redisTopologyLab.dataCommands': groupCommand(GROUPS.dataCommands),
+  'redisTopologyLab.nodeCommands': groupCommand(COMMAND_GROUPS.nodeCommands),
+  'redisTopologyLab.slotCommands': groupCommand(COMMAND_GROUPS.slotCommands),
+  'redisTopologyLab.changeCommands': groupCommand(COMMAND_GROUPS.changeCommands),
+  'redisTopologyLab.connectCommands': groupCommand(COMMAND_GROUPS.connectCommands),
+  'redisTopologyLab.dataCommands': groupCommand(COMMAND_GROUPS.dataCommands),
   'redisTopologyLab.exportCommands': saveOrExport,
-  'redisTopologyLab.engineCommands': groupCommand(GROUPS.engineCommands),
+  'redisTopologyLab.engineCommands': groupCommand(COMMAND_GROUPS.engineCommands),
   'redisTopologyLab.addServers': addServers,
   'redisTopologyLab.addFromKubernetes': addFromKubernetes,
   'redisTopologyLab.removeServers': removeServers,

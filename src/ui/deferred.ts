@@ -4,7 +4,11 @@ export { apiCalls } from '../api/acts';
 export { TOOLS } from '../api/tools';
 export { nextStartOf } from '../compose/projects/next-start';
 export { EXERCISE_FORMAT } from '../learn/exercises/file/exercise-file';
-export { parseFile, problemsInFile, TOPOLOGY_FORMAT } from '../topologies/topology-file/topology-file';
+export {
+  findProblemsInFile,
+  parseJsonFile,
+  TOPOLOGY_FORMAT,
+} from '../topologies/topology-file/topology-file';
 export { COMMANDS } from './commands';
 export { runPageCall } from './core/panel/page-calls';
 export { decideConflict } from './diagnosis/repair';

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
 import { silentLog } from '../../src/core/model/log';
-import { NEVER } from '../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../src/core/model/operation-context';
 import type { Spec } from '../../src/core/model/spec';
-import { applicationOn, createMonitor } from '../../src/features';
+import { createEngineApplication, createMonitor } from '../../src/features';
 import { COURSE } from '../../src/learn/exercises/course';
 import { exerciseSpec, startExercise } from '../../src/learn/exercises/exercise';
 import { setUpTopology, withFreePorts } from '../../src/topologies/create/create';
@@ -18,8 +18,8 @@ const GOAL_MS = 5000;
 /** Each exercise of the course until its first step is open, beside a plain creation of the same topology. */
 export async function run(say: Say): Promise<BenchResult> {
   const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
-  const app = applicationOn(createMonitor({ endpoint, log: silentLog }), 'a benchmark', '0');
-  const work = { signal: NEVER, step() {} };
+  const app = createEngineApplication(createMonitor({ endpoint, log: silentLog }), 'a benchmark', '0');
+  const work = { signal: NEVER_ABORTED, step() {} };
   const rows: BenchRow[] = [];
   try {
     for (const [what, plan] of Object.entries(COURSE)) {

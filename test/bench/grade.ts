@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { markdownText } from '../../src/core/document';
+import { renderMarkdown } from '../../src/core/document';
 import type { ExerciseNote } from '../../src/core/model/exercise-progress';
 import { render, type Text } from '../../src/core/model/text';
 import { COURSE } from '../../src/learn/exercises/course';
-import { htmlText } from '../../src/learn/report/exercise-html';
-import { exerciseDocument } from '../../src/learn/report/exercise-report';
+import { renderReportHtml } from '../../src/learn/report/exercise-html';
+import { buildExerciseReport } from '../../src/learn/report/exercise-report';
 import { typed, workAt } from '../fixtures/offline/exercise-work';
 import type { BenchResult } from '../lab/bench-row';
 import { median } from '../lab/median';
@@ -32,7 +32,7 @@ function wholeCourse() {
     );
     return workAt(plan, plan.steps.length, notes, { origin: `STUDENT-${i}`, entries });
   });
-  return exerciseDocument(works, Date.now(), '学生STUDENT');
+  return buildExerciseReport(works, Date.now(), '学生STUDENT');
 }
 
 /** `exercise grade` of a large class, with a folder for each student. Needs no engine. */
@@ -40,8 +40,8 @@ export async function run(say: Say): Promise<BenchResult> {
   await runProgram(process.execPath, ['scripts/build-npm.mjs'], { cwd: projectDir, timeoutMs: 300_000 });
   const report = wholeCourse();
   const inEnglish = (words: Text): string => render(words);
-  const html = htmlText(report, inEnglish, 'en');
-  const markdown = markdownText(report, inEnglish);
+  const html = renderReportHtml(report, inEnglish, 'en');
+  const markdown = renderMarkdown(report, inEnglish);
   say(`${REPORTS} reports of ${Math.round(Buffer.byteLength(html) / 1024)} KB`);
   const top = mkdtempSync(join(tmpdir(), 'bench-grade-'));
   try {

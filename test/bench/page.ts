@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { parseClusterNodes } from '../../src/core/model/parse/cluster-nodes';
 import type { ClusterPeer } from '../../src/core/model/snapshot';
-import { SHOWN_ENTRIES } from '../../src/learn/console/entry';
-import type { PageSnapshot, ToPage } from '../../src/protocol';
+import { MAX_CONSOLE_ENTRIES } from '../../src/learn/console/entry';
+import type { MessageToPage, PageSnapshot } from '../../src/protocol';
 import type { BenchResult, BenchRow } from '../lab/bench-row';
 import { median } from '../lab/median';
 import type { Say } from '../lab/say';
@@ -124,18 +124,18 @@ const updatingConsole = (pages: Pages): Promise<number> =>
   withPage(pages, cluster(), async ({ page, send }) => {
     const reply = Array.from({ length: 20 }, (_, i) => `${i + 1}) "user:${i}"`);
     const entry = { revision: 0, by: 'user', node: 'orders-7000', line: 'KEYS *', state: 'done', reply };
-    const entries = Array.from({ length: SHOWN_ENTRIES }, (_, at) => ({ ...entry, id: `${at}`, at }));
+    const entries = Array.from({ length: MAX_CONSOLE_ENTRIES }, (_, at) => ({ ...entry, id: `${at}`, at }));
     await page.locator('#console-input').focus();
     await send({ kind: 'console', modes: {}, entries });
     await page
       .locator('.console-log li')
-      .nth(SHOWN_ENTRIES - 1)
+      .nth(MAX_CONSOLE_ENTRIES - 1)
       .waitFor();
     return median(await costs(page, secondsOf(cluster(), UPDATES.many)));
   });
 
 /** The share of a core that the page's process uses while a healthy topology is watched, in percent. */
-async function watching(page: Page, messages: readonly ToPage[]): Promise<number> {
+async function watching(page: Page, messages: readonly MessageToPage[]): Promise<number> {
   const browser = await page.context().browser()?.newBrowserCDPSession();
   if (!browser) throw new Error('the page has no browser');
   const seconds = async () => {
@@ -145,7 +145,7 @@ async function watching(page: Page, messages: readonly ToPage[]): Promise<number
       .filter(({ type }) => type === 'renderer')
       .reduce((sum, { cpuTime }) => sum + cpuTime, 0);
   };
-  const play = async (some: readonly ToPage[]) => {
+  const play = async (some: readonly MessageToPage[]) => {
     for (const message of some) {
       // As JSON, which is how VS Code passes it on. Playwright would rebuild an object value by value, in the page's process.
       await page.evaluate((json) => window.postMessage(JSON.parse(json), '*'), JSON.stringify(message));

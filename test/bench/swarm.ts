@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { Migrations } from '../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../src/core/activity/running-migrations';
 import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
 import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
@@ -119,7 +119,14 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
     const [from, to] = [master(topology, 0), master(topology, 1)];
     const start = performance.now();
     const moves = [moveOf(from, to, firstSlots(from, SLOTS))];
-    const { outcome } = await moveSlots(monitor, new Migrations(), id, moves, { method: 'keyByKey' }, work);
+    const { outcome } = await moveSlots(
+      monitor,
+      new MigrationRegistry(),
+      id,
+      moves,
+      { method: 'keyByKey' },
+      work,
+    );
     if (outcome !== 'done') throw new Error(`the slots were not moved: ${outcome}`);
     const moved = (performance.now() - start) / 1000;
     const busy = await calm(0.6);
@@ -142,7 +149,7 @@ async function ofSize(monitor: EngineMonitor, nodes: number, say: Say): Promise<
 async function allAnswering(monitor: EngineMonitor, id: string, say: Say): Promise<TopologySnapshot> {
   const began = performance.now();
   for (;;) {
-    const topology = await monitor.askAll(id);
+    const topology = await monitor.queryNodes(id);
     if (!topology) throw new Error('the topology is gone');
     const silent = topology.nodes.filter(({ answer }) => answer.kind !== 'data').length;
     const seconds = (performance.now() - began) / 1000;

@@ -17,8 +17,8 @@ import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { builtInSocket, removeBuiltInEngine } from '../../src/core/docker/connection/built-in-engine';
 import { inspectContainer, startContainer, stopContainer } from '../../src/core/docker/containers/containers';
-import { exec } from '../../src/core/docker/exec/exec';
-import { readFile } from '../../src/core/docker/files/files';
+import { execInContainer } from '../../src/core/docker/exec/exec';
+import { readContainerFile } from '../../src/core/docker/files/files';
 import { type Lab, openLab } from '../engine/core/docker/lab';
 import { describeRows, forRelease } from '../fixtures/variants';
 import { BUILT_IN_COMMAND, useBuiltInEngine } from '../lab/built-in-engine';
@@ -130,10 +130,10 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
     const id = await lab.container('server', command, { image, publish: [{ port, hostIp: '127.0.0.1' }] });
     await startContainer(lab.engine, id);
     const ping = ['redis-cli', '-p', String(port), 'PING'];
-    await expect.poll(async () => (await exec(lab.engine, id, ping)).stdout).toBe('PONG\n');
+    await expect.poll(async () => (await execInContainer(lab.engine, id, ping)).stdout).toBe('PONG\n');
     // As the entry point of redis:8 does for each module.
     const check = ['bash', '-c', '[[ -x /usr/local/bin/docker-entrypoint.sh ]] && echo found'];
-    expect((await exec(lab.engine, id, check)).stdout).toBe('found\n');
+    expect((await execInContainer(lab.engine, id, check)).stdout).toBe('found\n');
     const client = connect(port, '127.0.0.1', () => client.end('PING\r\n'));
     expect(String(await once(client, 'data'))).toBe('+PONG\r\n');
     await stopContainer(lab.engine, id);
@@ -152,7 +152,7 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
     engine = await useBuiltInEngine(folder, command);
 
     expect((await inspectContainer(lab.engine, runs)).State).toMatchObject({ Status: 'running' });
-    expect((await exec(lab.engine, runs, ['cat', '/kept/file'])).stdout).toBe('here\n');
+    expect((await execInContainer(lab.engine, runs, ['cat', '/kept/file'])).stdout).toBe('here\n');
     await stopContainer(lab.engine, runs);
     expect((await inspectContainer(lab.engine, runs)).State).toMatchObject({ Status: 'exited', ExitCode: 5 });
     await expect
@@ -167,11 +167,13 @@ describeRows([forRelease(['root']), ['an ordinary user']])('run by %s', (user) =
     );
     await startContainer(lab.engine, id);
     // Before it has said what is to happen then, it would not end when it is told to.
-    await expect.poll(async () => (await readFile(lab.engine, id, '/kept/file'))?.toString()).toBe('mine\n');
+    await expect
+      .poll(async () => (await readContainerFile(lab.engine, id, '/kept/file'))?.toString())
+      .toBe('mine\n');
     await engine.stop();
     engine = await useBuiltInEngine(folder, command);
     expect((await inspectContainer(lab.engine, id)).State).toMatchObject({ Status: 'exited', ExitCode: 0 });
-    expect((await readFile(lab.engine, id, '/kept/file'))?.toString()).toBe('mine\n');
+    expect((await readContainerFile(lab.engine, id, '/kept/file'))?.toString()).toBe('mine\n');
 
     // Also when it has died: its containers go on without it.
     await startContainer(lab.engine, id);

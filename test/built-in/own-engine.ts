@@ -4,8 +4,8 @@ import { buildSync } from 'esbuild';
 import type { TestProject } from 'vitest/node';
 import {
   builtInSocket,
-  endBuiltInEngine,
   startBuiltInEngine,
+  stopBuiltInEngine,
 } from '../../src/core/docker/connection/built-in-engine';
 import { isBuiltIn, useBuiltInEngine } from '../lab/built-in-engine';
 import { ensureImages, ensureNotRedis, imagesOfRun, RARE_IMAGES } from '../lab/images';
@@ -22,7 +22,7 @@ const FOLDERS = ['built-in-engine', 'built-in-engine-2'];
 
 /** Vitest exits at once on Ctrl-C, so the servers of an interrupted run are still running, and would slow this one down. */
 async function removeRemains(folder: string): Promise<void> {
-  await endBuiltInEngine(folder, false);
+  await stopBuiltInEngine(folder, false);
   for (const part of ['containers', 'volumes', 'networks'])
     rmSync(join(folder, part), { recursive: true, force: true });
 }
@@ -39,7 +39,7 @@ export function bundleEngine(outfile: string): string[] {
 
 /** Starts an engine whose images are hard links to those in `source`. */
 export async function startCopy(source: string, folder: string, command: readonly string[]): Promise<void> {
-  await endBuiltInEngine(folder, false);
+  await stopBuiltInEngine(folder, false);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { mode: 0o700 });
   await run('cp', ['-al', join(source, 'images'), folder], { timeoutMs: 60_000 });
@@ -72,7 +72,7 @@ export default async function ownEngine({ config }: TestProject): Promise<() => 
       ready.resolve();
       await over.promise;
     } finally {
-      await Promise.all([engine.stop(), ...copies.map((copy) => endBuiltInEngine(copy, true))]);
+      await Promise.all([engine.stop(), ...copies.map((copy) => stopBuiltInEngine(copy, true))]);
     }
   });
   await Promise.race([ready.promise, running]);

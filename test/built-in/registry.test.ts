@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { readFile } from '../../src/core/docker/files/files';
+import { readContainerFile } from '../../src/core/docker/files/files';
 import { packFiles } from '../../src/core/docker/files/tar';
 import { inspectImage } from '../../src/core/docker/images/images';
 import { pullImage } from '../../src/core/docker/images/pull-image';
@@ -90,7 +90,7 @@ test('an image is fetched from a registry, each layer over the ones below it', a
   });
 
   const id = await lab.container('pulled', ['true'], { image: reference });
-  const read = async (path: string) => (await readFile(lab.engine, id, path))?.toString();
+  const read = async (path: string) => (await readContainerFile(lab.engine, id, path))?.toString();
   expect(await Promise.all(['/etc/kept', '/etc/changed', '/full/of-new'].map(read))).toEqual([
     'kept',
     'new',
@@ -105,7 +105,8 @@ test('simultaneous first pulls of an image all succeed', async () => {
     served.set(name, content);
   await Promise.all([1, 2, 3].map(() => pullImage(lab.engine, reference)));
   const id = await lab.container('shared', ['true'], { image: reference });
-  for (const name of ['a', 'b']) expect(String(await readFile(lab.engine, id, `/etc/${name}`))).toBe(name);
+  for (const name of ['a', 'b'])
+    expect(String(await readContainerFile(lab.engine, id, `/etc/${name}`))).toBe(name);
   await lab.engine.docker.getImage(reference).remove();
 });
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startContainer } from '../../src/core/docker/containers/containers';
-import { exec } from '../../src/core/docker/exec/exec';
+import { execInContainer } from '../../src/core/docker/exec/exec';
 import { openLab } from '../engine/core/docker/lab';
 import { BUILT_IN_COMMAND, useBuiltInEngine } from '../lab/built-in-engine';
 import { programOf } from '../lab/engines/program';
@@ -26,7 +26,7 @@ async function startServer() {
   const id = await lab.container('server', [`exec redis-server --port ${port}`], { image });
   await startContainer(lab.engine, id);
   return async (...command: string[]) =>
-    (await exec(lab.engine, id, ['redis-cli', '-p', port, ...command])).stdout;
+    (await execInContainer(lab.engine, id, ['redis-cli', '-p', port, ...command])).stdout;
 }
 
 test('servers run for a root user who may not create devices, as in Podman', async () => {

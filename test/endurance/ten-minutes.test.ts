@@ -30,7 +30,7 @@ test('ten minutes on healthy topologies of every version: nothing is found', {
     const shape = SHAPES[i % SHAPES.length] ?? 'cluster';
     ids.push((await fixture.create(await fixture.spec(shape, image))).id);
   }
-  for (const id of ids) fixture.monitor.attention(id, id);
+  for (const id of ids) fixture.monitor.setViewing(id, id);
   // They are made one after another on a busy machine: from here on nothing disturbs them.
   for (const id of ids) await watch.expect(id, [], 60_000);
 
@@ -40,7 +40,7 @@ test('ten minutes on healthy topologies of every version: nothing is found', {
   const look = () => {
     if (machine.stoodStill) return;
     for (const id of ids) {
-      const found = watch.diagnostics.of(id);
+      const found = watch.diagnostics.findingsOf(id);
       for (const { rule, what, evidence } of found)
         told.add(`${fixture.get(id).name}: ${rule}: ${render(what)} ${JSON.stringify(evidence)}`);
       if (fixture.get(id).nodes.every(isFresh)) looks.set(id, (looks.get(id) ?? 0) + 1);

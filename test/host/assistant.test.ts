@@ -14,7 +14,7 @@ import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { observedRole } from '../../src/core/model/topology';
 import type { TestApi } from '../../src/extension';
-import { whenInvoked } from '../../src/ui/core/assistant-tools';
+import { lazyLanguageModelTool } from '../../src/ui/core/assistant-tools';
 import { eventually } from './eventually';
 import { activated, extensionUnderTest } from './extension';
 import { Topologies } from './topologies';
@@ -33,7 +33,7 @@ describe('the assistant’s tools', function () {
 
   /** What a person is asked, as plain text. */
   async function question(tool: AssistantTool, input: object) {
-    const prepared = (await whenInvoked(api.context, async () => tool).prepareInvocation?.(
+    const prepared = (await lazyLanguageModelTool(api.context, async () => tool).prepareInvocation?.(
       { input } as LanguageModelToolInvocationPrepareOptions<object>,
       new CancellationTokenSource().token,
     )) as PreparedToolInvocation;
@@ -92,7 +92,7 @@ describe('the assistant’s tools', function () {
 
   it('fail over, and move slots @long', async () => {
     const id = await mine.make('cluster', 'assist');
-    await api.monitor.askAll(id);
+    await api.monitor.queryNodes(id);
     const replica = nodes(id).find((n) => observedRole(n) === 'replica');
     const [first, , last] = masters(id);
     assert.ok(replica && first && last);
@@ -102,7 +102,7 @@ describe('the assistant’s tools', function () {
     assert.match(asked.message, /No acknowledged write is lost/);
     assert.match(await call('failOver', { topology: id, node: replica.name }), /is now master/);
     assert.ok(masters(id).some((n) => n.id === replica.id));
-    assert.ok(api.context.timeline.latest(id, 20).some((e) => /is now master/.test(e.what.key)));
+    assert.ok(api.context.activity.latest(id, 20).some((e) => /is now master/.test(e.what.key)));
 
     const taker = masters(id).find((n) => n.id !== replica.id);
     assert.ok(taker);

@@ -1,13 +1,13 @@
 import { strict as assert } from 'node:assert';
 import { commands, window } from 'vscode';
-import { exec } from '../../src/core/docker/exec/exec';
+import { execInContainer } from '../../src/core/docker/exec/exec';
 import { silentLog } from '../../src/core/model/log';
 import type { OperationContext } from '../../src/core/model/operation-context';
-import { TERMINAL_NAME } from '../../src/core/model/parse/client-list';
+import { TERMINAL_CLIENT_NAME } from '../../src/core/model/parse/client-list';
 import { defaultSpec } from '../../src/core/model/spec';
 import { text } from '../../src/core/model/text';
-import { containerOf } from '../../src/core/model/topology';
-import { connectedPrograms } from '../../src/drills/programs/connected-programs';
+import { requireContainer } from '../../src/core/model/topology';
+import { listConnectedPrograms } from '../../src/drills/programs/connected-programs';
 import { programName } from '../../src/drills/programs/program-impact';
 import type { TestApi } from '../../src/extension';
 import { READY_FOR_PASSWORD } from '../../src/learn/redis-cli/redis-cli';
@@ -80,9 +80,12 @@ describe('redis-cli in a terminal', function () {
     const clients = async () =>
       String(await (await api.monitor.connectionTo(node.id)).run(['CLIENT', 'LIST']));
     await Promise.all([open({ line: 'SUBSCRIBE news' }), open()]);
-    await eventually('it has a name', async () => (await clients()).includes(TERMINAL_NAME));
-    await eventually('it is listed', async () => (await connectedPrograms(api.monitor, [node])).length > 0);
-    assert.deepEqual((await connectedPrograms(api.monitor, [node])).map(programName), [
+    await eventually('it has a name', async () => (await clients()).includes(TERMINAL_CLIENT_NAME));
+    await eventually(
+      'it is listed',
+      async () => (await listConnectedPrograms(api.monitor, [node])).length > 0,
+    );
+    assert.deepEqual((await listConnectedPrograms(api.monitor, [node])).map(programName), [
       text('your terminal'),
     ]);
     assert.equal(terminals().length, 1);
@@ -94,9 +97,9 @@ describe('redis-cli in a terminal', function () {
     const running = ['sh', '-c', `grep -lsa 'redis-cli.-p.${node.port}.$' /proc/[0-9]*/cmdline`];
     await eventually(
       'redis-cli ends',
-      async () => (await exec(engine, containerOf(node).id, running)).stdout === '',
+      async () => (await execInContainer(engine, requireContainer(node).id, running)).stdout === '',
     );
-    await eventually('its connection is gone', async () => !(await clients()).includes(TERMINAL_NAME));
+    await eventually('its connection is gone', async () => !(await clients()).includes(TERMINAL_CLIENT_NAME));
   });
 
   it('is handed a password that does not stand in its container, and shows none of it', async () => {

@@ -1,8 +1,8 @@
 import { strict as assert } from 'node:assert';
-import type { Row } from '../../src/ui/core/tree/topology-rows';
-import { newParents, treeDifference } from '../../src/ui/core/tree/topology-tree';
+import type { TreeRow } from '../../src/ui/core/tree/topology-rows';
+import { findNewParents, treeDifference } from '../../src/ui/core/tree/topology-tree';
 
-const row = (id: string, description: string, ...children: Row[]): Row => ({
+const row = (id: string, description: string, ...children: TreeRow[]): TreeRow => ({
   id,
   view: {
     label: id,
@@ -43,6 +43,6 @@ describe('what the tree draws again', () => {
       ['a', row('a', 'master', row('b', 'in sync'))],
       ['b', row('b', 'in sync')],
     ]);
-    assert.deepEqual(newParents(known, after), ['b', 'new']);
+    assert.deepEqual(findNewParents(known, after), ['b', 'new']);
   });
 });

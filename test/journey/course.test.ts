@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { wordsText } from '../../src/core/model/exercise-plan';
+import { localizedStringToText } from '../../src/core/model/exercise-plan';
 import { render } from '../../src/core/model/text';
 import { COURSE } from '../../src/learn/exercises/course';
 import { journey } from './journey';
@@ -24,7 +24,7 @@ journey(
       await quickInput.choose('MOVED and ASK');
     });
     for (const [i, { title, question, actions, solution }] of (COURSE.redirections?.steps ?? []).entries()) {
-      await experiment.reach(render(wordsText(title)));
+      await experiment.reach(render(localizedStringToText(title)));
       if (question) await experiment.part('.choice').first().click();
       if (actions) await experiment.part('.step-buttons .primary').click();
       if (solution) await experiment.part('.state', 'Not done yet').waitFor();

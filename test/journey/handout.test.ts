@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { wordsText } from '../../src/core/model/exercise-plan';
-import type { StepId } from '../../src/core/model/exercise-steps';
+import { localizedStringToText } from '../../src/core/model/exercise-plan';
+import type { BuiltInStepId } from '../../src/core/model/exercise-steps';
 import { WIRING_PLANS } from '../../src/learn/exercises/plan-of';
 import { chineseStyleProblems } from '../lab/chinese-style';
 import { HANDOUT } from '../lab/handout';
@@ -13,10 +13,10 @@ import { chinese } from './chinese';
 import { journey } from './journey';
 import { Learner, settings } from './learner';
 
-function reach(learner: Learner, builtIn: StepId): Promise<void> {
+function reach(learner: Learner, builtIn: BuiltInStepId): Promise<void> {
   const steps = Object.values(WIRING_PLANS).flatMap((plan) => plan.steps);
   const step = steps.find(({ check }) => check?.some((one) => 'builtIn' in one && one.builtIn === builtIn));
-  return learner.reach(wordsText(step?.title ?? '').chinese ?? '');
+  return learner.reach(localizedStringToText(step?.title ?? '').chinese ?? '');
 }
 
 /** `LAB_HANDOUT` names a real handout, with a `###` heading for each shape. */

@@ -1,6 +1,6 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { containerOf } from '../../src/core/model/topology';
+import { requireContainer } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
 import { clipboard, readableTerminal, seeOutput, seeTerminal } from './text';
@@ -52,7 +52,7 @@ journey(
     for (const fact of [
       replica.container?.ip ?? '',
       `127.0.0.1:${replica.port}`,
-      containerOf(replica).id.slice(0, 12),
+      requireContainer(replica).id.slice(0, 12),
     ])
       expect(told).toContain(fact);
     expect(told).not.toContain(password);

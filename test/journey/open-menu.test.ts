@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { LOG_FILE_VARIABLE } from '../../src/core/log-file';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../src/core/model/spec';
-import { containerOf, topologyStructure } from '../../src/core/model/topology';
+import { requireContainer, topologyStructure } from '../../src/core/model/topology';
 import { quickFailover } from '../fixtures/fixture';
 import { type JourneyContext, journey } from './journey';
 import { rowOf, seeRow } from './tree';
@@ -101,7 +101,7 @@ async function clickThroughTakeovers(
       await (isManual ? seeRow(workbench, old.name, /(, master|healthy, replica of)/) : rejoined());
     });
     if (isManual) {
-      const address = [containerOf(heir).ip ?? '', String(heir.port)];
+      const address = [requireContainer(heir).ip ?? '', String(heir.port)];
       await click(heir, 'after', () => testbed.run(old, 'REPLICAOF', ...address).then(rejoined));
     }
     [master, replica] = [heir, old];

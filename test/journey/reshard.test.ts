@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { ownSlots } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
-import { keyInSlots } from '../../src/core/model/slots/key-slot';
+import { findKeyInSlots } from '../../src/core/model/slots/key-slot';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { observedRole } from '../../src/core/model/topology';
@@ -115,7 +115,7 @@ journey(
     expect(await workbench.notification('Moved 100 slots').count()).toBe(0);
 
     // Keys that take far more than the room that the last master has.
-    const key = keyInSlots('large', [moved[0], moved[0]]);
+    const key = findKeyInSlots('large', [moved[0], moved[0]]);
     for (let i = 0; i < 40; i++) await testbed.run(first, 'SET', `{${key}}${i}`, 'x'.repeat(250_000));
     await testbed.run(last, 'CONFIG', 'SET', 'maxmemory', '8mb', 'maxmemory-policy', 'allkeys-lru');
     await moveBack();

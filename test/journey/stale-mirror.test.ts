@@ -3,7 +3,7 @@
 
 import { afterAll, beforeAll, expect } from 'vitest';
 import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
-import { existing } from '../../src/core/model/failure';
+import { requireExisting } from '../../src/core/model/failure';
 import { silentLog } from '../../src/core/model/log';
 import { createMonitor } from '../../src/features';
 import { copyImage } from '../lab/engines/docker-at';
@@ -35,7 +35,7 @@ async function look(name: string) {
   const monitor = createMonitor({ endpoint, log: silentLog });
   try {
     await monitor.connect();
-    return existing(monitor.store.topologies.find((one) => one.name === name));
+    return requireExisting(monitor.store.topologies.find((one) => one.name === name));
   } finally {
     monitor.dispose();
   }

@@ -2,7 +2,7 @@ import { killContainer, startContainer } from '../../src/core/docker/containers/
 import { listBackups } from '../../src/core/docker/volumes/volumes';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../src/core/model/spec';
-import { containerOf } from '../../src/core/model/topology';
+import { requireContainer } from '../../src/core/model/topology';
 import { deleteBackup } from '../../src/topologies/backup/create-backup';
 import { removeByLabel } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
@@ -61,7 +61,7 @@ export class Testbed {
   /** Kills or starts a node's container, as Docker's own command would. */
   async order(node: NodeSnapshot, what: 'kill' | 'start'): Promise<void> {
     const engine = await this.#fixture.engine();
-    const { id } = containerOf(node);
+    const { id } = requireContainer(node);
     await (what === 'kill' ? killContainer(engine, id, 'KILL') : startContainer(engine, id));
   }
 

@@ -134,7 +134,7 @@ test('a namespace with two releases, TLS, a Service in between, and a client', a
   onTestFinished(() => void vi.unstubAllEnvs());
   const app = { log: testLog, monitor: { store: {}, now: Date.now }, version: '0' } as never;
   const ask = (tool: 'list' | 'read', input: object) =>
-    TOOLS[tool].act(
+    TOOLS[tool].invoke(
       app,
       { namespace: ns.name, ...input },
       { operation: work(), decide: async () => 'leave' },

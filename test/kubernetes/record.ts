@@ -16,11 +16,11 @@ export async function record(ns: Namespace, name: string): Promise<void> {
   const monitor = new AddressMonitor({ log: testLog });
   const diagnostics = new Diagnostics(monitor);
   const survey = await findPods(monitor, { namespace: ns.name, readsSecrets: true }, work());
-  monitor.show(survey);
+  monitor.watch(survey);
   const evidence: Record<string, unknown> = {};
   for (const { id } of monitor.store.topologies) {
     await diagnostics.examine(id);
-    for (const node of diagnostics.examined(id)?.nodes ?? []) evidence[node.name] = node.evidence;
+    for (const node of diagnostics.examinedTopology(id)?.nodes ?? []) evidence[node.name] = node.evidence;
   }
   const list = async (kind: string) => JSON.parse(await ns.kubectl('get', kind, '-o', 'json')).items;
   const recorded = {

@@ -118,12 +118,12 @@ test('after a login has failed, the next one waits for a refresh', async () => {
   );
   onTestFinished(() => survey.dispose());
   try {
-    await survey.ask();
+    await survey.poll();
     const first = asked();
-    expect([first > 0, survey.problem?.message]).toEqual([true, expect.stringContaining('not logged in')]);
+    expect([first > 0, survey.listError?.message]).toEqual([true, expect.stringContaining('not logged in')]);
     // Other failures are tried again after 5 s.
     await sleep(6000);
-    await survey.ask();
+    await survey.poll();
     expect(asked()).toBe(first);
     await survey.refresh();
     expect(asked()).toBeGreaterThan(first);

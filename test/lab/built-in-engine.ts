@@ -4,8 +4,8 @@ import { isPrivileged } from '../../src/built-in-engine/programs';
 import {
   builtInFolder,
   builtInSocket,
-  endBuiltInEngine,
   startBuiltInEngine,
+  stopBuiltInEngine,
 } from '../../src/core/docker/connection/built-in-engine';
 import { DOCKER_COMMAND } from './debian';
 import { programOf } from './engines/program';
@@ -36,7 +36,7 @@ export async function useBuiltInEngine(
   const stop = async (everything = false): Promise<void> => {
     if (before === undefined) delete process.env.DOCKER_HOST;
     else process.env.DOCKER_HOST = before;
-    await endBuiltInEngine(folder, everything);
+    await stopBuiltInEngine(folder, everything);
   };
   return { ours, stop };
 }

@@ -1,6 +1,6 @@
 /** Finds out which settings a real server takes, by what it says about configurations that it refuses. */
 import { execFileSync } from 'node:child_process';
-import { MANY, type SettingForm } from '../../src/core/model/config/known-settings';
+import { MANY_VALUES, type SettingSyntax } from '../../src/core/model/config/known-settings';
 
 /** The versions that the table of settings is made from. */
 export const PROBED_IMAGES = [
@@ -82,7 +82,7 @@ const WRONG_COUNT = /wrong number of arguments$|^Unrecognized sentinel/;
 const lineOf = (name: string, count: number): string =>
   [name, ...Array.from({ length: count }, (_, i) => (i === 0 && name.includes(' ') ? 'm' : 'x'))].join(' ');
 
-function formOf(said: readonly string[]): SettingForm {
+function formOf(said: readonly string[]): SettingSyntax {
   const counts = said.flatMap((why, count) => (WRONG_COUNT.test(why) ? [] : count));
   const why = counts.join() === '1' ? (said[1] ?? '') : '';
   const words = /yes'? or '?no/.test(why)
@@ -92,7 +92,7 @@ function formOf(said: readonly string[]): SettingForm {
   return { counts, ...(words && { words: words.sort() }), ...(isNumber && { isNumber }) };
 }
 
-export function probeSettings(image: string, names: readonly string[]): Map<string, SettingForm> {
+export function probeSettings(image: string, names: readonly string[]): Map<string, SettingSyntax> {
   const said = new Map([UNKNOWN, `sentinel ${UNKNOWN}`, ...names].map((name) => [name, [] as string[]]));
   const ask = (some: readonly string[], counts: readonly number[]): void => {
     const pairs = some.flatMap((name) => counts.map((count) => [name, count] as const));
@@ -106,7 +106,7 @@ export function probeSettings(image: string, names: readonly string[]): Map<stri
   const takesOne = (name: string): boolean => formOf(said.get(name) ?? []).counts.join() === '1';
   ask(
     [...said.keys()].filter((name) => !takesOne(name)),
-    Array.from({ length: MANY - 2 }, (_, i) => i + 3),
+    Array.from({ length: MANY_VALUES - 2 }, (_, i) => i + 3),
   );
   // Redis 8 leaves unknown names to modules, so its silence proves nothing.
   const isKnown = (name: string): boolean =>
@@ -125,14 +125,14 @@ export function probeSettings(image: string, names: readonly string[]): Map<stri
   return forms;
 }
 
-export const settingsOf = (image: string): Map<string, SettingForm> =>
+export const settingsOf = (image: string): Map<string, SettingSyntax> =>
   probeSettings(
     image,
     [...new Set(candidates(image))].filter((name) => name !== 'sentinel'),
   );
 
 /** What any of the versions takes. */
-export function unite(forms: readonly SettingForm[]): SettingForm {
+export function unite(forms: readonly SettingSyntax[]): SettingSyntax {
   const words =
     forms.every((one) => one.words) && [...new Set(forms.flatMap((one) => one.words ?? []))].sort();
   const ends = forms.flatMap(({ range = [] }) => range);

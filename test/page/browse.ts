@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Browser, Disposable, Page } from 'playwright-core';
-import type { ConsoleLayout, PageSnapshot, ToHost, ToPage } from '../../src/protocol';
+import type { ConsoleLayout, MessageToHost, MessageToPage, PageSnapshot } from '../../src/protocol';
 import { pageHtml } from '../../webview-ui/shell';
 import { launchBrowser } from '../lab/editor/browser';
 import { type Bundle, bundlePage } from './bundle';
@@ -11,7 +11,7 @@ import { applyTheme, type Theme } from './themes';
 
 declare global {
   interface Window {
-    sent: ToHost[];
+    sent: MessageToHost[];
     kept: unknown;
     violations: string[];
   }
@@ -27,7 +27,7 @@ export interface Options {
   /** The test controls the page's clock. */
   readonly clock?: boolean;
   /** Messages embedded in the document. */
-  readonly first?: readonly ToPage[];
+  readonly initialMessages?: readonly MessageToPage[];
   /** Whether the user has preferred the table before. */
   readonly asTable?: boolean;
   /** How the user has left the console before. */
@@ -35,18 +35,18 @@ export interface Options {
 }
 
 /** The extension's records of a topology. */
-type Records = Pick<Extract<ToPage, { kind: 'hydrate' }>, 'history' | 'timeline'>;
+type Records = Pick<Extract<MessageToPage, { kind: 'hydrate' }>, 'history' | 'timeline'>;
 
 /** The page in Chromium under its real CSP. The test plays the part of the extension. */
 export interface Opened {
   readonly page: Page;
-  readonly send: (message: ToPage | unknown) => Promise<void>;
+  readonly send: (message: MessageToPage | unknown) => Promise<void>;
   readonly show: (
     snapshot: PageSnapshot,
     translations?: Record<string, string>,
     records?: Partial<Records>,
   ) => Promise<void>;
-  readonly sent: () => Promise<ToHost[]>;
+  readonly sent: () => Promise<MessageToHost[]>;
   /** CSP violations, errors, console messages and requests to other servers. Must be empty. */
   readonly offences: () => Promise<string[]>;
   readonly close: () => Promise<void>;
@@ -63,7 +63,7 @@ export interface Pages {
 export async function startPages(): Promise<Pages> {
   const bundle = await bundlePage();
   let origin = '';
-  const documents: Pick<Options, 'first' | 'asTable' | 'consoleLayout'>[] = [];
+  const documents: Pick<Options, 'initialMessages' | 'asTable' | 'consoleLayout'>[] = [];
   const server = createServer((request, response) => {
     const answer = (type: string, body: string) =>
       response.writeHead(200, { 'content-type': type }).end(body);
@@ -79,8 +79,8 @@ export async function startPages(): Promise<Pages> {
   return {
     bundle,
     open: (options) => {
-      const { lang = 'en', first, asTable, consoleLayout } = options ?? {};
-      const document = documents.push({ first, asTable, consoleLayout }) - 1;
+      const { lang = 'en', initialMessages, asTable, consoleLayout } = options ?? {};
+      const document = documents.push({ initialMessages, asTable, consoleLayout }) - 1;
       return openPage(tabs, origin, `${origin}/?lang=${lang}&document=${document}`, options);
     },
     close: async () => {
@@ -132,7 +132,7 @@ async function openPage(tabs: Tabs, origin: string, address: string, options: Op
     await page.addInitScript(playExtension, { ...applyTheme(theme), kept: options.kept }),
   ];
   await page.goto(address);
-  const send = async (message: ToPage | unknown) => {
+  const send = async (message: MessageToPage | unknown) => {
     await page.evaluate((m) => window.postMessage(m, '*'), message);
     // The message is delivered in a task of its own; two frames later its effects are rendered.
     await page.evaluate(() => new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r))));
@@ -169,7 +169,7 @@ function playExtension(given: { variables: Record<string, string>; bodyClass: st
   );
   Object.assign(window, {
     acquireVsCodeApi: () => ({
-      postMessage: (message: ToHost) => window.sent.push(structuredClone(message)),
+      postMessage: (message: MessageToHost) => window.sent.push(structuredClone(message)),
       getState: () => window.kept,
       setState: (state: unknown) => {
         window.kept = state;

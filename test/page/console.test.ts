@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { selfPeer } from '../../src/core/model/cluster-facts';
 import type { DataAnswer } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
-import { type ConsoleEntry, warning } from '../../src/learn/console/entry';
+import { type ConsoleEntry, warningNote } from '../../src/learn/console/entry';
 import type { PageSnapshot } from '../../src/protocol';
 import { HANDOUT } from '../lab/handout';
 import { loadAxe, violations } from './axe';
@@ -305,7 +305,7 @@ test.for([
   async ([theme, width]) => {
     const o = await open({ theme, width, height: 800, kept: { isConsoleOpen: true } });
     await o.show(cluster());
-    const note = warning(text('{0}', 'Why.'), { name: 'orders-7002' }, 'TYPE a');
+    const note = warningNote(text('{0}', 'Why.'), { name: 'orders-7002' }, 'TYPE a');
     await play(o, 'LPOP a', { state: 'failed', reply: ['<img src=x>'.repeat(20)], isCut: true, note });
     const stops = [
       { node: 'orders-7000', seen: 'redirected' },
@@ -392,7 +392,7 @@ test('no card says that it has a key after a resynchronization, a restart, a slo
         [[10923, 16383]],
       ],
     }),
-    restore: { ...cluster(), activities: [restoring] },
+    restore: { ...cluster(), runningOperations: [restoring] },
   };
   const path = { key: 'a', slot: 5, stops: [{ node: 'orders-7000', seen: 'stored' }] } as const;
   const marks = () => o.page.locator('.key-mark').allTextContents();

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { TimelineEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/activity/entry';
 import type { ExercisePlan } from '../../src/core/model/exercise-plan';
-import { existing } from '../../src/core/model/failure';
+import { requireExisting } from '../../src/core/model/failure';
 import { text } from '../../src/core/model/text';
-import { eventWords } from '../../src/core/stored/event-texts';
+import { storedEventText } from '../../src/core/stored/event-texts';
 import { COURSE } from '../../src/learn/exercises/course';
 import type { PageSnapshot } from '../../src/protocol';
 import { loadAxe, violations } from './axe';
@@ -20,7 +20,7 @@ import { stopped } from './snapshots/states';
 
 const { open } = pages();
 
-const planNamed = (name: string): ExercisePlan => existing(COURSE[name]);
+const planNamed = (name: string): ExercisePlan => requireExisting(COURSE[name]);
 const lostWrite = (...happened: Happened[]): PageSnapshot =>
   inExercise(replication(1, 'learn'), planNamed('lost-write'), ...happened);
 
@@ -169,12 +169,12 @@ function withoutQuorum(): PageSnapshot {
   return { ...down, nodes: [...down.nodes.slice(0, 3), ...sentinels] };
 }
 
-const aborted: TimelineEntry = {
+const aborted: ActivityEntry = {
   id: 'aborted',
   at: NOW,
   kind: 'sentinel',
   severity: 'error',
-  what: eventWords('aborts', 'sessions-6379', eventWords('noGoodReplica')),
+  what: storedEventText('aborts', 'sessions-6379', storedEventText('noGoodReplica')),
   nodes: [],
 };
 

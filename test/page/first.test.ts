@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { ToPage } from '../../src/protocol';
+import type { MessageToPage } from '../../src/protocol';
 import { pages } from './open-page';
 import { cluster } from './snapshots/cluster';
 import { NOW } from './snapshots/nodes';
 
 const { open } = pages();
 
-const hydration: ToPage = {
+const hydration: MessageToPage = {
   kind: 'hydrate',
   snapshot: cluster(),
   engineName: 'default',
@@ -17,7 +17,7 @@ const hydration: ToPage = {
 };
 
 test('what stands in the document is shown without a message; the page still asks for what is new', async () => {
-  const { page, sent, show, offences, close } = await open({ first: [hydration] });
+  const { page, sent, show, offences, close } = await open({ initialMessages: [hydration] });
   await page.locator('header h1').waitFor();
   await expect.poll(() => page.locator('h1').textContent()).toBe(cluster().name);
   expect(await page.locator('#page').getAttribute('data-first')).toBeNull();
@@ -29,7 +29,9 @@ test('what stands in the document is shown without a message; the page still ask
 });
 
 test('a document that holds nothing that the page knows is a page that waits, and says so to the extension', async () => {
-  const { page, sent, offences, close } = await open({ first: [{ kind: 'nonsense' } as unknown as ToPage] });
+  const { page, sent, offences, close } = await open({
+    initialMessages: [{ kind: 'nonsense' } as unknown as MessageToPage],
+  });
   expect((await sent()).map((m) => m.kind)).toEqual(['refused', 'ready']);
   expect(await page.locator('h1').count()).toBe(0);
   expect(await offences()).toEqual([]);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { JoiningNode } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
-import { containerOf } from '../../src/core/model/topology';
+import { requireContainer } from '../../src/core/model/topology';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, headerWords, shape, sidePanel } from './parts';
 import { cluster, clusterFailover, clusterWithHole, movingSlots } from './snapshots/cluster';
@@ -67,7 +67,7 @@ test('under sentinels, clients are given the master’s name and the sentinels, 
   const moved = (publishedOn: string) =>
     withNode(sentinel(), 'sessions-sentinel-3', (node) => ({
       ...node,
-      container: { ...containerOf(node), publishedPort: 26400, publishedOn },
+      container: { ...requireContainer(node), publishedPort: 26400, publishedOn },
     }));
   await o.show(moved('127.0.0.1'));
   expect((await headerWords(o)).cells[label]).toBe('127.0.0.1:26379,127.0.0.1:26380,127.0.0.1:26400');
@@ -193,7 +193,7 @@ test('an addition that nobody finished can be finished and removed, also while t
   const joining = snapshot.nodes.slice(2).map(
     (node): JoiningNode => ({
       ...node,
-      container: containerOf(node),
+      container: requireContainer(node),
       addition: 'a',
       planned: 1,
       state: 'abandoned',

@@ -4,7 +4,7 @@ import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/core/model/rules/rule';
 import { text } from '../../src/core/model/text';
-import { addressOf } from '../../src/core/model/topology';
+import { nodeAddressOf } from '../../src/core/model/topology';
 import { cutOffTexts, outOfView } from './cut-off';
 import { type Opened, pages } from './open-page';
 import { bar, button, calls, header, shape, sidePanel } from './parts';
@@ -138,7 +138,7 @@ describe.each([
     const o = await open(SMALL);
     await o.show(healthy);
     const addresses = shape(o).locator('.address');
-    expect((await addresses.allTextContents()).sort()).toEqual(healthy.nodes.map(addressOf).sort());
+    expect((await addresses.allTextContents()).sort()).toEqual(healthy.nodes.map(nodeAddressOf).sort());
     expect(await outOfView(addresses)).toEqual([]);
     await o.close();
   });

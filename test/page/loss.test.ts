@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { TimelineEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/activity/entry';
 import { lossEntry } from '../../src/core/activity/loss-entry';
-import { Timeline } from '../../src/core/activity/timeline';
+import { ActivityLog } from '../../src/core/activity/timeline';
 import type { DataLoss } from '../../src/core/model/losses/data-loss';
-import { entryAlone } from '../../src/core/stored/activity';
+import { toSharedEntry } from '../../src/core/stored/activity';
 import { loadAxe, violations } from './axe';
 import { pages } from './open-page';
 import { button, calls, header, headerWords, sidePanel } from './parts';
@@ -14,13 +14,13 @@ const { open } = pages();
 
 const BETWEEN = { node: 'sessions/sessions-6380', heir: 'sessions/sessions-6379' };
 
-function timelineOf(...losses: DataLoss[]): Timeline {
-  const timeline = new Timeline();
-  timeline.join(losses.map((loss) => entryAlone(lossEntry(loss, 'sentinel'))));
+function timelineOf(...losses: DataLoss[]): ActivityLog {
+  const timeline = new ActivityLog();
+  timeline.merge(losses.map((loss) => toSharedEntry(lossEntry(loss, 'sentinel'))));
   return timeline;
 }
 
-const entriesOf = (timeline: Timeline): TimelineEntry[] => [...timeline.latest(10)];
+const entriesOf = (timeline: ActivityLog): ActivityEntry[] => [...timeline.latest(10)];
 
 test('a loss stays in the header, without a check mark, until it is dismissed', async () => {
   const o = await open({ width: 1100, height: 700 });
@@ -39,12 +39,12 @@ test('a loss stays in the header, without a check mark, until it is dismissed', 
   await loadAxe(o);
   expect(await violations(o)).toEqual([]);
 
-  async function dismiss(label: string, { id = '' }: Partial<TimelineEntry> = {}): Promise<void> {
+  async function dismiss(label: string, { id = '' }: Partial<ActivityEntry> = {}): Promise<void> {
     await button(header(o), label).click();
     expect((await calls(o)).at(-1)).toMatchObject({ name: 'dismissLosses', entries: [id] });
     const { revision } = timeline;
     timeline.dismiss([id]);
-    await o.send({ kind: 'timeline', ...timeline.since(revision) });
+    await o.send({ kind: 'timeline', ...timeline.changesSince(revision) });
   }
   const [certain, doubtful] = entriesOf(timeline);
   await dismiss('Dismiss (1 of 2)', certain);

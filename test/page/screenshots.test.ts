@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { TimelineEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/activity/entry';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { Finding } from '../../src/core/model/rules/rule';
 import { text } from '../../src/core/model/text';
@@ -83,7 +83,7 @@ interface State {
 
 const showFindings = (o: Opened) => header(o).locator('button[aria-pressed]').click();
 const showNode = (o: Opened) => shape(o).locator('[data-node]').first().click();
-const showEntry = (entry: TimelineEntry) => async (o: Opened) => {
+const showEntry = (entry: ActivityEntry) => async (o: Opened) => {
   await o.send({ kind: 'timeline', changed: [entry], removed: happened.map(({ id }) => id) });
   await o.page.locator(`[data-entry=${entry.id}]`).waitFor();
 };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
-import { containerOf } from '../../src/core/model/topology';
+import { requireContainer } from '../../src/core/model/topology';
 import type { PageSnapshot } from '../../src/protocol';
 import { el } from '../../webview-ui/rendering/elements';
 import { pageHtml } from '../../webview-ui/shell';
@@ -20,7 +20,7 @@ function poisoned(snapshot: PageSnapshot): PageSnapshot {
   const node = (n: NodeSnapshot): NodeSnapshot => ({
     ...n,
     name: `${n.name}${EVIL}`,
-    container: { ...containerOf(n), name: EVIL, image: EVIL, status: EVIL, ip: EVIL, networkName: EVIL },
+    container: { ...requireContainer(n), name: EVIL, image: EVIL, status: EVIL, ip: EVIL, networkName: EVIL },
     answer:
       n.answer.kind === 'sentinel'
         ? {
@@ -73,7 +73,7 @@ test('the shell escapes what it is given and allows nothing by default', () => {
     nonce: 'N0NCE',
     lang: 'zh-cn',
     title: EVIL,
-    first: [{ kind: 'engine', trouble: { key: `'"${EVIL}`, args: [] } }],
+    initialMessages: [{ kind: 'engine', trouble: { key: `'"${EVIL}`, args: [] } }],
   });
   expect(html).not.toContain('<img');
   expect(html.match(/<script/g)).toHaveLength(1);

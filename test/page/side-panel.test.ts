@@ -1,6 +1,6 @@
 // @module-tag long
 import { expect, test } from 'vitest';
-import type { TimelineEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/activity/entry';
 import { NO_CONSOLE, type Opened, pages } from './open-page';
 import { button, calls, facts, node, sidePanel, throughputChart } from './parts';
 import { cluster } from './snapshots/cluster';
@@ -339,8 +339,8 @@ test('a sentinel has its own view, with what differs from the majority', async (
 
 test('what happened to a node stands beneath its facts', async () => {
   const o = await open();
-  const about = (id: string, nodes: readonly string[]): TimelineEntry => ({
-    ...(happened[0] as TimelineEntry),
+  const about = (id: string, nodes: readonly string[]): ActivityEntry => ({
+    ...(happened[0] as ActivityEntry),
     id,
     nodes,
   });

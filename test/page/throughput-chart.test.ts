@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TimelineEntry } from '../../src/core/activity/entry';
+import type { ActivityEntry } from '../../src/core/activity/entry';
 import { text } from '../../src/core/model/text';
 import type { HistoryData } from '../../src/core/monitor/history/replication-history';
 import { pages } from './open-page';
@@ -38,7 +38,7 @@ test('an outage stays hatched at its time after recovery', async () => {
 test('a kill, a failover, a migration and a backup have different pins', async () => {
   const o = await shared();
   const operations = (['stop', 'slots', 'data'] as const).map(
-    (topic, i): TimelineEntry => ({
+    (topic, i): ActivityEntry => ({
       id: topic,
       at: NOW - (i + 1) * 20_000,
       kind: 'operation',

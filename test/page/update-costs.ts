@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import type { PageSnapshot, ToPage } from '../../src/protocol';
-import { diff } from '../../src/ui/core/panel/page-feed';
+import type { MessageToPage, PageSnapshot } from '../../src/protocol';
+import { diffPageSnapshots } from '../../src/ui/core/panel/page-feed';
 import { secondOf } from './snapshots/history';
 import { NOW } from './snapshots/nodes';
 
@@ -28,11 +28,11 @@ export function secondsOf(
   first: PageSnapshot,
   seconds: number,
   bytesIn = (_second: number) => 512,
-): ToPage[] {
+): MessageToPage[] {
   let before = first;
   return Array.from({ length: seconds }, (_, i) => {
     const after = { ...before, revision: i + 2, nodes: before.nodes.map((n) => advanced(n, bytesIn(i))) };
-    const update = diff(before, after);
+    const update = diffPageSnapshots(before, after);
     if (!update) throw new Error('nothing changed');
     before = after;
     const now = NOW + (i + 1) * 1000;
@@ -41,7 +41,7 @@ export function secondsOf(
 }
 
 /** The scripting time that the page takes for each message, ms, in ascending order. */
-export const costs = (page: Page, messages: readonly ToPage[]): Promise<number[]> =>
+export const costs = (page: Page, messages: readonly MessageToPage[]): Promise<number[]> =>
   page.evaluate(async (messages) => {
     const took: number[] = [];
     for (const data of messages) {

@@ -1,7 +1,7 @@
 // @module-tag long
 import { expect, test } from 'vitest';
-import type { PageSnapshot, ToPage } from '../../src/protocol';
-import { diff } from '../../src/ui/core/panel/page-feed';
+import type { MessageToPage, PageSnapshot } from '../../src/protocol';
+import { diffPageSnapshots } from '../../src/ui/core/panel/page-feed';
 import { growth, HALF_AN_HOUR } from './memory';
 import { NO_CONSOLE, pages } from './open-page';
 import { button, calls, node, shape, sidePanel } from './parts';
@@ -16,7 +16,7 @@ import { costs, later, secondsOf } from './update-costs';
 const { open } = pages();
 
 /** The message that tells of some nodes as they are in a snapshot. */
-function update(snapshot: PageSnapshot, names: readonly string[], seconds = 1): ToPage {
+function update(snapshot: PageSnapshot, names: readonly string[], seconds = 1): MessageToPage {
   const nodes = snapshot.nodes.filter((n) => names.includes(n.name));
   const order = snapshot.nodes.map((n) => n.id);
   const { name, shape, state } = snapshot;
@@ -62,7 +62,7 @@ test('only what changed is written to the document', async () => {
     }).observe(document.body, { subtree: true, childList: true, attributes: true, characterData: true });
   });
   const after = withNode(before, 'orders-7001', later);
-  await send({ kind: 'update', update: diff(before, after), now: NOW + 1000 });
+  await send({ kind: 'update', update: diffPageSnapshots(before, after), now: NOW + 1000 });
   const written = await page.evaluate(() => (window as unknown as { written: string[] }).written);
   expect(written.sort()).toEqual(['offset 4,812,838']);
   await close();

@@ -1,7 +1,7 @@
 import { errorMessage } from '../../src/core/model/failure';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../src/core/model/spec';
-import { applicationOn } from '../../src/features';
+import { createEngineApplication } from '../../src/features';
 import { removeByLabel } from '../../src/topologies/removal/remove-topology';
 import { Fixture } from '../fixtures/fixture';
 import { RoundTrip } from '../fixtures/generated-data/round-trip';
@@ -27,7 +27,7 @@ function layoutOf(group: number, images: readonly string[]): [Shape, string, Par
 /** Takes one generated data set after another through all operations. */
 export class DataRounds {
   readonly #fixture = new Fixture();
-  readonly #app = applicationOn(this.#fixture.monitor, 'search', '0.0.0');
+  readonly #app = createEngineApplication(this.#fixture.monitor, 'search', '0.0.0');
   #current: { readonly group: number; readonly topology: TopologySnapshot } | undefined;
 
   constructor(private readonly images: readonly string[] = LAB_IMAGES) {}

@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { killContainer, pauseContainer, unpauseContainer } from '../../src/core/docker/containers/containers';
 import type { Engine } from '../../src/core/docker/engine';
 import {
-  attachedNetworks,
   disconnectNetworks,
+  readAttachedNetworks,
   reconnectNetworks,
 } from '../../src/core/docker/networks/networks';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
-import { containerOf, observedRole } from '../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../src/core/model/topology';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
 import { shardFor } from '../../src/topologies/failover/plan-failover';
 import { pickOne } from '../lab/random';
@@ -65,7 +65,7 @@ function othersHaveIt(topology: TopologySnapshot, node: NodeSnapshot, taken: Rea
 /** Carries a fault out, and ends it after its time where it ends by itself. */
 export async function inflict(engine: Engine, { kind, victims }: ChosenFault, forMs: number): Promise<void> {
   await Promise.all(
-    victims.map(containerOf).map(async ({ id }) => {
+    victims.map(requireContainer).map(async ({ id }) => {
       switch (kind) {
         case 'kill':
         case 'powerCut':
@@ -75,7 +75,7 @@ export async function inflict(engine: Engine, { kind, victims }: ChosenFault, fo
           await sleep(forMs);
           return unpauseContainer(engine, id);
         case 'cutOff': {
-          const networks = await attachedNetworks(engine, id);
+          const networks = await readAttachedNetworks(engine, id);
           await disconnectNetworks(engine, id, networks);
           await sleep(forMs);
           return reconnectNetworks(engine, id, networks);

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, Failure } from '../../src/core/model/failure';
 import type { Shape } from '../../src/core/model/spec';
 import { render } from '../../src/core/model/text';
-import { applicationOn } from '../../src/features';
+import { createEngineApplication } from '../../src/features';
 import { deleteBackupsOf } from '../fixtures/backups';
 import { Fixture, work } from '../fixtures/fixture';
 import { pickOne, randomNumbers } from '../lab/random';
@@ -72,7 +72,7 @@ class Scene {
   readonly setup: string;
   readonly #plan;
   readonly #fixture = new Fixture();
-  readonly #app = applicationOn(this.#fixture.monitor, 'the search', '1.1.0');
+  readonly #app = createEngineApplication(this.#fixture.monitor, 'the search', '1.1.0');
   readonly #other = new WindowProcess((told) => told.kind === 'chose' && this.#hear(`  ${told.words}`));
   #hear = (_line: string): void => {};
   #id: string | undefined;
@@ -108,7 +108,7 @@ class Scene {
     }
     // A restore deletes the writes since its backup.
     const missing = kinds.includes('restore') ? [] : await writers.missing(writers.written.keys());
-    const losses = await this.#app.timeline.findLosses(id);
+    const losses = await this.#app.activity.findLosses(id);
     return [
       ...losses.map(({ what }) => `reported: ${render(what)}`),
       ...(missing.length > 0 ? [`${missing.length} acknowledged writes are missing`] : []),
@@ -132,7 +132,7 @@ class Scene {
     });
     const { id } = await this.#fixture.create(spec);
     this.#id = id;
-    this.#fixture.monitor.attention('search', id);
+    this.#fixture.monitor.setViewing('search', id);
     return id;
   }
 

@@ -11,16 +11,19 @@ import { runDrill } from '../../src/drills/drill/drill';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
 import { planPossibleDrill } from '../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../src/topologies/backup/backup';
-import { failOver, failoverOutcome, promoteReplica } from '../../src/topologies/failover/failover';
-import { promotions } from '../../src/topologies/failover/plan-failover';
+import { describeFailoverOutcome, failOver, promoteReplica } from '../../src/topologies/failover/failover';
+import { planPromotions } from '../../src/topologies/failover/plan-failover';
 import { prepareAddition } from '../../src/topologies/scaling/add-nodes';
 import type { AdditionRequest } from '../../src/topologies/scaling/plan-addition';
-import { planRemoval } from '../../src/topologies/scaling/plan-removal';
+import { planNodeRemoval } from '../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../src/topologies/scaling/scaling';
 import { migrateSlots } from '../../src/topologies/slots/migration';
 import { type MigrationRequest, planMoves } from '../../src/topologies/slots/plans/plan-migration';
-import { lossByRestarting, lossByStopping } from '../../src/topologies/start-stop/newest-copy/before-stop';
-import { actOnNodes, type NodeActionName } from '../../src/topologies/start-stop/node-actions';
+import {
+  findLossesOfRestart,
+  findLossesOfStop,
+} from '../../src/topologies/start-stop/newest-copy/before-stop';
+import { type NodeActionName, runNodeAction } from '../../src/topologies/start-stop/node-actions';
 import { pickOne } from '../lab/random';
 import type { OperationKind } from './plan-round';
 
@@ -52,18 +55,18 @@ export const OPERATIONS: Readonly<
 > = {
   async failover(window, topology) {
     const node = one(window, dataNodes(topology));
-    return render(failoverOutcome(await failOver(window.app, topology, node.id, window.operation)));
+    return render(describeFailoverOutcome(await failOver(window.app, topology, node.id, window.operation)));
   },
 
   async promote(window, topology) {
     const end = Date.now() + MISSED_MS;
     for (let now = topology; Date.now() < end; await sleep(200)) {
-      now = (await window.app.monitor.askAll(topology.id)) ?? now;
+      now = (await window.app.monitor.queryNodes(topology.id)) ?? now;
       const shard = topologyStructure(now).shards.find(({ master }) => !master);
-      const [best] = shard ? promotions(now, shard, undefined) : [];
+      const [best] = shard ? planPromotions(now, shard, undefined) : [];
       if (!best) continue;
       window.chose(`${best.to.name}, by ${best.method}`);
-      return render(failoverOutcome(await promoteReplica(window.app, now, best, window.operation)));
+      return render(describeFailoverOutcome(await promoteReplica(window.app, now, best, window.operation)));
     }
     return 'no master is missing';
   },
@@ -94,7 +97,7 @@ export const OPERATIONS: Readonly<
 
   async remove(window, topology) {
     const node = one(window, topology.nodes);
-    const removal = planRemoval(topology, node.id);
+    const removal = planNodeRemoval(topology, node.id);
     if (removal.kind === 'cannot') throw new Failure(removal.why);
     const plan = one(window, removal.plans, ({ way }) => way);
     window.takes(topology.nodes.filter(({ id }) => plan.leavers.some((leaver) => leaver.id === id)));
@@ -104,7 +107,7 @@ export const OPERATIONS: Readonly<
   async restart(window, topology) {
     const nodes = someNodes(window, topology);
     // Users are asked before they lose the only copy of their data. Here the answer is no.
-    const [loss] = (await lossByRestarting(window.app.monitor, nodes)).warnings;
+    const [loss] = (await findLossesOfRestart(window.app.monitor, nodes)).warnings;
     if (loss) throw new Failure(loss);
     window.takes(nodes);
     return act(window, 'restart', topology, nodes);
@@ -113,7 +116,7 @@ export const OPERATIONS: Readonly<
   async stop(window, topology) {
     const nodes = someNodes(window, topology);
     // Users are asked before they stop the last copy of their data. Here the answer is no.
-    const [loss] = (await lossByStopping(window.app.monitor, nodes)).warnings;
+    const [loss] = (await findLossesOfStop(window.app.monitor, nodes)).warnings;
     if (loss) throw new Failure(loss);
     window.takes(nodes);
     await act(window, 'stop', topology, nodes);
@@ -162,7 +165,7 @@ async function act(
   nodes: readonly NodeSnapshot[],
 ): Promise<string> {
   const chosen = nodes.map((node) => ({ node, topology }));
-  const remarks = await actOnNodes(app, name, chosen, operation);
+  const remarks = await runNodeAction(app, name, chosen, operation);
   return remarks.map(({ what }) => render(what)).join('. ');
 }
 

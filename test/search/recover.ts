@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../src/core/application';
-import { exitReport } from '../../src/core/docker/containers/logs';
+import { readExitReport } from '../../src/core/docker/containers/logs';
 import { errorMessage } from '../../src/core/model/failure';
-import { sentinelViews } from '../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../src/core/model/health/node-health';
 import { topologyHealth } from '../../src/core/model/health/topology-health';
 import { type Finding, repairableFindings } from '../../src/core/model/rules/rule';
 import { openSlots, slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { JoiningNode, TopologySnapshot } from '../../src/core/model/snapshot';
 import { render } from '../../src/core/model/text';
-import { nodeAt, observedRole, topologyStructure } from '../../src/core/model/topology';
+import { findNodeAt, observedRole, topologyStructure } from '../../src/core/model/topology';
 import { prepareRepair } from '../../src/diagnosis/repair/prepare-repair';
 import { undoInterruptedDrill } from '../../src/drills/drill/undo-interrupted-drill';
 import { discardAddition, resumeAddition } from '../../src/topologies/scaling/scaling';
-import { actOnNodes } from '../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../src/topologies/start-stop/node-actions';
 import { work } from '../fixtures/fixture';
 import { applyRepair, lines } from '../fixtures/repairer';
 import { pickOne } from '../lab/random';
@@ -40,8 +40,8 @@ export function lacking(topology: TopologySnapshot): string | undefined {
   if (topology.shape !== 'cluster') {
     const [master, ...more] = masters;
     if (!master || more.length > 0) return `${masters.length} masters: ${masters.map(({ name }) => name)}`;
-    const late = sentinelViews(topology).find(
-      ({ view }) => nodeAt(topology, view.masterIp, view.masterPort)?.id !== master.id,
+    const late = allSentinelViews(topology).find(
+      ({ view }) => findNodeAt(topology, view.masterIp, view.masterPort)?.id !== master.id,
     );
     return late && `${late.node} sends clients elsewhere than to ${master.name}`;
   }
@@ -68,9 +68,9 @@ export async function recover(
   let quiet = 0;
   let wrong: string | undefined;
   for (const end = Date.now() + RECOVERED_MS; Date.now() < end; await sleep(500)) {
-    const topology = await app.monitor.askAll(topologyId);
+    const topology = await app.monitor.queryNodes(topologyId);
     if (!topology) return 'the topology is gone';
-    const found = app.diagnostics.of(topologyId).filter(({ rule }) => !usual.has(rule));
+    const found = app.diagnostics.findingsOf(topologyId).filter(({ rule }) => !usual.has(rule));
     const done = await putRight(app, topology, found, random).catch(
       (error: unknown) => `in vain: ${errorMessage(error)}`,
     );
@@ -81,7 +81,7 @@ export async function recover(
   }
   const engine = await app.monitor.connect();
   const { nodes = [] } = app.monitor.store.get(topologyId) ?? {};
-  const exits = await Promise.all(nodes.map(({ container }) => exitReport(engine, container?.id ?? '')));
+  const exits = await Promise.all(nodes.map(({ container }) => readExitReport(engine, container?.id ?? '')));
   return wrong && [wrong, ...exits.filter(Boolean)].join('\n');
 }
 
@@ -100,7 +100,7 @@ async function putRight(
   const stopped = topology.nodes.filter(({ container }) => container?.state === 'exited');
   if (stopped.length > 0) {
     const chosen = stopped.map((node) => ({ node, topology }));
-    await actOnNodes(app, 'start', chosen, work());
+    await runNodeAction(app, 'start', chosen, work());
     return `started ${stopped.map(({ name }) => name).join(', ')}`;
   }
   if (topology.joining) await monitor.relist();
@@ -110,7 +110,7 @@ async function putRight(
     const planned = await prepareRepair(app, topology.id, finding.remedy.repair);
     // Such as a replica for a master where there is none to spare.
     if (planned.kind === 'cannot') continue;
-    const plan = planned.kind === 'choose' ? pickOne(planned.ways, random())?.plan : planned;
+    const plan = planned.kind === 'choose' ? pickOne(planned.strategies, random())?.plan : planned;
     if (plan) await applyRepair(app, topology, finding, plan);
     return `repaired: ${render(finding.what)} (${plan && lines(plan).join('; ')})`;
   }

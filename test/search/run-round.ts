@@ -5,7 +5,7 @@ import { errorMessage } from '../../src/core/model/failure';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Shape } from '../../src/core/model/spec';
 import { observedRole } from '../../src/core/model/topology';
-import { applicationOn } from '../../src/features';
+import { createEngineApplication } from '../../src/features';
 import { deleteBackups } from '../../src/topologies/backup/backup';
 import { tearDownTopology } from '../../src/topologies/create/create';
 import { savedVolumes } from '../fixtures/backup-remains';
@@ -77,7 +77,7 @@ class Round implements RoundResult {
   acknowledged = 0;
   readonly #plan: RoundPlan;
   readonly #fixture = new Fixture();
-  readonly #app = applicationOn(this.#fixture.monitor, 'the search', '1.1.0');
+  readonly #app = createEngineApplication(this.#fixture.monitor, 'the search', '1.1.0');
   readonly #random: () => number;
   readonly #window = new WindowProcess((told) => this.#hear(told));
   readonly #began = Date.now();
@@ -167,7 +167,7 @@ class Round implements RoundResult {
       spec.auth === 'password' ? { password: 'of-the-search' } : {},
     );
     this.#id = id;
-    monitor.attention('search', id);
+    monitor.setViewing('search', id);
     const repairer = new Repairer(monitor);
     this.#usual = new Set(await repairer.rules(id));
     repairer.dispose();
@@ -251,7 +251,7 @@ class Round implements RoundResult {
     }
     // What may destroy data is chosen by what is so now; the rest is to come at once.
     const sparing = kind === 'kill' && this.#plan.changes.persistence !== 'aof';
-    const topology = (sparing && (await this.#fixture.monitor.askAll(this.#id))) || this.#topology;
+    const topology = (sparing && (await this.#fixture.monitor.queryNodes(this.#id))) || this.#topology;
     const chosen = chooseFault(fault, kind, topology, this.#taken);
     if (typeof chosen === 'string') return this.#say(`  ! no ${kind}: ${chosen}`);
     const names = chosen.victims.map(({ name }) => name).join(', ');

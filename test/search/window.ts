@@ -3,7 +3,7 @@ import { resolveEndpoint } from '../../src/core/docker/connection/endpoint';
 import { Cancelled, errorMessage, Failure } from '../../src/core/model/failure';
 import type { Log } from '../../src/core/model/log';
 import { render } from '../../src/core/model/text';
-import { applicationOn, createMonitor } from '../../src/features';
+import { createEngineApplication, createMonitor } from '../../src/features';
 import { randomNumbers } from '../lab/random';
 import { OPERATIONS } from './operations';
 import type { OperationKind } from './plan-round';
@@ -38,13 +38,13 @@ const monitor = createMonitor({
   endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
   log,
 });
-const app = applicationOn(monitor, 'a window of the search', '1.1.0');
+const app = createEngineApplication(monitor, 'a window of the search', '1.1.0');
 let cancel = new AbortController();
 
 async function operate({ operation, topologyId, seed }: Extract<Order, { kind: 'operate' }>): Promise<void> {
   cancel = new AbortController();
   await monitor.relist();
-  const topology = await monitor.askAll(topologyId);
+  const topology = await monitor.queryNodes(topologyId);
   if (!topology) throw new Error('there is no such topology');
   const window = {
     app,

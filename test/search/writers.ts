@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sentinelViews } from '../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../src/core/model/health/node-health';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
-import { nodeAt, observedRole } from '../../src/core/model/topology';
+import { findNodeAt, observedRole } from '../../src/core/model/topology';
 import type { EngineMonitor } from '../../src/core/monitor/engine-monitor';
 import type { NodeConnection } from '../../src/core/redis/connection';
 import { ServerError } from '../../src/core/redis/reply';
-import { ownConnection } from '../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../src/topologies/nodes/node-handle';
 import { lacking } from './recover';
 
 const PACE_MS = 5;
@@ -63,7 +63,7 @@ export class Writers {
 
   /** Which of some keys are not where clients look for them. @throws Error when clients are sent nowhere */
   async missing(keys: Iterable<string>): Promise<string[]> {
-    const topology = await this.#monitor.askAll(this.#topologyId);
+    const topology = await this.#monitor.queryNodes(this.#topologyId);
     if (!topology) throw new Error('the topology is gone');
     const byMaster = new Map<string, string[]>();
     const nowhere: string[] = [];
@@ -117,7 +117,9 @@ export class Writers {
 function ownerOf(topology: TopologySnapshot, key: string): NodeSnapshot | undefined {
   if (topology.shape !== 'cluster') {
     // An old master that has come back is one too, until the sentinels have told it who is: they send nobody there.
-    const told = sentinelViews(topology).map(({ view }) => nodeAt(topology, view.masterIp, view.masterPort));
+    const told = allSentinelViews(topology).map(({ view }) =>
+      findNodeAt(topology, view.masterIp, view.masterPort),
+    );
     return (told.length > 0 ? told : topology.nodes).find((node) => node && observedRole(node) === 'master');
   }
   const id = slotOwners(topology).owner[keySlot(key)];
@@ -149,7 +151,7 @@ class Program {
       if (code !== 'MOVED' && code !== 'ASK') break;
       asking = code === 'ASK';
       const colon = place.lastIndexOf(':');
-      to = nodeAt(topology, place.slice(0, colon), Number(place.slice(colon + 1)));
+      to = findNodeAt(topology, place.slice(0, colon), Number(place.slice(colon + 1)));
     }
     // Nobody takes it now: programs wait a moment before they try again.
     await sleep(50);
@@ -194,7 +196,7 @@ class Program {
   #connectionTo(node: NodeSnapshot): NodeConnection {
     const present = this.#connections.get(node.id);
     if (present) return present;
-    const made = ownConnection(this.monitor, node);
+    const made = openDedicatedConnection(this.monitor, node);
     this.#connections.set(node.id, made);
     return made;
   }

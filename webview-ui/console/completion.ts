@@ -1,57 +1,59 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { type NodeCompletion, nodeCompletions } from '../../src/learn/console/addresses';
-import { completions, findCommand } from '../../src/learn/console/command-list';
-import type { Scene } from '../state/scene';
-import { announce } from './announce';
+import { completeCommandName, findCommand } from '../../src/learn/console/command-list';
+import type { PageScene } from '../state/scene';
+import { announceToScreenReader } from './announce';
 
 /** How many completions are listed. */
-const LISTED = 8;
+const MAX_LISTED_COMPLETIONS = 8;
 
-const listed = (words: readonly string[]): string =>
-  [...words.slice(0, LISTED), ...(words.length > LISTED ? ['…'] : [])].join(' · ');
+const formatCompletions = (names: readonly string[]): string =>
+  [...names.slice(0, MAX_LISTED_COMPLETIONS), ...(names.length > MAX_LISTED_COMPLETIONS ? ['…'] : [])].join(
+    ' · ',
+  );
 
 /** The nodes through which repeated Tabs move. It counts only while the input has one of their lines. */
-let offered: readonly NodeCompletion[] = [];
+let tabCycle: readonly NodeCompletion[] = [];
 
 /**
  * Completes a begun command, or a node's id or address. Otherwise, and after the last node, Tab moves the focus.
  * @returns whether there was something to complete
  */
-export function complete(node: NodeSnapshot, { console: model, snapshot }: Scene): boolean {
+export function completeInput(node: NodeSnapshot, { console: model, snapshot }: PageScene): boolean {
   const { draft } = model;
-  const at = offered.findIndex(({ line }) => line === draft);
-  if (at < 0) offered = nodeCompletions(draft, node, snapshot);
-  const next = offered[at + 1];
+  const index = tabCycle.findIndex(({ line }) => line === draft);
+  if (index < 0) tabCycle = nodeCompletions(draft, node, snapshot);
+  const next = tabCycle[index + 1];
   if (next) {
-    model.edit(next.line);
-    announce(next.name);
+    model.setDraft(next.line);
+    announceToScreenReader(next.name);
     return true;
   }
-  const found = completions(model.commandsOf(node), draft);
-  if (found.length === 0 || draft.endsWith(' ')) return false;
-  model.edit(`${found[0]} `);
-  announce(found.slice(0, LISTED).join(', '));
+  const matches = completeCommandName(model.commandsOf(node), draft);
+  if (matches.length === 0 || draft.endsWith(' ')) return false;
+  model.setDraft(`${matches[0]} `);
+  announceToScreenReader(matches.slice(0, MAX_LISTED_COMPLETIONS).join(', '));
   return true;
 }
 
 /** What Tab would complete, or else the command's arguments. */
-export function completionHint(node: NodeSnapshot, { console: model, snapshot }: Scene): string {
+export function completionHint(node: NodeSnapshot, { console: model, snapshot }: PageScene): string {
   const { draft } = model;
-  const [current, ...later] = offered.slice(
+  const [current, ...remaining] = tabCycle.slice(
     Math.max(
       0,
-      offered.findIndex(({ line }) => line === draft),
+      tabCycle.findIndex(({ line }) => line === draft),
     ),
   );
   if (current?.line === draft)
-    return later.length === 0
+    return remaining.length === 0
       ? current.name
-      : `${current.name} · Tab: ${listed(later.map(({ name }) => name))}`;
-  const list = model.commandsOf(node);
-  const found = completions(list, draft).map((name) => name.split(' ').at(-1) ?? '');
-  if (found.length > 0) return listed(found);
-  const command = findCommand(list, draft.trim().split(/\s+/, 2));
+      : `${current.name} · Tab: ${formatCompletions(remaining.map(({ name }) => name))}`;
+  const commands = model.commandsOf(node);
+  const matches = completeCommandName(commands, draft).map((name) => name.split(' ').at(-1) ?? '');
+  if (matches.length > 0) return formatCompletions(matches);
+  const command = findCommand(commands, draft.trim().split(/\s+/, 2));
   const nodes = nodeCompletions(draft, node, snapshot).map(({ name }) => name);
   const syntax = command ? `${command.name} ${command.syntax ?? ''}` : '';
-  return [syntax, nodes.length > 0 && `Tab: ${listed(nodes)}`].filter(Boolean).join(' · ');
+  return [syntax, nodes.length > 0 && `Tab: ${formatCompletions(nodes)}`].filter(Boolean).join(' · ');
 }

@@ -1,14 +1,14 @@
-import { nameWithin } from '../../src/core/model/node-names';
+import { shortNodeName } from '../../src/core/model/node-names';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { hasContainer } from '../../src/core/model/topology';
-import { namesOfNodes } from '../../src/learn/console/annotate';
+import { nodeNamesById } from '../../src/learn/console/annotate';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { iconButton, textButton } from '../widgets/controls';
-import { announce } from './announce';
-import { complete, completionHint } from './completion';
-import { focusConsole, setValue } from './fields';
+import { announceToScreenReader } from './announce';
+import { completeInput, completionHint } from './completion';
+import { focusConsole, setFieldValue } from './fields';
 import { consoleLog, followLatest } from './log';
 import type { ConsoleModel } from './model';
 import { pasteProgress, pasteReview, reviewSummary } from './paste-review';
@@ -16,9 +16,9 @@ import { resizeHandle } from './resize';
 import { fitConsole } from './room';
 
 /** The button that opens the console and folds it away. */
-export const consoleToggle = ({ hasConsole, consoleNode, act }: Scene): Child =>
+export const consoleToggle = ({ hasConsole, consoleNode, pageActions }: PageScene): Child =>
   hasConsole &&
-  textButton(t('Console'), () => act.showConsole(!consoleNode), {
+  textButton(t('Console'), () => pageActions.showConsole(!consoleNode), {
     key: 'console',
     icon: 'console',
     kind: 'quiet',
@@ -26,18 +26,19 @@ export const consoleToggle = ({ hasConsole, consoleNode, act }: Scene): Child =>
   });
 
 /** The console below the diagram; nothing while it is folded away. */
-export function consolePane(scene: Scene): Child {
-  const { console: model, consoleNode: node, snapshot, act } = scene;
+export function consolePane(scene: PageScene): Child {
+  const { console: model, consoleNode: node, snapshot, pageActions } = scene;
   if (!node) return undefined;
-  model.attend(node, snapshot);
-  model.load();
+  model.setTarget(node, snapshot);
+  model.loadHistory();
   const { paste } = model;
   const { review } = paste;
   const isReviewing = paste.state === 'review';
-  const height = model.kept?.height;
-  const trouble =
+  const height = model.persisted?.height;
+  const problem =
     model.failure ??
-    (model.unsaved && t('The latest commands are not saved for the report yet: {0}', model.unsaved));
+    (model.unsavedReason &&
+      t('The latest commands are not saved for the report yet: {0}', model.unsavedReason));
   return el(
     'section',
     {
@@ -49,14 +50,14 @@ export function consolePane(scene: Scene): Child {
     },
     isReviewing && review
       ? pasteReview(review, scene)
-      : consoleLog(model.shown, JSON.stringify(namesOfNodes(snapshot)), model, act),
+      : consoleLog(model.visibleEntries, JSON.stringify(nodeNamesById(snapshot)), model, pageActions),
     review && !isReviewing && pasteProgress(review, scene),
-    trouble && el('p', { key: 'trouble', class: 'failed', role: 'alert' }, trouble),
+    problem && el('p', { key: 'trouble', class: 'failed', role: 'alert' }, problem),
     el(
       'div',
       { key: 'prompt', class: 'prompt' },
-      nodeChoice(node, scene),
-      input(node, scene),
+      consoleNodeSelect(node, scene),
+      commandInput(node, scene),
       model.isRunning(node) &&
         el(
           'span',
@@ -71,24 +72,32 @@ export function consolePane(scene: Scene): Child {
           ),
         ),
       iconButton('clear', t('Clear Console'), () => model.clear()),
-      iconButton('terminal', t('Open redis-cli on {0}', node.name), () => act.toTerminal(node.name), {
-        key: 'cli',
-      }),
-      iconButton('chevron-down', t('Hide Console'), () => act.showConsole(false)),
+      iconButton(
+        'terminal',
+        t('Open redis-cli on {0}', node.name),
+        () => pageActions.openInTerminal(node.name),
+        {
+          key: 'cli',
+        },
+      ),
+      iconButton('chevron-down', t('Hide Console'), () => pageActions.showConsole(false)),
     ),
-    el('p', { key: 'hint', id: 'console-hint', class: 'dim' }, hint(node, scene)),
+    el('p', { key: 'hint', id: 'console-hint', class: 'dim' }, inputHint(node, scene)),
     resizeHandle(model),
   );
 }
 
-const nodeChoice = (chosen: NodeSnapshot, { snapshot, console: model, act }: Scene): VNode =>
+const consoleNodeSelect = (
+  selectedNode: NodeSnapshot,
+  { snapshot, console: model, pageActions }: PageScene,
+): VNode =>
   el(
     'select',
     {
       key: 'node',
       'aria-label': t('Node'),
-      on: { change: (event: Event) => act.typeOn((event.target as HTMLSelectElement).value) },
-      after: (select) => setValue(select, chosen.id),
+      on: { change: (event: Event) => pageActions.setConsoleNode((event.target as HTMLSelectElement).value) },
+      after: (select) => setFieldValue(select, selectedNode.id),
     },
     ...snapshot.nodes
       .filter(hasContainer)
@@ -96,13 +105,13 @@ const nodeChoice = (chosen: NodeSnapshot, { snapshot, console: model, act }: Sce
         el(
           'option',
           { key: node.id, value: node.id },
-          `${nameWithin(node, snapshot)}${model.modes[node.name] ?? ''}`,
+          `${shortNodeName(node, snapshot)}${model.modes[node.name] ?? ''}`,
         ),
       ),
   );
 
 /** A text area, because a field of one line would join pasted commands into one. */
-function input(node: NodeSnapshot, scene: Scene): VNode {
+function commandInput(node: NodeSnapshot, scene: PageScene): VNode {
   const { console: model } = scene;
   return el('textarea', {
     key: 'input',
@@ -115,7 +124,7 @@ function input(node: NodeSnapshot, scene: Scene): VNode {
     'aria-describedby': 'console-hint',
     on: {
       focus: () => void model.commandsOf(node),
-      input: (event: InputEvent) => model.edit((event.target as HTMLTextAreaElement).value),
+      input: (event: InputEvent) => model.setDraft((event.target as HTMLTextAreaElement).value),
       paste: (event: ClipboardEvent) => {
         if (!model.takePaste(event.clipboardData?.getData('text/plain') ?? '')) return;
         event.preventDefault();
@@ -123,21 +132,21 @@ function input(node: NodeSnapshot, scene: Scene): VNode {
       },
       keydown: (event: KeyboardEvent) => {
         // An input method uses the same keys to choose its characters.
-        if (event.isComposing || !onKey(event, node, scene)) return;
+        if (event.isComposing || !onInputKeyDown(event, node, scene)) return;
         event.preventDefault();
         event.stopPropagation();
       },
     },
-    after: (area) => setValue(area, model.draft),
+    after: (area) => setFieldValue(area, model.draft),
   });
 }
 
 function announceReview({ paste: { state, review } }: ConsoleModel): void {
-  if (state === 'review' && review) announce(reviewSummary(review));
+  if (state === 'review' && review) announceToScreenReader(reviewSummary(review));
 }
 
 /** @returns whether the key was used */
-function onKey(event: KeyboardEvent, node: NodeSnapshot, scene: Scene): boolean {
+function onInputKeyDown(event: KeyboardEvent, node: NodeSnapshot, scene: PageScene): boolean {
   const { console: model } = scene;
   const { key, ctrlKey, shiftKey, altKey, metaKey } = event;
   const { selectionStart, selectionEnd } = event.target as HTMLTextAreaElement;
@@ -150,7 +159,7 @@ function onKey(event: KeyboardEvent, node: NodeSnapshot, scene: Scene): boolean 
     // No server knows this word: it is redis-cli that ends on it.
     if (model.draft.trim().toLowerCase() === 'exit') {
       model.emptyInput();
-      scene.act.showConsole(false);
+      scene.pageActions.showConsole(false);
     } else if (model.draft.trim() !== '') {
       void model.submit(node);
       announceReview(model);
@@ -159,14 +168,14 @@ function onKey(event: KeyboardEvent, node: NodeSnapshot, scene: Scene): boolean 
     else if (!event.repeat) void model.paste.confirm();
   } else if ((key === 'ArrowUp' || key === 'ArrowDown') && !model.draft.includes('\n'))
     model.recall(key === 'ArrowUp' ? -1 : 1);
-  else return key === 'Tab' && complete(node, scene);
+  else return key === 'Tab' && completeInput(node, scene);
   return true;
 }
 
-function hint(node: NodeSnapshot, scene: Scene): string {
+function inputHint(node: NodeSnapshot, scene: PageScene): string {
   const { console: model } = scene;
-  const waiting = model.queues.waiting(node.id).length;
-  if (model.hasSetAside) return t('What you had typed comes back after you run this line.');
+  const waitingCount = model.queues.waitingLines(node.id).length;
+  if (model.hasDisplacedDraft) return t('What you had typed comes back after you run this line.');
   if (model.draft.trim() !== '') return completionHint(node, scene);
   if (model.paste.state === 'review') {
     if (!model.paste.review) return t('Reading the pasted text…');
@@ -176,7 +185,7 @@ function hint(node: NodeSnapshot, scene: Scene): string {
       ? t('Enter runs the ticked commands · Esc edits the text')
       : t('Esc edits the text');
   }
-  if (waiting > 0) return t('Commands waiting for their turn: {0}', waiting);
+  if (waitingCount > 0) return t('Commands waiting for their turn: {0}', waitingCount);
   if (model.queues.isBusy(node.id)) return t('Waiting for the reply…');
   return t('Enter runs · Tab completes · ↑ recalls · Esc cancels');
 }

@@ -5,7 +5,7 @@ export function focusConsole(options?: FocusOptions): void {
 }
 
 /** Setting the same value again would move the caret. */
-export function setValue(element: Element, value: string): void {
+export function setFieldValue(element: Element, value: string): void {
   const field = element as HTMLTextAreaElement | HTMLSelectElement;
   if (field.value !== value) field.value = value;
 }

@@ -1,11 +1,11 @@
 import { isBeingWired } from '../../src/core/model/exercise-steps';
-import { splitOf, successorOf } from '../../src/core/model/health/sides';
+import { observedPartitionOf, successorAcrossPartition } from '../../src/core/model/health/sides';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import {
+  authoritativeMaster,
   hasContainer,
-  membersOf,
   observedRole,
-  rightfulMaster,
+  shardNodesOf,
   type TopologyStructure,
   topologyStructure,
 } from '../../src/core/model/topology';
@@ -26,16 +26,21 @@ export function consoleNodeOf(
   { shards, sentinels }: TopologyStructure,
   model: ConsoleModel,
 ): NodeSnapshot | undefined {
-  const choices = [...shards.flatMap(membersOf), ...sentinels].filter(hasContainer);
-  const present = choices.find(({ id }) => id === consoleNode);
-  const shard = shards.find((one) => (present ? membersOf(one).includes(present) : one.master));
-  const wanted = snapshot.shape === 'cluster' ? shard?.master : rightfulMaster(snapshot);
-  const master = choices.find((node) => node === wanted);
-  if (!present) return choices.find((node) => successorOf(node, splitOf(snapshot))) ?? master ?? choices[0];
-  if (mayStillBeMaster(present, snapshot)) return present;
+  const choices = [...shards.flatMap(shardNodesOf), ...sentinels].filter(hasContainer);
+  const currentNode = choices.find(({ id }) => id === consoleNode);
+  const shard = shards.find((one) => (currentNode ? shardNodesOf(one).includes(currentNode) : one.master));
+  const currentMaster = snapshot.shape === 'cluster' ? shard?.master : authoritativeMaster(snapshot);
+  const master = choices.find((node) => node === currentMaster);
+  if (!currentNode)
+    return (
+      choices.find((node) => successorAcrossPartition(node, observedPartitionOf(snapshot))) ??
+      master ??
+      choices[0]
+    );
+  if (mayStillBeMaster(currentNode, snapshot)) return currentNode;
   // A learner who has just made this node a replica wants to look at it next.
-  if (!master || isConsoleNodePicked || isBeingWired(snapshot)) return present;
-  return model.canMove(present, master) ? master : present;
+  if (!master || isConsoleNodePicked || isBeingWired(snapshot)) return currentNode;
+  return model.canSwitchNode(currentNode, master) ? master : currentNode;
 }
 
 /** Whoever opens the console on such a node wants the master, whichever node that will be. */
@@ -43,5 +48,5 @@ export function isFollowedMaster(id: string, snapshot: TopologySnapshot): boolea
   if (isBeingWired(snapshot)) return false;
   return snapshot.shape === 'cluster'
     ? topologyStructure(snapshot).shards.some(({ master }) => master?.id === id)
-    : rightfulMaster(snapshot)?.id === id;
+    : authoritativeMaster(snapshot)?.id === id;
 }

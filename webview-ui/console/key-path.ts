@@ -1,11 +1,11 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import type { KeyPath, KeyStop } from '../../src/learn/console/entry';
+import type { KeyPath, KeyPathStop } from '../../src/learn/console/entry';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 
-function seenWords(seen: KeyStop['seen']): string {
-  switch (seen) {
+function keyStatusLabel(status: KeyPathStop['seen']): string {
+  switch (status) {
     case 'redirected':
       return t('redirected');
     case 'stored':
@@ -22,38 +22,38 @@ function seenWords(seen: KeyStop['seen']): string {
 }
 
 /** The position of each stop on the way. Replicas share theirs, since they do not wait for each other. */
-function positions({ stops }: KeyPath): number[] {
+function stopPositions({ stops }: KeyPath): number[] {
   const redirections = stops.filter(({ seen }) => seen === 'redirected').length;
   return stops.map((_, i) => Math.min(i, redirections + 1) + 1);
 }
 
 /** "user:1 · slot 10778 → a-7002 has the key → a-7003 has a copy". The reply has told of redirections already. */
-export function pathWords(path: KeyPath): string {
+export function describeKeyPath(path: KeyPath): string {
   const stops = path.stops
     .filter(({ seen }) => seen !== 'redirected')
-    .map(({ node, seen }, i) => `${i > 1 ? ',' : ' →'} ${node} ${seenWords(seen)}`);
+    .map(({ node, seen }, i) => `${i > 1 ? ',' : ' →'} ${node} ${keyStatusLabel(seen)}`);
   return [path.key, path.slot === undefined ? '' : ` · ${t('slot {0}', path.slot)}`, ...stops].join('');
 }
 
 /** The mark on a node that the key of the last command has passed. */
 export function keyMark(
   { name, answer }: NodeSnapshot,
-  { console: model, consoleNode }: Scene,
+  { console: model, consoleNode }: PageScene,
 ): VNode | undefined {
-  const path = consoleNode && answer.kind === 'data' ? model.latest?.path : undefined;
+  const path = consoleNode && answer.kind === 'data' ? model.latestEntry?.path : undefined;
   const index = path?.stops.findLastIndex(({ node }) => node === name) ?? -1;
   const stop = path?.stops[index];
   if (!path || !stop) return undefined;
-  const position = `${positions(path)[index]}`;
+  const position = `${stopPositions(path)[index]}`;
   return el(
     'span',
     {
-      key: model.latest?.id ?? '',
+      key: model.latestEntry?.id ?? '',
       class: `key-mark ${stop.seen}`,
-      title: pathWords(path),
+      title: describeKeyPath(path),
       css: { '--position': position },
     },
     el('b', {}, position),
-    seenWords(stop.seen),
+    keyStatusLabel(stop.seen),
   );
 }

@@ -1,13 +1,13 @@
 import { MASK } from '../../src/core/model/mask';
-import { annotate } from '../../src/learn/console/annotate';
-import { type ConsoleEntry, type Note, promptOf } from '../../src/learn/console/entry';
+import { annotateReply } from '../../src/learn/console/annotate';
+import { type ConsoleEntry, type ConsoleNote, promptOf } from '../../src/learn/console/entry';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo, memoEach } from '../rendering/memo';
 import type { PageActions } from '../state/scene';
 import { icon } from '../widgets/icons';
 import { focusConsole } from './fields';
-import { pathWords } from './key-path';
+import { describeKeyPath } from './key-path';
 import type { ConsoleModel } from './model';
 
 /** Whether the log follows the latest command. It does not while the user reads something else. */
@@ -18,7 +18,7 @@ export function followLatest(): void {
 }
 
 /** The log is laid out from its end. A reply that is too long for it is shown from its start instead. */
-function showLatest(log: Element): void {
+function scrollToLatest(log: Element): void {
   if (!isFollowing) return;
   log.scrollTop = 0;
   const latest = log.querySelector('li:last-child:not(.stream)');
@@ -35,14 +35,14 @@ const onScroll = ({ target }: Event): void => {
   isFollowing ||= (target as Element).scrollTop === 0;
 };
 
-const namesFrom = memo((json: string): ReadonlyMap<string, string> => new Map(JSON.parse(json)));
+const parseNodeNames = memo((json: string): ReadonlyMap<string, string> => new Map(JSON.parse(json)));
 
 /**
  * Commands and replies. It is no live region: announce.ts reads out less.
  * @param names of nodes by id and address, as JSON, so that a new snapshot with the same nodes changes nothing
  */
 export const consoleLog = memo(
-  (entries: readonly ConsoleEntry[], names: string, model: ConsoleModel, act: PageActions): VNode =>
+  (entries: readonly ConsoleEntry[], names: string, model: ConsoleModel, pageActions: PageActions): VNode =>
     el(
       'div',
       {
@@ -54,7 +54,7 @@ export const consoleLog = memo(
         tabindex: '0',
         on: { wheel: stopFollowing, pointerdown: stopFollowing, keydown: stopFollowing, scroll: onScroll },
         // A new log is not in the document yet.
-        after: (log) => queueMicrotask(() => showLatest(log)),
+        after: (log) => queueMicrotask(() => scrollToLatest(log)),
       },
       entries.length === 0
         ? el(
@@ -66,18 +66,24 @@ export const consoleLog = memo(
             'ol',
             {},
             ...entries.map((entry, i) =>
-              entryItem(entry, i >= entries.length - RECENT, namesFrom(names), model, act),
+              entryItem(
+                entry,
+                i >= entries.length - RECENT_ENTRY_COUNT,
+                parseNodeNames(names),
+                model,
+                pageActions,
+              ),
             ),
           ),
     ),
 );
 
 /** Only so many entries have buttons in the tab order. */
-const RECENT = 6;
+const RECENT_ENTRY_COUNT = 6;
 
 /** Names and readings are attributes that the style sheet shows, so that copying yields the reply as it is. */
 const replyParts = memoEach((reply: readonly string[], names: ReadonlyMap<string, string>): Child[] =>
-  annotate(reply.join('\n'), names).flatMap(({ text, node, reading }) => [
+  annotateReply(reply.join('\n'), names).flatMap(({ text, node, reading }) => [
     text,
     (node ?? reading) !== undefined &&
       el('span', { class: node ? 'of-node' : 'reading', 'data-note': node ?? reading }),
@@ -102,7 +108,7 @@ function entryItem(
   isRecent: boolean,
   names: ReadonlyMap<string, string>,
   model: ConsoleModel,
-  act: PageActions,
+  pageActions: PageActions,
 ): VNode {
   const { id, by, line, state, reply, isCut, stream, note, path } = entry;
   const isStreaming = stream && state === 'running';
@@ -134,16 +140,16 @@ function entryItem(
     isCut &&
       el('p', { key: 'cut', class: 'remark' }, t('The reply was cut here. A terminal shows all of it.')),
     state === 'checking' && el('p', { key: 'checking', class: 'remark dim soon' }, t('Checking the effect…')),
-    note && !note.isReading && noteItem(note, entry, isRecent, act),
-    path && el('p', { key: 'path', class: 'remark way' }, pathWords(path)),
+    note && !note.isReading && noteItem(note, entry, isRecent, pageActions),
+    path && el('p', { key: 'path', class: 'remark way' }, describeKeyPath(path)),
   );
 }
 
 function noteItem(
-  { what, tone, instead, needsTerminal, needsPassword }: Note,
+  { what, tone, instead, needsTerminal, needsPassword }: ConsoleNote,
   { node, line }: ConsoleEntry,
   isRecent: boolean,
-  act: PageActions,
+  pageActions: PageActions,
 ): VNode {
   const link = (label: string, click: () => void): VNode =>
     el(
@@ -157,9 +163,14 @@ function noteItem(
     tone === 'warning' && icon('lightbulb'),
     `${localize(what)} `,
     instead &&
-      link(t('Type on {0}: {1}', instead.node, instead.line), () => act.prepare(instead.node, instead.line)),
-    needsPassword && link(t('Copy Password'), () => act.call({ name: 'topology', action: 'copyPassword' })),
+      link(t('Type on {0}: {1}', instead.node, instead.line), () =>
+        pageActions.proposeCommand(instead.node, instead.line),
+      ),
+    needsPassword &&
+      link(t('Copy Password'), () => pageActions.call({ name: 'topology', action: 'copyPassword' })),
     needsTerminal &&
-      link(t('Send to Terminal'), () => act.toTerminal(node, line.includes(MASK) ? undefined : line)),
+      link(t('Send to Terminal'), () =>
+        pageActions.openInTerminal(node, line.includes(MASK) ? undefined : line),
+      ),
   );
 }

@@ -15,13 +15,14 @@ function dataSourceOf(node: NodeSnapshot, { slot }: KeyPath): string | undefined
  * Whether the nodes on the way of a key may no longer have what they had after the command.
  * @param before the topology when that way became known
  */
-export function isPathOutdated(path: KeyPath, before: TopologySnapshot, now: TopologySnapshot): boolean {
-  if (now.activities?.some(({ effects, endedAt }) => effects.loads && endedAt === undefined)) return true;
+export function isPathOutdated(path: KeyPath, before: TopologySnapshot, current: TopologySnapshot): boolean {
+  if (current.runningOperations?.some(({ effects, endedAt }) => effects.loads && endedAt === undefined))
+    return true;
   return path.stops.some((stop) => {
-    const [was, is] = [before, now].map(({ nodes }) => {
+    const [previousSource, currentSource] = [before, current].map(({ nodes }) => {
       const node = nodes.find(({ name }) => name === stop.node);
       return node && dataSourceOf(node, path);
     });
-    return is !== undefined && is !== was;
+    return currentSource !== undefined && currentSource !== previousSource;
   });
 }

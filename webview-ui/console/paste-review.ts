@@ -1,44 +1,44 @@
 import { maskSecrets } from '../../src/core/model/mask';
 import { sentinelNodes } from '../../src/core/model/topology';
 import { maskLine } from '../../src/learn/console/hide-passwords';
-import { aliasLabel, isContainerId, isNodeId, isUnread } from '../../src/learn/paste/aliases';
+import { aliasLabel, isContainerId, isNodeId, isUnparsedAlias } from '../../src/learn/paste/aliases';
 import { PASTE_LIMITS } from '../../src/learn/paste/lines';
 import type { TutorialServer } from '../../src/learn/paste/match-servers';
-import { missingReplicas } from '../../src/learn/paste/missing-replicas';
+import { warnOfMissingReplicas } from '../../src/learn/paste/missing-replicas';
 import type { LeftOutLine } from '../../src/learn/paste/paste';
 import type { PlannedCommand } from '../../src/learn/paste/plan-paste';
 import { joinNames, localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { followLatest } from './log';
 import { nodeSelect, pasteButton } from './paste-controls';
-import { pastePause, pauseWords, twoMasters } from './paste-pause';
-import { questionsOf, type Review } from './pasted-text';
+import { multipleMastersWarning, pastePause, pauseDescription } from './paste-pause';
+import { type PasteReview, serversToAskAbout } from './pasted-text';
 
 /** A range of slots that an old server needs spelled out has thousands of words. */
 const MAX_SHOWN_CHARACTERS = 2000;
 
-const shortened = (line: string): string =>
+const truncateLine = (line: string): string =>
   line.length > MAX_SHOWN_CHARACTERS ? `${line.slice(0, MAX_SHOWN_CHARACTERS)}…` : line;
 
-export const reviewSummary = ({ commands, later, leftOut }: Review): string =>
+export const reviewSummary = ({ commands, afterPause, leftOut }: PasteReview): string =>
   leftOut.length === 0
-    ? t('Found {0} commands', commands.length + later.length)
-    : t('Found {0} commands; lines left out: {1}', commands.length + later.length, leftOut.length);
+    ? t('Found {0} commands', commands.length + afterPause.length)
+    : t('Found {0} commands; lines left out: {1}', commands.length + afterPause.length, leftOut.length);
 
 /** What a paste would do, in place of the log. */
-export function pasteReview(review: Review, scene: Scene): VNode {
+export function pasteReview(review: PasteReview, scene: PageScene): VNode {
   const { console: model } = scene;
   const { paste } = model;
-  const { commands, ticked, mentioned, leftOut, pause, later } = review;
+  const { commands, ticked, mentionedServers, leftOut, pause, afterPause } = review;
   const run = (): void => {
     followLatest();
     void paste.confirm();
   };
-  const questions = questionsOf(review).sort(byLabel);
-  const matches = mentioned
-    .filter(({ aliases, node }) => node && !aliases.includes(node.name) && !aliases.some(isUnread))
+  const questions = serversToAskAbout(review).sort(byLabel);
+  const matches = mentionedServers
+    .filter(({ aliases, node }) => node && !aliases.includes(node.name) && !aliases.some(isUnparsedAlias))
     .sort(byLabel);
   const runLabel = ticked.length === 0 && pause ? t('Continue') : t('Run {0} commands', ticked.length);
   return el(
@@ -55,12 +55,12 @@ export function pasteReview(review: Review, scene: Scene): VNode {
     el(
       'div',
       { key: 'body', class: 'paste-body', tabindex: '0' },
-      review.isTooLarge && tooLarge(),
-      missingWiring(leftOut),
-      ticked.length > 0 && twoMasters(review),
+      review.isTooLarge && tooLargeWarning(),
+      missingWiringWarning(leftOut),
+      ticked.length > 0 && multipleMastersWarning(review),
       ...(paste.hasBegun
         ? []
-        : missingReplicas({ ...review, commands: [...commands, ...later] }, scene.snapshot)
+        : warnOfMissingReplicas({ ...review, commands: [...commands, ...afterPause] }, scene.snapshot)
       ).map((warning, i) =>
         el('p', { key: `replica${i}`, class: 'paste-missing caution', role: 'alert' }, localize(warning)),
       ),
@@ -102,12 +102,12 @@ export function pasteReview(review: Review, scene: Scene): VNode {
         el(
           'p',
           { key: 'pause', class: 'paste-later' },
-          ...pauseWords(pause),
+          ...pauseDescription(pause),
           el('br', {}),
           el(
             'span',
             { class: 'dim' },
-            t('The run pauses for you. Commands to review afterwards: {0}', later.length),
+            t('The run pauses for you. Commands to review afterwards: {0}', afterPause.length),
           ),
         ),
       leftOutList(leftOut, commands.length === 0 && !pause),
@@ -118,7 +118,7 @@ export function pasteReview(review: Review, scene: Scene): VNode {
 const byLabel = (a: TutorialServer, b: TutorialServer): number =>
   serverLabel(a).localeCompare(serverLabel(b), 'en', { numeric: true });
 
-const tooLarge = (): VNode =>
+const tooLargeWarning = (): VNode =>
   el(
     'p',
     { key: 'large', class: 'caution', role: 'alert' },
@@ -130,7 +130,7 @@ const tooLarge = (): VNode =>
   );
 
 /** Stands first, so that nobody runs the rest in the belief that it builds the tutorial's topology. */
-function missingWiring(leftOut: readonly LeftOutLine[]): Child {
+function missingWiringWarning(leftOut: readonly LeftOutLine[]): Child {
   const lines = leftOut.filter(({ matters }) => matters);
   return (
     lines.length > 0 &&
@@ -144,15 +144,15 @@ function missingWiring(leftOut: readonly LeftOutLine[]): Child {
           'These lines connect the servers, but cannot run here. Use Edit Text to write them out as commands.',
         ),
       ),
-      ...lines.map(({ line }) => el('code', {}, maskSecrets(shortened(line)))),
+      ...lines.map(({ line }) => el('code', {}, maskSecrets(truncateLine(line)))),
     )
   );
 }
 
 /** One line below the log while pasted commands run, or after they have stopped. */
-export function pasteProgress(review: Review, scene: Scene): VNode {
+export function pasteProgress(review: PasteReview, scene: PageScene): VNode {
   const { paste } = scene.console;
-  if (paste.due) return pastePause(paste.due, review, scene);
+  if (paste.reachedPause) return pastePause(paste.reachedPause, review, scene);
   const isRunning = paste.state === 'running';
   return el(
     'div',
@@ -162,7 +162,7 @@ export function pasteProgress(review: Review, scene: Scene): VNode {
       { role: isRunning ? undefined : 'status' },
       isRunning
         ? t('Running pasted commands: {0} left', paste.steps.length)
-        : t('Pasted commands that have not run: {0}', review.ticked.length + review.later.length),
+        : t('Pasted commands that have not run: {0}', review.ticked.length + review.afterPause.length),
     ),
     isRunning && pasteButton('stop', t('Stop'), () => paste.stop()),
     !isRunning && pasteButton('discard', t('Discard'), () => paste.discard()),
@@ -175,17 +175,17 @@ function serverLabel({ aliases }: TutorialServer): string {
   const name = aliases.find((alias) => !alias.includes(':') && !isNodeId(alias) && !isContainerId(alias));
   const address = aliases.find((alias) => alias.indexOf(':') > 0);
   const [first = ''] = aliases;
-  const fallback = first.startsWith(':') ? t('port {0}', first.slice(1)) : aliasLabel(first);
-  return name ? aliasLabel(name) : (address ?? fallback);
+  const fallbackLabel = first.startsWith(':') ? t('port {0}', first.slice(1)) : aliasLabel(first);
+  return name ? aliasLabel(name) : (address ?? fallbackLabel);
 }
 
-const serverSelect = (server: TutorialServer, { snapshot, act, console: model }: Scene): VNode =>
+const serverSelect = (server: TutorialServer, { snapshot, pageActions, console: model }: PageScene): VNode =>
   nodeSelect(serverLabel(server), server.node, snapshot, ({ name }) => {
-    model.paste.text.choose(server.aliases, name);
-    act.redraw();
+    model.paste.text.assignNode(server.aliases, name);
+    pageActions.redraw();
   });
 
-const serverChoice = (server: TutorialServer, scene: Scene): VNode =>
+const serverChoice = (server: TutorialServer, scene: PageScene): VNode =>
   el(
     'li',
     { key: server.aliases[0] ?? '' },
@@ -199,21 +199,21 @@ const NO_PASSWORDS: ReadonlySet<string> = new Set();
 function commandRow(
   command: PlannedCommand,
 
-  { snapshot, act, console: model }: Scene,
+  { snapshot, pageActions, console: model }: PageScene,
 ): VNode {
   const { id, isTicked, nodes, line, database, replaced, target, obstacle, caution, remark } = command;
-  const change = (event: Event): void => {
-    model.paste.text.tick(id, (event.target as HTMLInputElement).checked);
-    act.redraw();
+  const onChange = (event: Event): void => {
+    model.paste.text.setTicked(id, (event.target as HTMLInputElement).checked);
+    pageActions.redraw();
   };
-  const after = (box: Element): void => {
-    (box as HTMLInputElement).checked = isTicked;
+  const syncChecked = (checkbox: Element): void => {
+    (checkbox as HTMLInputElement).checked = isTicked;
   };
-  const isOnAll =
+  const isOnAllSentinels =
     nodes.length > 1 &&
     command.node?.intended === 'sentinel' &&
     nodes.length === sentinelNodes(snapshot).length;
-  const prompt = isOnAll ? t('on all sentinels') : nodes.map(({ name }) => name).join(', ') || '?';
+  const prompt = isOnAllSentinels ? t('on all sentinels') : nodes.map(({ name }) => name).join(', ') || '?';
   const warning = isTicked ? (obstacle ?? caution) : (caution ?? obstacle);
   const remarks = [
     target?.name,
@@ -226,7 +226,7 @@ function commandRow(
     el(
       'label',
       {},
-      el('input', { type: 'checkbox', on: { change }, after }),
+      el('input', { type: 'checkbox', on: { change: onChange }, after: syncChecked }),
       el(
         'span',
         {},
@@ -234,7 +234,7 @@ function commandRow(
           'span',
           { class: 'sent' },
           el('span', { class: 'dim' }, `${prompt}${database ? `[${database}]` : ''}> `),
-          el('b', {}, maskLine(shortened(line), NO_PASSWORDS).line),
+          el('b', {}, maskLine(truncateLine(line), NO_PASSWORDS).line),
         ),
         ' ',
         warning
@@ -245,7 +245,7 @@ function commandRow(
   );
 }
 
-function whyLeftOut(why: LeftOutLine['why']): string {
+function leftOutReasonLabel(why: LeftOutLine['why']): string {
   switch (why) {
     case 'comment':
       return t('comment');
@@ -269,32 +269,37 @@ function whyLeftOut(why: LeftOutLine['why']): string {
 }
 
 /** These would have done something, so they are shown at once. The others are folded. */
-const ACTS: readonly LeftOutLine['why'][] = ['config', 'shell', 'mode', 'variable', 'quote'];
+const NOTABLE_REASONS: readonly LeftOutLine['why'][] = ['config', 'shell', 'mode', 'variable', 'quote'];
 
-const leftOutList = memo((lines: readonly LeftOutLine[], isAll: boolean): Child => {
-  const list = (some: readonly LeftOutLine[]): VNode =>
+const leftOutList = memo((lines: readonly LeftOutLine[], showsAll: boolean): Child => {
+  const list = (listedLines: readonly LeftOutLine[]): VNode =>
     el(
       'ul',
       {},
-      ...some.map(({ line, why }) =>
-        el('li', {}, el('small', {}, whyLeftOut(why)), el('code', {}, maskSecrets(shortened(line)))),
+      ...listedLines.map(({ line, why }) =>
+        el(
+          'li',
+          {},
+          el('small', {}, leftOutReasonLabel(why)),
+          el('code', {}, maskSecrets(truncateLine(line))),
+        ),
       ),
     );
-  const acting = lines.filter(({ why }) => isAll || ACTS.includes(why));
-  const others = isAll ? [] : lines.filter(({ why }) => !ACTS.includes(why));
+  const notableLines = lines.filter(({ why }) => showsAll || NOTABLE_REASONS.includes(why));
+  const foldedLines = showsAll ? [] : lines.filter(({ why }) => !NOTABLE_REASONS.includes(why));
   return (
     lines.length > 0 &&
     el(
       'div',
       { key: 'left-out', class: 'paste-left-out dim' },
-      acting.length > 0 && el('p', { key: 'title' }, t('Left out:')),
-      acting.length > 0 && list(acting),
-      others.length > 0 &&
+      notableLines.length > 0 && el('p', { key: 'title' }, t('Left out:')),
+      notableLines.length > 0 && list(notableLines),
+      foldedLines.length > 0 &&
         el(
           'details',
           { key: 'others' },
-          el('summary', {}, t('Comments, replies and other text: {0}', others.length)),
-          list(others),
+          el('summary', {}, t('Comments, replies and other text: {0}', foldedLines.length)),
+          list(foldedLines),
         ),
     )
   );

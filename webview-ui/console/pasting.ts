@@ -1,25 +1,25 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { runIdOf } from '../../src/core/model/topology';
 import { hasPromptOrProgram } from '../../src/learn/paste/line-patterns';
-import type { NodeNames } from '../../src/learn/paste/match-servers';
-import { type PasteStep, stepsOf } from '../../src/learn/paste/paste-steps';
-import { type Pause, type PauseState, pauseState } from '../../src/learn/paste/pauses';
-import { PastedText, type Review, type Surroundings } from './pasted-text';
-import type { Outcome } from './queues';
+import type { NodeNameByAlias } from '../../src/learn/paste/match-servers';
+import { type PasteStep, pasteStepsOf } from '../../src/learn/paste/paste-steps';
+import { type PastePause, type PauseState, pauseState } from '../../src/learn/paste/pauses';
+import { PastedText, type PastedTextContext, type PasteReview } from './pasted-text';
+import type { LineOutcome } from './queues';
 
 /** What pasting needs of the console. */
 export interface PasteHost {
   /** Undefined before the console is drawn. */
-  surroundings(): Surroundings | undefined;
+  pasteContext(): PastedTextContext | undefined;
   modes(): Readonly<Record<string, string>>;
-  send(step: PasteStep): Promise<Outcome>;
+  send(step: PasteStep): Promise<LineOutcome>;
   cancel(node: NodeSnapshot): void;
-  remember(names: NodeNames): void;
-  changed(): void;
+  rememberNames(names: NodeNameByAlias): void;
+  onChange(): void;
 }
 
 /** Takes pasted text through the user's review to the nodes. */
-export class Pasting {
+export class PasteController {
   /** `paused`: some commands are left, and the log is in front. */
   state: 'none' | 'review' | 'running' | 'paused' = 'none';
   /** The step that is running, and those after it. */
@@ -28,15 +28,15 @@ export class Pasting {
   hasBegun = false;
   private isStopping = false;
   /** The commands of this run that were sent. They leave the plan when it ends, so that it is not made anew for each. */
-  private readonly sent = new Set<string>();
+  private readonly sentIds = new Set<string>();
   /** That of the pause's node before the user acts on it. */
-  private runId: string | undefined;
+  private runIdAtPause: string | undefined;
 
   constructor(private readonly host: PasteHost) {}
 
-  get review(): Review | undefined {
-    const surroundings = this.state === 'none' ? undefined : this.host.surroundings();
-    return surroundings && this.text.review(surroundings);
+  get review(): PasteReview | undefined {
+    const pasteContext = this.state === 'none' ? undefined : this.host.pasteContext();
+    return pasteContext && this.text.review(pasteContext);
   }
 
   get canRun(): boolean {
@@ -45,43 +45,43 @@ export class Pasting {
   }
 
   /** The pause that the run has reached. */
-  get due(): (Pause & { readonly state: PauseState }) | undefined {
+  get reachedPause(): (PastePause & { readonly state: PauseState }) | undefined {
     const { pause, ticked = [] } = this.review ?? {};
-    const topology = this.host.surroundings()?.topology;
+    const topology = this.host.pasteContext()?.topology;
     if (this.state !== 'paused' || !pause || !topology || ticked.length > 0) return undefined;
-    return { ...pause, state: pauseState(pause, topology, this.runId) };
+    return { ...pause, state: pauseState(pause, topology, this.runIdAtPause) };
   }
 
   /** Fixes the node of a pause. Otherwise, the next master would be offered as soon as this one has stopped. */
-  aim({ id }: Pause, node: NodeSnapshot): void {
-    this.text.choose([id], node.name);
-    this.runId = runIdOf(node);
-    this.host.changed();
+  pinPauseNode({ id }: PastePause, node: NodeSnapshot): void {
+    this.text.assignNode([id], node.name);
+    this.runIdAtPause = runIdOf(node);
+    this.host.onChange();
   }
 
   /** Gives a server of the text the present master. A server that had that node gets the other's. */
-  useMaster({ server, master }: NonNullable<Pause['instead']>): void {
+  useMaster({ server, master }: NonNullable<PastePause['instead']>): void {
     const { servers = [] } = this.review ?? {};
-    const own = servers.find(({ aliases }) => aliases.includes(server));
-    const other = servers.find(({ node }) => node?.id === master.id);
-    if (other && own?.node) this.text.choose(other.aliases, own.node.name);
-    this.text.choose(own?.aliases ?? [server], master.name);
+    const textServer = servers.find(({ aliases }) => aliases.includes(server));
+    const masterServer = servers.find(({ node }) => node?.id === master.id);
+    if (masterServer && textServer?.node) this.text.assignNode(masterServer.aliases, textServer.node.name);
+    this.text.assignNode(textServer?.aliases ?? [server], master.name);
     this.show('review');
   }
 
   /** Leaves the pause behind. What follows is reviewed again, since its nodes may have changed. */
   proceed(): void {
-    const { due } = this;
-    if (due) this.text.pass(due);
+    const { reachedPause } = this;
+    if (reachedPause) this.text.passPause(reachedPause);
     if (this.review?.commands.length) this.show('review');
-    else this.halt();
+    else this.pauseOrFinish();
   }
 
   /** @param hasMore whether commands are left that the user has not seen with their nodes */
-  private halt(hasMore = false): void {
+  private pauseOrFinish(hasMore = false): void {
     const { pause, ticked = [], names = {} } = this.review ?? {};
-    this.host.remember(names);
-    if (pause?.node) this.aim(pause, pause.node);
+    this.host.rememberNames(names);
+    if (pause?.node) this.pinPauseNode(pause, pause.node);
     if (pause || hasMore || ticked.length > 0) this.show('paused');
     else this.discard();
   }
@@ -89,69 +89,69 @@ export class Pasting {
   /** The pasted text; once some of it has run, only the commands that have not. */
   get unsent(): string {
     const { review } = this;
-    return this.hasBegun && review ? this.text.rest(review, this.sent) : this.text.source;
+    return this.hasBegun && review ? this.text.remainingText(review, this.sentIds) : this.text.source;
   }
 
   /** Whether text is more than one line that can run on the console's node as it is. */
   needsReview(source: string): boolean {
     if (source.trim().includes('\n') || hasPromptOrProgram(source)) return true;
-    const surroundings = this.host.surroundings();
-    const { commands = [], pause } = (surroundings && new PastedText(source).review(surroundings)) ?? {};
+    const pasteContext = this.host.pasteContext();
+    const { commands = [], pause } = (pasteContext && new PastedText(source).review(pasteContext)) ?? {};
     return (
       pause !== undefined ||
       commands.some(
-        ({ node, line, obstacle }) => node !== surroundings?.current || line !== source.trim() || obstacle,
+        ({ node, line, obstacle }) => node !== pasteContext?.current || line !== source.trim() || obstacle,
       )
     );
   }
 
   /** Shows text for review, after any that is still there. What an error has left over must not run by surprise. */
   add(source: string): void {
-    if (this.state === 'paused' && this.review) this.text.setAside(this.review);
+    if (this.state === 'paused' && this.review) this.text.skipRemaining(this.review);
     this.text.source = this.state === 'none' ? source : `${this.text.source}\n\n${source}`;
     this.show('review');
   }
 
   show(state: 'review' | 'paused'): void {
     this.state = state;
-    this.host.changed();
+    this.host.onChange();
   }
 
   /** Runs the ticked commands as they are shown, up to the pause. An error that the tutorial does not have ends the run. */
   async confirm(): Promise<void> {
     const { review } = this;
-    if (this.due?.state === 'done') return this.proceed();
+    if (this.reachedPause?.state === 'done') return this.proceed();
     if (this.state !== 'review' || !review) return;
     if (review.commands.length === 0 && !review.pause) this.discard();
     if (!this.canRun) return;
-    const steps = stepsOf(review.ticked, this.host.modes());
+    const steps = pasteStepsOf(review.ticked, this.host.modes());
     this.state = 'running';
     this.steps = steps;
     this.hasBegun = true;
     this.isStopping = false;
-    this.host.remember(review.names);
-    const done: string[] = [];
+    this.host.rememberNames(review.names);
+    const doneIds: string[] = [];
     for (const [i, step] of steps.entries()) {
       this.steps = steps.slice(i);
       const { command } = step;
-      this.sent.add(command.id);
+      this.sentIds.add(command.id);
       const outcome = await this.host.send(step);
       // The other steps are SELECTs.
       const isCommand = step.line === command.line;
       const isLast = steps[i + 1]?.command !== command;
       const hasPassed = outcome === 'done' || (outcome === 'failed' && isCommand && command.expectsError);
-      if (isLast && hasPassed) done.push(command.id);
+      if (isLast && hasPassed) doneIds.push(command.id);
       // It may have taken effect, so it is repeated only if the user asks for that.
-      else if (isCommand && outcome === 'failed') this.text.tick(command.id, false);
+      else if (isCommand && outcome === 'failed') this.text.setTicked(command.id, false);
       if (!hasPassed || this.isStopping) break;
     }
     this.steps = [];
-    this.sent.clear();
-    this.text.markDone(done);
+    this.sentIds.clear();
+    this.text.markDone(doneIds);
     // The run may have removed the reason why a command was not ticked, but the user has not agreed to that one.
     for (const { id, isTicked, unmatched } of review.commands)
-      if (!isTicked && unmatched.length === 0) this.text.tick(id, false);
-    this.halt(review.later.length > 0);
+      if (!isTicked && unmatched.length === 0) this.text.setTicked(id, false);
+    this.pauseOrFinish(review.afterPause.length > 0);
   }
 
   stop(): void {
@@ -163,10 +163,10 @@ export class Pasting {
   discard(): void {
     const { review } = this;
     // Output such as that of `docker ps` has no commands, but says who is who in the next paste.
-    if (review?.commands.length === 0 && !this.hasBegun) this.host.remember(review.names);
+    if (review?.commands.length === 0 && !this.hasBegun) this.host.rememberNames(review.names);
     this.state = 'none';
     this.text = new PastedText('');
     this.hasBegun = false;
-    this.host.changed();
+    this.host.onChange();
   }
 }

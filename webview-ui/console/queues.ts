@@ -1,52 +1,52 @@
 /** `unsent`: the extension did not take the line, or it was dropped before its turn. */
-export type Outcome = 'done' | 'failed' | 'unsent';
+export type LineOutcome = 'done' | 'failed' | 'unsent';
 
 export interface QueuedLine {
   readonly line: string;
   readonly isPasted: boolean;
 }
 
-interface Waiting extends QueuedLine {
-  readonly resolve: (outcome: Outcome) => void;
+interface QueueEntry extends QueuedLine {
+  readonly resolve: (outcome: LineOutcome) => void;
 }
 
 /** Lines that wait for their turn. Each node has its own queue, so a blocked command holds up no other node. */
 export class NodeQueues {
   /** By node id. The first of each has been sent. */
-  private readonly queues = new Map<string, Waiting[]>();
+  private readonly queues = new Map<string, QueueEntry[]>();
 
-  constructor(private readonly send: (node: string, line: QueuedLine) => Promise<Outcome>) {}
+  constructor(private readonly send: (nodeId: string, line: QueuedLine) => Promise<LineOutcome>) {}
 
-  isBusy(node: string): boolean {
-    return this.queues.has(node);
+  isBusy(nodeId: string): boolean {
+    return this.queues.has(nodeId);
   }
 
   /** The typed lines that have not been sent yet. */
-  waiting(node: string): string[] {
-    return (this.queues.get(node) ?? []).slice(1).flatMap(({ line, isPasted }) => (isPasted ? [] : line));
+  waitingLines(nodeId: string): string[] {
+    return (this.queues.get(nodeId) ?? []).slice(1).flatMap(({ line, isPasted }) => (isPasted ? [] : line));
   }
 
   /** Lines may build on each other, so those after a failure are not sent. */
-  run(node: string, line: QueuedLine): Promise<Outcome> {
+  run(nodeId: string, line: QueuedLine): Promise<LineOutcome> {
     return new Promise((resolve) => {
-      const queue = this.queues.get(node);
+      const queue = this.queues.get(nodeId);
       if (queue) queue.push({ ...line, resolve });
-      else void this.drain(node, [{ ...line, resolve }]);
+      else void this.drain(nodeId, [{ ...line, resolve }]);
     });
   }
 
-  drop(node: string): void {
-    for (const { resolve } of this.queues.get(node)?.splice(1) ?? []) resolve('unsent');
+  drop(nodeId: string): void {
+    for (const { resolve } of this.queues.get(nodeId)?.splice(1) ?? []) resolve('unsent');
   }
 
-  private async drain(node: string, queue: Waiting[]): Promise<void> {
-    this.queues.set(node, queue);
+  private async drain(nodeId: string, queue: QueueEntry[]): Promise<void> {
+    this.queues.set(nodeId, queue);
     for (let next = queue[0]; next; next = queue[0]) {
-      const outcome = await this.send(node, next);
+      const outcome = await this.send(nodeId, next);
       next.resolve(outcome);
-      if (outcome !== 'done') this.drop(node);
+      if (outcome !== 'done') this.drop(nodeId);
       queue.shift();
     }
-    this.queues.delete(node);
+    this.queues.delete(nodeId);
   }
 }

@@ -4,7 +4,7 @@ import type { ConsoleModel } from './model';
 
 /** px */
 const MIN_HEIGHT = 110;
-const KEY_STEP = 34;
+const KEY_STEP_PX = 34;
 
 const paneOf = (event: Event): HTMLElement =>
   (event.currentTarget as HTMLElement).parentElement as HTMLElement;
@@ -12,9 +12,9 @@ const paneOf = (event: Event): HTMLElement =>
 /** The console's lower edge, which can be dragged, or moved with the arrow keys. A double click resets it. */
 export function resizeHandle(model: ConsoleModel): VNode {
   const resize = (pane: HTMLElement, height: number): void => {
-    model.keep({ height: Math.max(MIN_HEIGHT, Math.round(height)) });
+    model.persist({ height: Math.max(MIN_HEIGHT, Math.round(height)) });
     // It is never higher than the window.
-    if (pane.offsetHeight < height - 1) model.keep({ height: pane.offsetHeight });
+    if (pane.offsetHeight < height - 1) model.persist({ height: pane.offsetHeight });
   };
   return el('div', {
     key: 'resize',
@@ -26,7 +26,7 @@ export function resizeHandle(model: ConsoleModel): VNode {
     'aria-orientation': 'horizontal',
     'aria-valuenow': Math.min(
       100,
-      Math.round((100 * (model.kept?.height ?? 0.35 * innerHeight)) / innerHeight),
+      Math.round((100 * (model.persisted?.height ?? 0.35 * innerHeight)) / innerHeight),
     ),
     on: {
       pointerdown: (event: PointerEvent) =>
@@ -35,13 +35,13 @@ export function resizeHandle(model: ConsoleModel): VNode {
         if ((event.currentTarget as Element).hasPointerCapture(event.pointerId))
           resize(paneOf(event), event.clientY - paneOf(event).getBoundingClientRect().top);
       },
-      dblclick: () => model.keep({ height: undefined }),
+      dblclick: () => model.persist({ height: undefined }),
       keydown: (event: KeyboardEvent) => {
         if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return;
         event.preventDefault();
         resize(
           paneOf(event),
-          paneOf(event).offsetHeight + (event.key === 'ArrowDown' ? KEY_STEP : -KEY_STEP),
+          paneOf(event).offsetHeight + (event.key === 'ArrowDown' ? KEY_STEP_PX : -KEY_STEP_PX),
         );
       },
     },

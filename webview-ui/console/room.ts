@@ -6,7 +6,7 @@ import { widthOf } from '../rendering/measure';
 const MIN_PAGE_WIDTH = 780;
 
 /** An empty console with its margins, px. */
-const MIN_ROOM = 100;
+const MIN_CONSOLE_HEIGHT = 100;
 
 /** Above the console, px. */
 const MARGIN = 12;
@@ -16,7 +16,7 @@ const MARGIN = 12;
  * charts grow during a failover, and the console must not come and go with them.
  */
 export class ConsoleRoom {
-  isFree = false;
+  hasRoom = false;
   private decidedFor = '';
 
   /** Call it after the page has been drawn. @returns whether the answer has changed */
@@ -26,10 +26,10 @@ export class ConsoleRoom {
     if (situation === this.decidedFor) return false;
     const room = isPossible ? roomBelowStage() : 0;
     if (room === undefined) return false;
-    const wasFree = this.isFree;
+    const hadRoom = this.hasRoom;
     this.decidedFor = situation;
-    this.isFree = room >= MIN_ROOM;
-    return this.isFree !== wasFree;
+    this.hasRoom = room >= MIN_CONSOLE_HEIGHT;
+    return this.hasRoom !== hadRoom;
   }
 }
 
@@ -39,16 +39,16 @@ function roomBelowStage(): number | undefined {
   const shape = document.querySelector('.shape');
   if (!stage || !shape) return undefined;
   if (widthOf(shape) !== Math.floor(shape.getBoundingClientRect().width)) return undefined;
-  const taken = stage.querySelector<HTMLElement>('.console')?.offsetHeight;
+  const consoleHeight = stage.querySelector<HTMLElement>('.console')?.offsetHeight;
   const bottom = stage.getBoundingClientRect().bottom + scrollY;
-  return innerHeight - bottom + (taken === undefined ? 0 : taken + MARGIN);
+  return innerHeight - bottom + (consoleHeight === undefined ? 0 : consoleHeight + MARGIN);
 }
 
 /** The input with the hint below it, px. */
-const PROMPT = 50;
+const PROMPT_HEIGHT = 50;
 
 /** Where the console ended in the page, and where the window did, px. */
-let last = { bottom: 0, height: 0 };
+let lastLayout = { bottom: 0, height: 0 };
 
 /**
  * Lets the console grow down to the edge of the window. Where that is too little, it grows further, and the page
@@ -61,13 +61,13 @@ export function fitConsole(pane: Element): void {
     const diagram = pane.previousElementSibling;
     if (!cols || !diagram) return;
     // A stage that sticks is lower than it would be at the top of the page.
-    const inStage = pane.getBoundingClientRect().top - diagram.getBoundingClientRect().top;
-    const above = Math.ceil(cols.offsetTop + inStage);
+    const topInStage = pane.getBoundingClientRect().top - diagram.getBoundingClientRect().top;
+    const above = Math.ceil(cols.offsetTop + topInStage);
     (pane as HTMLElement).style.setProperty('--above', `${above}px`);
-    const now = { bottom: above + pane.clientHeight, height: innerHeight };
-    const wasInView = last.bottom - PROMPT <= scrollY + last.height;
-    const isPushed = now.bottom > last.bottom || now.height < last.height;
+    const currentLayout = { bottom: above + pane.clientHeight, height: innerHeight };
+    const wasInView = lastLayout.bottom - PROMPT_HEIGHT <= scrollY + lastLayout.height;
+    const isPushed = currentLayout.bottom > lastLayout.bottom || currentLayout.height < lastLayout.height;
     if (wasInView && isPushed && pane.matches(':focus-within')) pane.scrollIntoView({ block: 'nearest' });
-    last = now;
+    lastLayout = currentLayout;
   });
 }

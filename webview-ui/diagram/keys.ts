@@ -12,45 +12,49 @@ const DIRECTIONS: Readonly<Record<string, readonly [number, number]>> = {
 /**
  * The index of the box that a key moves to: the nearest in an arrow's direction, the first (Home) or the last (End).
  */
-export function neighbour(boxes: readonly Box[], from: number, key: string): number | undefined {
+export function findNeighborIndex(
+  boxes: readonly Box[],
+  startIndex: number,
+  key: string,
+): number | undefined {
   if (key === 'Home') return 0;
   if (key === 'End') return boxes.length - 1;
   const direction = DIRECTIONS[key];
-  const start = boxes[from];
+  const start = boxes[startIndex];
   if (!direction || !start) return undefined;
   const [dx, dy] = direction;
-  const centre = (box: Box) => [box.left + box.width / 2, box.top + box.height / 2] as const;
-  const [x, y] = centre(start);
+  const centerOf = (box: Box) => [box.left + box.width / 2, box.top + box.height / 2] as const;
+  const [x, y] = centerOf(start);
   // A card that is only indented is not beside this one.
   const edge = Math.abs(dx * start.width + dy * start.height) / 2;
   let best: { readonly index: number; readonly cost: number } | undefined;
   for (const [index, box] of boxes.entries()) {
-    const [bx, by] = centre(box);
+    const [bx, by] = centerOf(box);
     const along = dx * (bx - x) + dy * (by - y);
-    const aside = Math.abs(dy * (bx - x)) + Math.abs(dx * (by - y));
-    if (along > edge && along + 2 * aside < (best?.cost ?? Number.POSITIVE_INFINITY)) {
-      best = { index, cost: along + 2 * aside };
+    const across = Math.abs(dy * (bx - x)) + Math.abs(dx * (by - y));
+    if (along > edge && along + 2 * across < (best?.cost ?? Number.POSITIVE_INFINITY)) {
+      best = { index, cost: along + 2 * across };
     }
   }
   return best?.index;
 }
 
 /** Arrow keys move between the nodes of the diagram; Escape returns to the activity. */
-export function onNodeKey(event: KeyboardEvent, { show }: PageActions): void {
-  const at = (event.target as Element).closest<HTMLElement>('[data-node]');
-  if (!at) return;
-  if (event.key === 'Escape') show({ kind: 'activity' });
-  const all = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>('[data-node]')];
-  const next = neighbour(
-    all.map((one) => (one.closest('.node') ?? one).getBoundingClientRect()),
-    all.indexOf(at),
+export function onNodeKey(event: KeyboardEvent, { showInSidePanel }: PageActions): void {
+  const current = (event.target as Element).closest<HTMLElement>('[data-node]');
+  if (!current) return;
+  if (event.key === 'Escape') showInSidePanel({ kind: 'activity' });
+  const nodeElements = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>('[data-node]')];
+  const nextIndex = findNeighborIndex(
+    nodeElements.map((one) => (one.closest('.node') ?? one).getBoundingClientRect()),
+    nodeElements.indexOf(current),
     event.key,
   );
-  if (next === undefined) return;
+  if (nextIndex === undefined) return;
   event.preventDefault();
-  at.tabIndex = -1;
-  const to = all[next];
-  if (!to) return;
-  to.tabIndex = 0;
-  to.focus();
+  current.tabIndex = -1;
+  const target = nodeElements[nextIndex];
+  if (!target) return;
+  target.tabIndex = 0;
+  target.focus();
 }

@@ -1,55 +1,57 @@
 import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import { leaderOf, masterOf, type Shard } from '../../src/core/model/topology';
+import { masterOf, type Shard, shardMasterOf } from '../../src/core/model/topology';
 import { el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
-import { isDown } from './node-mark';
+import type { PageScene } from '../state/scene';
+import { isShownAsDown } from './node-mark';
 
 /** Duration of the dashes' animation, s: the more bytes, the faster, up to what the eye can follow. */
-const pace = (bytesPerSecond: number): number => Math.max(0.5, 2.4 - Math.log10(bytesPerSecond + 1) * 0.4);
+const dashAnimationSeconds = (bytesPerSecond: number): number =>
+  Math.max(0.5, 2.4 - Math.log10(bytesPerSecond + 1) * 0.4);
 
 /**
  * Bytes per second below which nothing but the servers themselves writes: an idle master sends a PING of 14 bytes, and
  * passes on what each sentinel publishes every 2 s, 134 bytes with short addresses (measured on Redis 7.0.15).
  */
-const idleRate = (sentinels: number): number => 15 + 200 * sentinels;
+const idleRate = (sentinelCount: number): number => 15 + 200 * sentinelCount;
 
 /** The node from which a replica receives data right now. For a replica that was not asked, the others tell. */
 function sourceOf(
   node: NodeSnapshot,
   shards: readonly Shard[],
-  { snapshot }: Scene,
+  { snapshot }: PageScene,
 ): NodeSnapshot | undefined {
-  const said = peerReportOn(node, snapshot);
+  const peerReport = peerReportOn(node, snapshot);
   const shard = shards.find(({ replicas }) => replicas.includes(node));
-  if (shard && said?.role === 'replica' && said.isUp && said.isLinked !== false)
-    return leaderOf(shard, snapshot);
-  const facts = node.answer.kind === 'data' ? node.answer.replication : undefined;
-  const isLinked = facts?.role === 'replica' && (facts.link === 'up' || facts.syncInProgress);
+  if (shard && peerReport?.role === 'replica' && peerReport.isUp && peerReport.isLinked !== false)
+    return shardMasterOf(shard, snapshot);
+  const replication = node.answer.kind === 'data' ? node.answer.replication : undefined;
+  const isLinked =
+    replication?.role === 'replica' && (replication.link === 'up' || replication.syncInProgress);
   const source = isLinked ? masterOf(node, snapshot) : undefined;
   // The link to a master that is gone may look intact for some seconds.
-  return source && !isDown(source, snapshot) ? source : undefined;
+  return source && !isShownAsDown(source, snapshot) ? source : undefined;
 }
 
 /**
  * An arrow to each replica from its source. Arrows run beside the cards, so they pass through no other node.
  * @param indents the cards from top to bottom, each with its indentation
  */
-export function links(
+export function replicationArrows(
   indents: ReadonlyMap<NodeSnapshot, number>,
   shards: readonly Shard[],
-  scene: Scene,
+  scene: PageScene,
 ): VNode[] {
   const rows = [...indents.keys()];
-  const all = rows.flatMap((node, to) => {
+  const arrows = rows.flatMap((node, to) => {
     const source = sourceOf(node, shards, scene);
     const from = source ? rows.indexOf(source) : -1;
     return source && from >= 0 && from !== to ? { node, source, from, to } : [];
   });
-  const lanes = [...new Set(all.map(({ source }) => source))];
-  return all.map(({ node, source, from, to }) => {
+  const lanes = [...new Set(arrows.map(({ source }) => source))];
+  return arrows.map(({ node, source, from, to }) => {
     const rate = scene.history.of(source.id, 'bytesPerSecond')?.last?.value ?? 0;
-    const isLongest = !all.some((other) => other.from === from && (other.to - to) * (to - from) > 0);
+    const isLongest = !arrows.some((other) => other.from === from && (other.to - to) * (to - from) > 0);
     return el(
       'i',
       {
@@ -64,7 +66,7 @@ export function links(
       // Moving dashes make the browser draw 60 frames a second; they do so only while clients write.
       isLongest &&
         rate > idleRate(scene.structure.sentinels.length) &&
-        el('i', { class: 'dashes', css: { '--pace': `${pace(rate).toFixed(1)}s` } }),
+        el('i', { class: 'dashes', css: { '--pace': `${dashAnimationSeconds(rate).toFixed(1)}s` } }),
     );
   });
 }

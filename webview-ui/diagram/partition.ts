@@ -1,65 +1,77 @@
 import { describeWrites } from '../../src/core/model/format';
 import {
   describeUncoveredSlots,
-  namesOn,
-  type Side,
-  type Split,
-  successorOf,
+  type ObservedPartition,
+  type PartitionSide,
+  sideNameList,
+  successorAcrossPartition,
 } from '../../src/core/model/health/sides';
 import { isMajority } from '../../src/core/model/sizes';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import { membersOf, type Shard } from '../../src/core/model/topology';
+import { type Shard, shardNodesOf } from '../../src/core/model/topology';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { shardTints, tintClass } from '../slots/tints';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
-import { withWholeNames } from '../widgets/whole-names';
+import { withUnbreakableNames } from '../widgets/whole-names';
 import { nodeCard } from './node-card';
 import { shardRows } from './shard';
-import { tiles } from './tiles';
+import { shardTiles } from './tiles';
 
 /** A side with more shards than this shows them as tiles. */
 const MAX_SHARDS = 6;
 
 /** The two sides of a partition, each with what it believes and its nodes, and the line between them. */
-export function partitionDiagram(split: Split, scene: Scene): VNode {
+export function partitionDiagram(split: ObservedPartition, scene: PageScene): VNode {
   const [cutOff, rest] = split.sides;
   return el(
     'div',
     { key: 'partition', class: 'partition' },
-    side('cut-off', t('Cut off'), cutOff, split, scene),
+    sidePane('cut-off', t('Cut off'), cutOff, split, scene),
     el('p', { class: 'cut-line' }, t('Only clients cross this line')),
-    side('rest', t('The other nodes'), rest, split, scene),
+    sidePane('rest', t('The other nodes'), rest, split, scene),
   );
 }
 
-function side(key: string, title: string, of: Side, split: Split, scene: Scene): VNode {
+function sidePane(
+  key: string,
+  title: string,
+  partitionSide: PartitionSide,
+  split: ObservedPartition,
+  scene: PageScene,
+): VNode {
   const { snapshot, structure } = scene;
-  const isHere = (node: NodeSnapshot | undefined): boolean => of.nodes.some((one) => one === node);
+  const isOnSide = (node: NodeSnapshot | undefined): boolean =>
+    partitionSide.nodes.some((one) => one === node);
   const tints = shardTints(structure.shards, split);
   const shards = structure.shards
     .map((shard, i): Shard & { readonly tint: string } => ({
       key: shard.key,
-      master: isHere(shard.master) ? shard.master : undefined,
-      replicas: shard.replicas.filter(isHere),
+      master: isOnSide(shard.master) ? shard.master : undefined,
+      replicas: shard.replicas.filter(isOnSide),
       tint: tintClass(snapshot.shape === 'cluster' ? (tints[i] ?? i) : 0),
     }))
-    .filter((shard) => membersOf(shard).length > 0);
+    .filter((shard) => shardNodesOf(shard).length > 0);
   // A master on the other side is not down.
   const isBroken = (part: Shard): boolean =>
     structure.shards.some((whole) => whole.key === part.key && scene.isBroken(whole));
-  const sentinels = structure.sentinels.filter(isHere);
+  const sentinels = structure.sentinels.filter(isOnSide);
   return el(
     'div',
     { key, class: 'side', role: 'group', 'aria-labelledby': `side-${key}` },
-    el('div', { class: 'beliefs' }, el('h3', { id: `side-${key}` }, title), beliefs(of, split, scene)),
+    el(
+      'div',
+      { class: 'beliefs' },
+      el('h3', { id: `side-${key}` }, title),
+      beliefList(partitionSide, split, scene),
+    ),
     el(
       'div',
       { class: `members of-${snapshot.shape}` },
       ...(shards.length > MAX_SHARDS
-        ? [tiles({ ...scene, structure: { shards, sentinels }, isBroken })]
+        ? [shardTiles({ ...scene, structure: { shards, sentinels }, isBroken })]
         : shards.map((shard) =>
             el(
               'div',
@@ -67,7 +79,7 @@ function side(key: string, title: string, of: Side, split: Split, scene: Scene):
               shardRows([shard], scene),
             ),
           )),
-      ...of.nodes.map((node) => soleWrites(node, split, scene)),
+      ...partitionSide.nodes.map((node) => soleWritesNote(node, split, scene)),
       sentinels.length > 0 &&
         el(
           'ul',
@@ -78,15 +90,19 @@ function side(key: string, title: string, of: Side, split: Split, scene: Scene):
   );
 }
 
-const namesOf = (nodes: readonly NodeSnapshot[]): string => localize(namesOn(nodes)) || t('none');
+const namesOf = (nodes: readonly NodeSnapshot[]): string => localize(sideNameList(nodes)) || t('none');
 
-function beliefs(of: Side, { rivals }: Split, { snapshot }: Scene): VNode {
-  const { masters, down, votes } = of;
-  const uncovered = describeUncoveredSlots(of);
+function beliefList(
+  partitionSide: PartitionSide,
+  { rivals }: ObservedPartition,
+  { snapshot }: PageScene,
+): VNode {
+  const { masters, down, votes } = partitionSide;
+  const uncovered = describeUncoveredSlots(partitionSide);
   const isCluster = snapshot.shape === 'cluster';
-  const row = (label: string, words: string, kind?: string): Child[] => [
+  const row = (label: string, value: string, className?: string): Child[] => [
     el('dt', {}, label),
-    el('dd', { class: kind }, ...withWholeNames(words)),
+    el('dd', { class: className }, ...withUnbreakableNames(value)),
   ];
   // Of many masters, those matter about which the sides disagree.
   const disputed = rivals.flatMap((pair) => pair.masters);
@@ -113,15 +129,19 @@ function beliefs(of: Side, { rivals }: Split, { snapshot }: Scene): VNode {
 }
 
 /** The count changes every second, so it is no live region. */
-function soleWrites(node: NodeSnapshot, split: Split, { snapshot, runningDrill, act }: Scene): Child {
-  const successor = successorOf(node, split);
+function soleWritesNote(
+  node: NodeSnapshot,
+  split: ObservedPartition,
+  { snapshot, runningDrill, pageActions }: PageScene,
+): Child {
+  const successor = successorAcrossPartition(node, split);
   if (!node.soleWrites || !successor) return undefined;
   const isLeftToRedis = Boolean(snapshot.exercise ?? runningDrill);
   return el(
     'p',
     { key: `writes ${node.id}`, class: 'sole-writes' },
     el('strong', {}, localize(describeWrites(node.soleWrites))),
-    ...withWholeNames(
+    ...withUnbreakableNames(
       t('Only {0} has them. It discards them when it becomes a replica of {1}.', node.name, successor.name),
     ),
     !isLeftToRedis &&
@@ -133,7 +153,7 @@ function soleWrites(node: NodeSnapshot, split: Split, { snapshot, runningDrill, 
         { class: 'way-back' },
         textButton(
           actionLabel('showLostWrites'),
-          () => act.call({ name: 'topology', action: 'showLostWrites' }),
+          () => pageActions.call({ name: 'topology', action: 'showLostWrites' }),
           { kind: 'second' },
         ),
       ),

@@ -1,9 +1,9 @@
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import { nodeAt } from '../../src/core/model/topology';
+import { findNodeAt } from '../../src/core/model/topology';
 import { t } from '../l10n';
 import { type Child, el, svg, type VNode } from '../rendering/elements';
 import { heightOf } from '../rendering/measure';
-import { inOrder, type Scene } from '../state/scene';
+import { nodesInDisplayOrder, type PageScene } from '../state/scene';
 import { nodeCard } from './node-card';
 import { shardRows } from './shard';
 
@@ -11,36 +11,39 @@ import { shardRows } from './shard';
 const GAP = 8;
 const WIDTH = 96;
 const PADDING = 12;
-const USUAL_CARD = 66;
+const DEFAULT_CARD_HEIGHT = 66;
 
 /** Where a card is in its column, px. */
-interface Place {
+interface CardPosition {
   readonly top: number;
   readonly height: number;
 }
 
 /** Cards are as tall as their text. When one changes, the page is rendered again. */
-function heightsIn(column: string, count: number): number[] {
-  const cards = document.querySelectorAll(`.watch ${column} .node`);
-  return Array.from({ length: count }, (_, i) => (heightOf(cards[i] ?? null) ?? USUAL_CARD) + PADDING);
+function cardHeights(columnSelector: string, count: number): number[] {
+  const cards = document.querySelectorAll(`.watch ${columnSelector} .node`);
+  return Array.from(
+    { length: count },
+    (_, i) => (heightOf(cards[i] ?? null) ?? DEFAULT_CARD_HEIGHT) + PADDING,
+  );
 }
 
-const total = (heights: readonly number[], gap: number): number =>
+const totalHeight = (heights: readonly number[], gap: number): number =>
   heights.reduce((sum, height) => sum + height + gap, 0);
 
-const places = (heights: readonly number[], gap: number): Place[] =>
-  heights.map((height, i) => ({ top: total(heights.slice(0, i), gap), height }));
+const cardPositions = (heights: readonly number[], gap: number): CardPosition[] =>
+  heights.map((height, i) => ({ top: totalHeight(heights.slice(0, i), gap), height }));
 
 /** Sentinels on the left, nodes on the right, and a band from each sentinel to the node that it considers master. */
-export function sentinelDiagram(scene: Scene): VNode {
+export function sentinelDiagram(scene: PageScene): VNode {
   const { sentinels, shards } = scene.structure;
-  const byRole = inOrder({ shards, sentinels: [] });
+  const byRole = nodesInDisplayOrder({ shards, sentinels: [] });
   // Cards keep their places in a failover; the bands move.
-  const data = [...byRole].sort((a, b) => a.index - b.index || a.name.localeCompare(b.name));
-  const left = heightsIn('.watchmen', sentinels.length);
-  const right = heightsIn('.data', data.length);
-  const height = Math.max(total(left, GAP), total(right, GAP), 2 * GAP) - GAP;
-  const spread = (height - total(left, 0)) / Math.max(1, left.length - 1);
+  const dataNodes = [...byRole].sort((a, b) => a.index - b.index || a.name.localeCompare(b.name));
+  const leftHeights = cardHeights('.watchmen', sentinels.length);
+  const rightHeights = cardHeights('.data', dataNodes.length);
+  const height = Math.max(totalHeight(leftHeights, GAP), totalHeight(rightHeights, GAP), 2 * GAP) - GAP;
+  const leftGap = (height - totalHeight(leftHeights, 0)) / Math.max(1, leftHeights.length - 1);
   return el(
     'div',
     {
@@ -66,38 +69,43 @@ export function sentinelDiagram(scene: Scene): VNode {
         preserveAspectRatio: 'none',
         'aria-hidden': 'true',
       },
-      ...bands(sentinels, data, [places(left, spread), places(right, GAP)], scene),
+      ...bands(
+        sentinels,
+        dataNodes,
+        [cardPositions(leftHeights, leftGap), cardPositions(rightHeights, GAP)],
+        scene,
+      ),
     ),
-    el('div', { key: 'data', class: 'data o0' }, shardRows(shards, scene, data)),
+    el('div', { key: 'data', class: 'data o0' }, shardRows(shards, scene, dataNodes)),
   );
 }
 
 /** One band for each sentinel whose master is a known node; bands to the same node share its edge. */
 function bands(
   sentinels: readonly NodeSnapshot[],
-  data: readonly NodeSnapshot[],
-  [left, right]: readonly [readonly Place[], readonly Place[]],
-  scene: Scene,
+  dataNodes: readonly NodeSnapshot[],
+  [left, right]: readonly [readonly CardPosition[], readonly CardPosition[]],
+  scene: PageScene,
 ): readonly Child[] {
-  const named = sentinels.map((sentinel) => {
+  const targets = sentinels.map((sentinel) => {
     const view = sentinel.answer.kind === 'sentinel' ? sentinel.answer.views[0] : undefined;
-    const master = view && nodeAt(scene.snapshot, view.masterIp, view.masterPort);
-    return { sentinel, view, at: master ? data.indexOf(master) : -1 };
+    const master = view && findNodeAt(scene.snapshot, view.masterIp, view.masterPort);
+    return { sentinel, view, at: master ? dataNodes.indexOf(master) : -1 };
   });
-  return named.map(({ sentinel, view, at }, i) => {
+  return targets.map(({ sentinel, view, at }, i) => {
     const start = left[i];
     const end = right[at];
     if (!view || !start || !end) return undefined;
-    const same = named.filter((one) => one.at === at);
-    const share = end.height / same.length;
-    const top = end.top + same.findIndex((one) => one.sentinel === sentinel) * share;
-    const from = start.top;
+    const bandsToMaster = targets.filter((one) => one.at === at);
+    const bandHeight = end.height / bandsToMaster.length;
+    const top = end.top + bandsToMaster.findIndex((one) => one.sentinel === sentinel) * bandHeight;
+    const startTop = start.top;
     const isDown = view.flags.some((flag) => flag === 's_down' || flag === 'o_down');
     const middle = WIDTH / 2;
     return svg('path', {
       key: sentinel.id,
       class: `band${isDown && !scene.doing ? ' down' : ''}`,
-      d: `M0 ${from}C${middle} ${from} ${middle} ${top} ${WIDTH} ${top}V${top + share}C${middle} ${top + share} ${middle} ${from + start.height} 0 ${from + start.height}Z`,
+      d: `M0 ${startTop}C${middle} ${startTop} ${middle} ${top} ${WIDTH} ${top}V${top + bandHeight}C${middle} ${top + bandHeight} ${middle} ${startTop + start.height} 0 ${startTop + start.height}Z`,
     });
   });
 }

@@ -1,12 +1,12 @@
-import type { Move } from '../../src/core/model/slots/migration-progress';
+import type { SlotMove } from '../../src/core/model/slots/migration-progress';
 import { svg, type VNode } from '../rendering/elements';
 import type { SlotRun } from '../slots/owners';
 import { tintClass } from '../slots/tints';
-import { view } from '../slots/view';
+import { ribbonView } from '../slots/view';
 
 /** px */
 const HEIGHT = 44;
-export const GAP = 10;
+export const CARD_GAP = 10;
 
 interface Band {
   readonly from: number;
@@ -22,22 +22,22 @@ interface Band {
  */
 export function slotBands(
   runs: readonly SlotRun[],
-  moves: readonly Move[],
+  moves: readonly SlotMove[],
   masterIds: readonly (string | undefined)[],
   width: number,
 ): VNode {
-  const { first, count } = view.window;
-  const x = (slot: number) => Math.min(Math.max(((slot - first) / count) * width, 0), width);
+  const { first, count } = ribbonView.window;
+  const xOfSlot = (slot: number) => Math.min(Math.max(((slot - first) / count) * width, 0), width);
   const bands = runs
-    .flatMap((run) => split(run, moves, masterIds))
-    .map((band) => ({ ...band, x0: x(band.from), x1: x(band.to + 1) }))
+    .flatMap((run) => splitIntoBands(run, moves, masterIds))
+    .map((band) => ({ ...band, x0: xOfSlot(band.from), x1: xOfSlot(band.to + 1) }))
     .filter(({ x0, x1 }) => x1 - x0 > 0.5);
-  const cards = masterIds.length;
-  const card = (width - GAP * (cards - 1)) / cards;
+  const cardCount = masterIds.length;
+  const cardWidth = (width - CARD_GAP * (cardCount - 1)) / cardCount;
   const totals = masterIds.map((_, shard) =>
     bands.filter((b) => b.shard === shard).reduce((sum, b) => sum + b.x1 - b.x0, 0),
   );
-  const used = masterIds.map(() => 0);
+  const usedWidths = masterIds.map(() => 0);
   return svg(
     'svg',
     {
@@ -52,48 +52,48 @@ export function slotBands(
     ...bands.flatMap(({ x0, x1, shard, state, from }) => {
       const total = totals[shard];
       if (!total) return [];
-      const left = shard * (card + GAP) + (used[shard] ?? 0);
-      const w = (card * (x1 - x0)) / total;
-      used[shard] = (used[shard] ?? 0) + w;
+      const left = shard * (cardWidth + CARD_GAP) + (usedWidths[shard] ?? 0);
+      const bandWidth = (cardWidth * (x1 - x0)) / total;
+      usedWidths[shard] = (usedWidths[shard] ?? 0) + bandWidth;
       const middle = HEIGHT / 2;
       return svg('path', {
         key: `${from}`,
         class: `band ${tintClass(shard)} ${state}`,
-        d: `M${r(x0)} 0C${r(x0)} ${middle} ${r(left)} ${middle} ${r(left)} ${HEIGHT}H${r(left + w)}C${r(left + w)} ${middle} ${r(x1)} ${middle} ${r(x1)} 0Z`,
+        d: `M${formatCoordinate(x0)} 0C${formatCoordinate(x0)} ${middle} ${formatCoordinate(left)} ${middle} ${formatCoordinate(left)} ${HEIGHT}H${formatCoordinate(left + bandWidth)}C${formatCoordinate(left + bandWidth)} ${middle} ${formatCoordinate(x1)} ${middle} ${formatCoordinate(x1)} 0Z`,
       });
     }),
   );
 }
 
-const r = (n: number) => n.toFixed(1);
+const formatCoordinate = (n: number) => n.toFixed(1);
 
 /** A run as one band, or as several if only some of its slots are to move. */
-function split(
+function splitIntoBands(
   { range, tint, state }: SlotRun,
-  moves: readonly Move[],
+  moves: readonly SlotMove[],
   masterIds: readonly (string | undefined)[],
 ): Band[] {
   const [first, last] = range;
   if (tint < 0) return [];
   const bands: Band[] = [];
   let from = first;
-  const leaving = moves
+  const movingRanges = moves
     .filter((move) => move.from === masterIds[tint])
     .flatMap((move) =>
       move.slots.map(([a, b]) => ({
-        a: Math.max(a, first),
-        b: Math.min(b, last),
+        start: Math.max(a, first),
+        end: Math.min(b, last),
         to: masterIds.indexOf(move.to),
       })),
     )
-    .filter(({ a, b }) => a <= b)
-    .sort((one, other) => one.a - other.a);
-  const own = state === 'served' ? 'served' : 'moving';
-  for (const { a, b, to } of leaving) {
-    if (a > from) bands.push({ from, to: a - 1, shard: tint, state: own });
-    bands.push({ from: a, to: b, shard: to, state: 'moving' });
-    from = b + 1;
+    .filter(({ start, end }) => start <= end)
+    .sort((one, other) => one.start - other.start);
+  const stayingState = state === 'served' ? 'served' : 'moving';
+  for (const { start, end, to } of movingRanges) {
+    if (start > from) bands.push({ from, to: start - 1, shard: tint, state: stayingState });
+    bands.push({ from: start, to: end, shard: to, state: 'moving' });
+    from = end + 1;
   }
-  if (from <= last) bands.push({ from, to: last, shard: tint, state: own });
+  if (from <= last) bands.push({ from, to: last, shard: tint, state: stayingState });
   return bands;
 }

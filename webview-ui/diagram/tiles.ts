@@ -1,50 +1,50 @@
 import { describeNode } from '../../src/core/model/health/describe';
-import { nameWithin } from '../../src/core/model/node-names';
-import type { Level, NodeSnapshot } from '../../src/core/model/snapshot';
-import { membersOf, type Shard } from '../../src/core/model/topology';
-import { localize, number, t } from '../l10n';
+import { shortNodeName } from '../../src/core/model/node-names';
+import type { HealthLevel, NodeSnapshot } from '../../src/core/model/snapshot';
+import { type Shard, shardNodesOf } from '../../src/core/model/topology';
+import { formatNumber, localize, t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 import { memoEach } from '../rendering/memo';
-import type { PageActions, Scene } from '../state/scene';
+import type { PageActions, PageScene } from '../state/scene';
 import { icon } from '../widgets/icons';
-import { levelWord } from '../widgets/marks';
+import { levelLabel } from '../widgets/marks';
 import { consoleMark } from './node-mark';
 
 /** Many shards: one tile for each, colored by load. Details are in the side panel and in the table. */
-export function tiles(scene: Scene): VNode {
+export function shardTiles(scene: PageScene): VNode {
   const { shards } = scene.structure;
-  const loads = shards.map(({ master }) => operations(master));
-  const most = Math.max(...loads, 1);
+  const loads = shards.map(({ master }) => opsPerSecondOf(master));
+  const maxLoad = Math.max(...loads, 1);
   return el(
     'ul',
     { key: 'tiles', class: 'wall', 'aria-label': t('Shards') },
-    ...shards.map((shard, i) => shardTile(shard, (loads[i] ?? 0) / most, scene)),
+    ...shards.map((shard, i) => shardTile(shard, (loads[i] ?? 0) / maxLoad, scene)),
   );
 }
 
-const operations = (node: NodeSnapshot | undefined): number =>
+const opsPerSecondOf = (node: NodeSnapshot | undefined): number =>
   node?.answer.kind === 'data' ? node.answer.server.opsPerSecond : 0;
 
-function shardTile(shard: Shard, load: number, scene: Scene): VNode {
-  const nodes = membersOf(shard);
+function shardTile(shard: Shard, load: number, scene: PageScene): VNode {
+  const nodes = shardNodesOf(shard);
   const [node] = nodes;
   if (!node) return el('li', { key: shard.key });
   const levels = nodes.map((n) => scene.healthOf(n).level);
-  const { selected, snapshot, act } = scene;
-  const level: Level = scene.isBroken(shard) ? 'error' : (levels.find((l) => l !== 'ok') ?? 'ok');
+  const { selected, snapshot, pageActions } = scene;
+  const level: HealthLevel = scene.isBroken(shard) ? 'error' : (levels.find((l) => l !== 'ok') ?? 'ok');
   return tile(
     shard.key,
     node.id,
-    /\d{4,}$/.exec(node.name)?.[0] ?? nameWithin(node, snapshot),
-    t('{0}/s', number(operations(shard.master))),
-    t('{0}: {1} ({2})', node.name, localize(describeNode(node, snapshot)), levelWord(level)),
+    /\d{4,}$/.exec(node.name)?.[0] ?? shortNodeName(node, snapshot),
+    t('{0}/s', formatNumber(opsPerSecondOf(shard.master))),
+    t('{0}: {1} ({2})', node.name, localize(describeNode(node, snapshot)), levelLabel(level)),
     level,
     // Rounded to a tenth of the scale, which is as much as the eye can distinguish.
     Math.round(load * 10),
     selected !== undefined && nodes.includes(selected),
     scene.isBroken(shard),
     nodes.some((one) => one === scene.consoleNode),
-    act,
+    pageActions,
   );
 }
 
@@ -54,13 +54,13 @@ const tile = memoEach(
     id: string,
     name: string,
     rate: string,
-    says: string,
-    level: Level,
+    label: string,
+    level: HealthLevel,
     load: number,
     selected: boolean,
     isBroken: boolean,
     hasConsole: boolean,
-    act: PageActions,
+    pageActions: PageActions,
   ): VNode =>
     el(
       'li',
@@ -71,13 +71,13 @@ const tile = memoEach(
           class: `tile ${level}${selected ? ' sel' : ''}${isBroken ? ' down' : ''}`,
           type: 'button',
           'data-node': id,
-          title: says,
+          title: label,
           css: { '--h': `${load * 4}%` },
-          on: { click: () => act.show({ kind: 'node', id }) },
+          on: { click: () => pageActions.showInSidePanel({ kind: 'node', id }) },
         },
         name,
         el('small', {}, rate),
-        screenReaderOnly(says),
+        screenReaderOnly(label),
         level === 'ok'
           ? icon('crown', 'crown')
           : level !== 'pending' && icon(level === 'error' ? 'error' : 'warning'),

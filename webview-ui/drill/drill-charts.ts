@@ -1,53 +1,63 @@
-import type { ClientImpact, DrillReport, Outage } from '../../src/core/model/observed/drill-report';
+import type { ClientImpact, DrillReport, WriteOutage } from '../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../src/core/model/observed/program-impact';
 import { text } from '../../src/core/model/text';
-import { drillPhases, type Phase, programPhases } from '../../src/drills/drill/drill-phases';
-import { BEFORE_FAULT_MS, COUNTED_MS, longestWait } from '../../src/drills/drill/drill-result';
+import { type DrillPhase, drillPhases, programPhases } from '../../src/drills/drill/drill-phases';
+import {
+  longestWaitMs,
+  PRE_FAULT_DURATION_MS,
+  WRITE_COUNT_INTERVAL_MS,
+} from '../../src/drills/drill/drill-result';
 import { judgedPrograms } from '../../src/drills/drill/with-programs/program-figures';
 import { programSummary, programTitle, programVerdict } from '../../src/drills/programs/program-impact';
-import { duration, localize, t } from '../l10n';
+import { localize, localizeDuration, t } from '../l10n';
 import { type Child, el, svg, type VNode } from '../rendering/elements';
 import { heading } from '../widgets/controls';
 
 /** Converts ms after the fault to a position in the charts, as a fraction of their width. */
-type Place = (ms: number) => number;
+type TimeScale = (ms: number) => number;
 
 const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 
 /** Shows that a program works again, even if the drill ended right then. ms */
-const MARGIN_MS = 1000;
+const TRAILING_DURATION_MS = 1000;
 
 /** A time axis that is long enough for all these drills. */
-function axisFor(drills: readonly DrillReport[]): { counts: number; place: Place } {
-  const counts = Math.max(
+function axisFor(drills: readonly DrillReport[]): { counts: number; scale: TimeScale } {
+  const bucketCount = Math.max(
     1,
     ...drills.flatMap(({ felt }) => felt).map(({ writes }) => writes.acknowledged.length),
     ...drills
       .flatMap(judgedPrograms)
       .map(({ fromMs, silentMs }) =>
-        Math.ceil((BEFORE_FAULT_MS + fromMs + silentMs + MARGIN_MS) / COUNTED_MS),
+        Math.ceil(
+          (PRE_FAULT_DURATION_MS + fromMs + silentMs + TRAILING_DURATION_MS) / WRITE_COUNT_INTERVAL_MS,
+        ),
       ),
   );
-  return { counts, place: (ms) => Math.min(Math.max(0, (ms + BEFORE_FAULT_MS) / (counts * COUNTED_MS)), 1) };
+  return {
+    counts: bucketCount,
+    scale: (ms) =>
+      Math.min(Math.max(0, (ms + PRE_FAULT_DURATION_MS) / (bucketCount * WRITE_COUNT_INTERVAL_MS)), 1),
+  };
 }
 
 /** The writes of each drill's first client, all on the same scale of time. */
 export function writesToCompare(drills: readonly DrillReport[]): Child[] {
-  const { counts, place } = axisFor(drills);
-  return drills.map(({ felt: [first] }) => first && writes(first, counts, false, place));
+  const { counts: bucketCount, scale } = axisFor(drills);
+  return drills.map(({ felt: [first] }) => first && writesChart(first, bucketCount, false, scale));
 }
 
 /** The same for the programs of each drill. */
 export function programsToCompare(drills: readonly DrillReport[]): VNode[] {
-  const { place } = axisFor(drills);
-  return drills.map((drill) => el('div', {}, ...programTracks(drill, place)));
+  const { scale } = axisFor(drills);
+  return drills.map((drill) => el('div', {}, ...programTracks(drill, scale)));
 }
 
 /** What the test clients could do and what happened meanwhile, on one time axis. */
-export function clientsCourse(drill: DrillReport): VNode {
+export function clientsChart(drill: DrillReport): VNode {
   const { felt } = drill;
-  const { counts, place } = axisFor([drill]);
-  const longest = felt.flatMap(({ waits }) => waits).find(({ forMs }) => forMs === longestWait(felt));
+  const { counts: bucketCount, scale } = axisFor([drill]);
+  const longest = felt.flatMap(({ waits }) => waits).find(({ forMs }) => forMs === longestWaitMs(felt));
   return el(
     'section',
     { key: 'clients course', class: 'course', 'aria-labelledby': 'writes-title' },
@@ -63,65 +73,69 @@ export function clientsCourse(drill: DrillReport): VNode {
         t('failed'),
       ),
     ),
-    ...felt.map((client) => writes(client, counts, felt.length > 1, place)),
+    ...felt.map((client) => writesChart(client, bucketCount, felt.length > 1, scale)),
     ...phasesAndTicks(drillPhases(drill), longest, drill),
   );
 }
 
 /** When the user's programs were interrupted, and where that time went for the one that fared worst. */
-export function programsCourse(drill: DrillReport): Child {
+export function programsChart(drill: DrillReport): Child {
   const [worst] = judgedPrograms(drill);
   if (!worst) return undefined;
   return el(
     'section',
     { key: 'programs course', class: 'course', 'aria-labelledby': 'interruption-title' },
     heading('interruption-title', t('Longest interruption'), undefined),
-    ...programTracks(drill, axisFor([drill]).place),
+    ...programTracks(drill, axisFor([drill]).scale),
     ...phasesAndTicks(programPhases(drill, worst), interruptionOf(worst), drill),
   );
 }
 
-function phasesAndTicks(phases: readonly Phase[], wait: Outage | undefined, drill: DrillReport): VNode[] {
-  const { counts, place } = axisFor([drill]);
-  const until = counts * COUNTED_MS - BEFORE_FAULT_MS;
+function phasesAndTicks(
+  phases: readonly DrillPhase[],
+  wait: WriteOutage | undefined,
+  drill: DrillReport,
+): VNode[] {
+  const { counts: bucketCount, scale } = axisFor([drill]);
+  const endMs = bucketCount * WRITE_COUNT_INTERVAL_MS - PRE_FAULT_DURATION_MS;
   const [slowest] = [...phases].sort((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
-  const step = [1, 2, 5, 10, 20, 30, 60].find((s) => until / 1000 / s <= 10) ?? 120;
-  const ticks = Array.from({ length: Math.floor(until / 1000 / step) + 1 }, (_, i) => i * step);
+  const step = [1, 2, 5, 10, 20, 30, 60].find((s) => endMs / 1000 / s <= 10) ?? 120;
+  const ticks = Array.from({ length: Math.floor(endMs / 1000 / step) + 1 }, (_, i) => i * step);
   return [
     el(
       'div',
       { class: 'happened' },
-      wait && waitBox(wait, place),
-      el('ol', {}, ...phases.map((phase) => phaseRow(phase, phase === slowest, place))),
+      wait && waitBox(wait, scale),
+      el('ol', {}, ...phases.map((phase) => phaseRow(phase, phase === slowest, scale))),
     ),
     el(
       'div',
       { class: 'ticks', 'aria-hidden': 'true' },
-      ...ticks.map((s) => el('span', { css: { left: percentOf(place(s * 1000)) } }, t('{0} s', s))),
+      ...ticks.map((s) => el('span', { css: { left: percentOf(scale(s * 1000)) } }, t('{0} s', s))),
     ),
   ];
 }
 
-const interruptionOf = ({ fromMs, silentMs }: ProgramImpact): Outage | undefined =>
+const interruptionOf = ({ fromMs, silentMs }: ProgramImpact): WriteOutage | undefined =>
   silentMs > 0 ? { fromMs, forMs: silentMs } : undefined;
 
 /** The table has all programs. */
 const MAX_TRACKS = 6;
 
 /** A bar for each program, with a gap for its longest interruption. It only continues if the program has come back. */
-function programTracks(drill: DrillReport, place: Place): VNode[] {
+function programTracks(drill: DrillReport, scale: TimeScale): VNode[] {
   const programs = judgedPrograms(drill).slice(0, MAX_TRACKS);
-  const end = axisFor([drill]).counts * COUNTED_MS - BEFORE_FAULT_MS;
+  const end = axisFor([drill]).counts * WRITE_COUNT_INTERVAL_MS - PRE_FAULT_DURATION_MS;
   const bar = (fromMs: number, toMs: number, kind: string): VNode =>
     el('i', {
       class: kind,
-      css: { left: percentOf(place(fromMs)), width: percentOf(place(toMs) - place(fromMs)) },
+      css: { left: percentOf(scale(fromMs)), width: percentOf(scale(toMs) - scale(fromMs)) },
     });
   return programs.map((program) => {
     const { fromMs, silentMs, outcome } = program;
     const name = localize(text('{0}', programTitle(program, drill.programs ?? [])));
     const wait = interruptionOf(program);
-    const after = programVerdict(program) === 'unknown' ? 'unproven' : 'working';
+    const afterClass = programVerdict(program) === 'unknown' ? 'unproven' : 'working';
     return el(
       'div',
       {
@@ -133,46 +147,48 @@ function programTracks(drill: DrillReport, place: Place): VNode[] {
       el(
         'div',
         {},
-        bar(-BEFORE_FAULT_MS, fromMs, 'working'),
-        wait && waitBox(wait, place, el('b', {}, duration(silentMs))),
-        outcome !== 'gone' && bar(fromMs + silentMs, end, after),
+        bar(-PRE_FAULT_DURATION_MS, fromMs, 'working'),
+        wait && waitBox(wait, scale, el('b', {}, localizeDuration(silentMs))),
+        outcome !== 'gone' && bar(fromMs + silentMs, end, afterClass),
       ),
     );
   });
 }
 
-const waitBox = ({ fromMs, forMs }: Outage, place: Place, label: Child = undefined): VNode => {
-  const from = place(fromMs);
-  const to = place(fromMs + forMs);
+const waitBox = ({ fromMs, forMs }: WriteOutage, scale: TimeScale, label: Child = undefined): VNode => {
+  const from = scale(fromMs);
+  const to = scale(fromMs + forMs);
   return el('div', { class: 'wait', css: { left: percentOf(from), width: percentOf(to - from) } }, label);
 };
 
 /** One client's writes: acknowledged ones above the line, failed ones below it. */
-function writes(
+function writesChart(
   { master, waits, writes: { acknowledged, failed } }: ClientImpact,
-  counts: number,
+  bucketCount: number,
   isOneOfMany: boolean,
-  place: Place,
+  scale: TimeScale,
 ): VNode {
   const longest = Math.max(0, ...waits.map(({ forMs }) => forMs));
   const bars = (values: readonly number[], height: number) => {
-    const most = Math.max(1, ...values);
+    const maxCount = Math.max(1, ...values);
     return values
-      .flatMap((n, i) => (n === 0 ? [] : `M${i + 0.15} 0h.7v${((n / most) * height).toFixed(1)}h-.7Z`))
+      .flatMap((n, i) => (n === 0 ? [] : `M${i + 0.15} 0h.7v${((n / maxCount) * height).toFixed(1)}h-.7Z`))
       .join('');
   };
-  const said =
+  const label =
     longest === 0
       ? t('Writes to {0} were never interrupted', master)
-      : t('Writes to {0} were interrupted for {1}', master, duration(longest));
+      : t('Writes to {0} were interrupted for {1}', master, localizeDuration(longest));
   return el(
     'div',
     { key: `writes ${master}`, class: 'writes' },
     isOneOfMany && el('p', { class: 'whose' }, master),
-    ...waits.map((wait) => waitBox(wait, place, wait.forMs === longest && el('b', {}, duration(wait.forMs)))),
+    ...waits.map((wait) =>
+      waitBox(wait, scale, wait.forMs === longest && el('b', {}, localizeDuration(wait.forMs))),
+    ),
     svg(
       'svg',
-      { viewBox: `0 -80 ${counts} 100`, preserveAspectRatio: 'none', role: 'img', 'aria-label': said },
+      { viewBox: `0 -80 ${bucketCount} 100`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label },
       svg('path', { class: 'acknowledged', d: bars(acknowledged, -78) }),
       svg('path', { class: 'failed', transform: 'translate(0 2)', d: bars(failed, 16) }),
     ),
@@ -180,12 +196,12 @@ function writes(
 }
 
 /** The text goes where there is the most space: after the bar, before it or inside it. */
-function phaseRow({ fromMs, toMs, what }: Phase, isLongest: boolean, place: Place): VNode {
-  const from = place(fromMs);
-  const to = place(toMs);
-  const rooms = [1 - to, from, to - from];
-  const side = ['after', 'before', 'within'][rooms.indexOf(Math.max(...rooms))];
-  const words = localize(what);
+function phaseRow({ fromMs, toMs, what }: DrillPhase, isLongest: boolean, scale: TimeScale): VNode {
+  const from = scale(fromMs);
+  const to = scale(toMs);
+  const freeWidths = [1 - to, from, to - from];
+  const side = ['after', 'before', 'within'][freeWidths.indexOf(Math.max(...freeWidths))];
+  const label = localize(what);
   return el(
     'li',
     {
@@ -193,6 +209,6 @@ function phaseRow({ fromMs, toMs, what }: Phase, isLongest: boolean, place: Plac
       css: { '--from': percentOf(from), '--to': percentOf(to) },
     },
     el('i', {}),
-    el('span', { title: words }, words, toMs > fromMs && el('b', {}, ` ${duration(toMs - fromMs)}`)),
+    el('span', { title: label }, label, toMs > fromMs && el('b', {}, ` ${localizeDuration(toMs - fromMs)}`)),
   );
 }

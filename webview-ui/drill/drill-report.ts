@@ -2,51 +2,51 @@ import type { DrillReport } from '../../src/core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
 import {
+  describeFault,
+  describeFinalHealth,
+  describeScriptFailure,
+  describeScriptOutcome,
+  describeTestClientsOutcome,
+  drillLessons,
   drillVerdict,
   failedWrites,
-  faultDone,
-  finalHealth,
   hadPrograms,
   isAboutPrograms,
-  lessons,
-  longestWait,
+  longestWaitMs,
   lostWrites,
-  scriptFailure,
-  scriptOutcome,
-  testClientsOutcome,
 } from '../../src/drills/drill/drill-result';
 import { possibleFaults } from '../../src/drills/drill/plan-drill';
 import {
+  describeFailedRequests,
+  describeInterruption,
+  describeLostWrites,
   describeRequests,
-  failedRequestsFigure,
-  GRADE_WORDS,
-  interruptionFigure,
+  GRADE_LABELS,
   judgedPrograms,
-  longestInterruption,
-  lossFigure,
+  longestInterruptionMs,
   programsGrade,
   programsHeadline,
 } from '../../src/drills/drill/with-programs/program-figures';
 import { programTitle } from '../../src/drills/programs/program-impact';
 import { shardFor } from '../../src/topologies/failover/plan-failover';
-import { duration, localize, localizeAll, number, t } from '../l10n';
+import { formatNumber, localize, localizeAll, localizeDuration, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';
-import { afterCause, dayOf, fullTime } from '../side-panel/activity';
-import { runningNote } from '../side-panel/side-panel';
-import type { PageActions, Scene } from '../state/scene';
+import { dayOf, formatFullTime, formatOffset } from '../side-panel/activity';
+import { runningActionNote } from '../side-panel/side-panel';
+import type { PageActions, PageScene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { heading, textButton } from '../widgets/controls';
 import { statusIcon } from '../widgets/marks';
-import { clientsCourse, programsCourse } from './drill-charts';
-import { compareButton, sideBySide } from './drill-comparison';
-import { fixes, programsTable } from './programs';
+import { clientsChart, programsChart } from './drill-charts';
+import { compareButton, comparisonSection } from './drill-comparison';
+import { programFixesSection, programsTable } from './programs';
 import { reportBar } from './report-bar';
 
 /** How a drill affected the user's programs, or else its test clients, and why; shown instead of the diagram. */
-export function drillReport(drill: DrillReport, scene: Scene): VNode {
-  const { act, runningAction, events, asOf } = scene;
-  const victim = victimNow(drill, scene.snapshot);
+export function drillReport(drill: DrillReport, scene: PageScene): VNode {
+  const { pageActions, runningAction, events, asOf } = scene;
+  const victim = findCurrentVictim(drill, scene.snapshot);
   const drills = events.flatMap((entry) => entry.drill ?? []);
   const hasPrograms = isAboutPrograms(drill);
   return el(
@@ -55,30 +55,30 @@ export function drillReport(drill: DrillReport, scene: Scene): VNode {
       key: `drill ${drill.at}`,
       class: 'report',
       'aria-labelledby': 'verdict',
-      on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && act.showDrill(undefined) },
+      on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && pageActions.showDrill(undefined) },
     },
-    header(drill, victim, drills, scene),
-    runningNote(
+    drillReportBar(drill, victim, drills, scene),
+    runningActionNote(
       runningAction('report') ??
         (drill.run || drill.script ? runningAction() : victim && runningAction(victim.id)),
     ),
-    summary(drill),
-    hasPrograms && fixes(drill.programs ?? [], drill.shape, act),
-    sideBySide(drill, drills, act),
+    verdictSection(drill),
+    hasPrograms && programFixesSection(drill.programs ?? [], drill.shape, pageActions),
+    comparisonSection(drill, drills, pageActions),
     hasPrograms ? programEvidence(drill) : clientEvidence(drill),
     eventList(drill),
     el(
       'div',
       { key: 'columns', class: 'columns' },
-      advice(drill, scene),
-      !hasPrograms && refusals(drill),
-      comparison(drill, drills, asOf, act),
+      adviceSection(drill, scene),
+      !hasPrograms && clientErrorsSection(drill),
+      allDrillsSection(drill, drills, asOf, pageActions),
     ),
   );
 }
 
 /** The node to break if the drill is repeated: after a failover, another node is master. */
-function victimNow(
+function findCurrentVictim(
   { victim, felt, fault }: DrillReport,
   snapshot: TopologySnapshot,
 ): NodeSnapshot | undefined {
@@ -88,30 +88,31 @@ function victimNow(
   return node && possibleFaults(node, snapshot).includes(fault) ? node : undefined;
 }
 
-function header(
+function drillReportBar(
   drill: DrillReport,
   victim: NodeSnapshot | undefined,
-  all: readonly DrillReport[],
-  scene: Scene,
+  drills: readonly DrillReport[],
+  scene: PageScene,
 ): VNode {
-  const { act, runningAction } = scene;
+  const { pageActions, runningAction } = scene;
   const { at, fault } = drill;
   const isOfTopology = Boolean(drill.run ?? drill.script);
-  const again = (): void => {
-    if (isOfTopology) act.call({ name: 'topology', action: 'drillProgram', drill: at });
-    else if (victim && fault !== 'none') act.call({ name: 'node', node: victim.id, action: 'drill', fault });
+  const runAgain = (): void => {
+    if (isOfTopology) pageActions.call({ name: 'topology', action: 'drillProgram', drill: at });
+    else if (victim && fault !== 'none')
+      pageActions.call({ name: 'node', node: victim.id, action: 'drill', fault });
   };
   return reportBar(
     t('Failure drill'),
     at,
     scene,
-    textButton(t('Run Again'), again, {
+    textButton(t('Run Again'), runAgain, {
       icon: 'debug-rerun',
       kind: 'second',
       disabled:
         !(victim ?? drill.script) || runningAction(isOfTopology ? undefined : victim?.id)?.kind === 'running',
     }),
-    compareButton(drill, all, act),
+    compareButton(drill, drills, pageActions),
     el('i', { key: 'sep', class: 'sep' }),
   );
 }
@@ -125,32 +126,32 @@ const withWholeDurations = (sentence: string): Child[] =>
     .map((part, i) => (i % 2 === 1 ? el('span', { class: 'whole' }, part) : part));
 
 /** The verdict, which never changes. */
-const summary = memo((drill: DrillReport): VNode => {
+const verdictSection = memo((drill: DrillReport): VNode => {
   const { victim, felt, rescue, masterAfter, trouble, remarks = [] } = drill;
   const hasPrograms = isAboutPrograms(drill);
-  const grade = scriptFailure(drill) ? 'failed' : hasPrograms && programsGrade(drill);
-  const done = faultDone(drill);
-  const script = scriptOutcome(drill);
-  const health = finalHealth(drill);
+  const grade = describeScriptFailure(drill) ? 'failed' : hasPrograms && programsGrade(drill);
+  const faultText = describeFault(drill);
+  const script = describeScriptOutcome(drill);
+  const health = describeFinalHealth(drill);
   const tookOver = rescue.kind === 'failover' && masterAfter !== undefined && masterAfter !== victim.name;
   const wasHeld = judgedPrograms(drill).some(({ hung, outcome }) => hung && outcome !== 'gone');
-  const story = [
+  const sentences = [
     tookOver
-      ? text('{0} while clients were writing, and {1} took over.', done, masterAfter)
-      : text('{0} while clients were writing.', done),
+      ? text('{0} while clients were writing, and {1} took over.', faultText, masterAfter)
+      : text('{0} while clients were writing.', faultText),
     ...(wasHeld ? [text('At least one program hung until the drill undid the fault.')] : []),
   ];
   return el(
     'div',
     { key: 'summary' },
-    grade && el('p', { class: 'grade' }, statusIcon(LEVELS[grade]), localize(GRADE_WORDS[grade])),
+    grade && el('p', { class: 'grade' }, statusIcon(LEVELS[grade]), localize(GRADE_LABELS[grade])),
     el(
       'h2',
       { id: 'verdict', class: 'verdict' },
       ...withWholeDurations(localize(hasPrograms ? programsHeadline(drill) : drillVerdict(felt))),
     ),
-    el('p', { class: 'dim' }, localizeAll(story, ' ')),
-    script && el('p', { class: scriptFailure(drill) ? 'trouble' : 'dim' }, localize(script)),
+    el('p', { class: 'dim' }, localizeAll(sentences, ' ')),
+    script && el('p', { class: describeScriptFailure(drill) ? 'trouble' : 'dim' }, localize(script)),
     health && el('p', { class: 'dim' }, localize(health)),
     trouble &&
       el(
@@ -168,18 +169,21 @@ const figure = (label: string, value: string): VNode =>
 const masterFigure = ({ masterAfter }: DrillReport): VNode =>
   figure(t('Master afterwards'), masterAfter ?? t('none'));
 
-function clientFigures(drill: DrillReport, ...more: VNode[]): VNode {
+function clientFigures(drill: DrillReport, ...extraFigures: VNode[]): VNode {
   const { felt } = drill;
   const lost = lostWrites(drill);
-  const wait = longestWait(felt);
+  const wait = longestWaitMs(felt);
   return el(
     'dl',
     { class: 'figures' },
-    figure(t('Longest wait'), wait === 0 ? t('none') : duration(wait)),
-    figure(t('Lost writes'), lost === undefined ? t('unknown') : number(lost)),
-    figure(t('Acknowledged writes'), number(felt.reduce((sum, { acknowledged }) => sum + acknowledged, 0))),
-    figure(t('Failed writes'), number(failedWrites(drill))),
-    ...more,
+    figure(t('Longest wait'), wait === 0 ? t('none') : localizeDuration(wait)),
+    figure(t('Lost writes'), lost === undefined ? t('unknown') : formatNumber(lost)),
+    figure(
+      t('Acknowledged writes'),
+      formatNumber(felt.reduce((sum, { acknowledged }) => sum + acknowledged, 0)),
+    ),
+    figure(t('Failed writes'), formatNumber(failedWrites(drill))),
+    ...extraFigures,
   );
 }
 
@@ -189,35 +193,35 @@ const clientEvidence = memo(
       'div',
       { key: 'evidence' },
       clientFigures(drill, masterFigure(drill)),
-      clientsCourse(drill),
+      clientsChart(drill),
       drill.programs && programsTable(drill.programs),
     ),
 );
 
 const programEvidence = memo((drill: DrillReport): VNode => {
   const { programs = [], felt, run } = drill;
-  const requests = failedRequestsFigure(drill);
+  const requests = describeFailedRequests(drill);
   return el(
     'div',
     { key: 'evidence' },
     el(
       'dl',
       { class: 'figures' },
-      hadPrograms(drill) && figure(t('Interrupted for'), localize(interruptionFigure(drill))),
-      hadPrograms(drill) && figure(t('Lost writes'), localize(lossFigure(drill))),
+      hadPrograms(drill) && figure(t('Interrupted for'), localize(describeInterruption(drill))),
+      hadPrograms(drill) && figure(t('Lost writes'), localize(describeLostWrites(drill))),
       requests && figure(t('Failed requests'), localize(requests)),
       masterFigure(drill),
     ),
-    programsCourse(drill),
+    programsChart(drill),
     programsTable(programs, run?.requests && describeRequests(run.requests)),
     el(
       'details',
       { class: 'test-clients' },
       el('summary', {}, t('Test clients of the drill')),
-      el('p', { class: 'dim' }, localize(testClientsOutcome(felt))),
+      el('p', { class: 'dim' }, localize(describeTestClientsOutcome(felt))),
       clientFigures(drill),
-      clientsCourse(drill),
-      refusals(drill),
+      clientsChart(drill),
+      clientErrorsSection(drill),
     ),
   );
 });
@@ -233,39 +237,39 @@ const eventList = memo(
         'dl',
         { class: 'facts-list' },
         ...events.flatMap(({ afterMs, what }) => [
-          el('dt', { class: 'n' }, afterCause(afterMs)),
+          el('dt', { class: 'n' }, formatOffset(afterMs)),
           el('dd', {}, localize(what)),
         ]),
       ),
     ),
 );
 
-function advice(drill: DrillReport, { snapshot, act }: Scene): Child {
+function adviceSection(drill: DrillReport, { snapshot, pageActions }: PageScene): Child {
   const setting = drill.shape === 'cluster' ? 'nodeTimeoutMs' : 'downAfterMs';
-  const change = () => act.call({ name: 'topology', action: 'changeSettings', setting });
-  const found = lessons(drill);
+  const onChangeSettings = () => pageActions.call({ name: 'topology', action: 'changeSettings', setting });
+  const recommendations = drillLessons(drill);
   return (
-    found.length > 0 &&
+    recommendations.length > 0 &&
     el(
       'section',
       { key: 'advice', 'aria-labelledby': 'advice-title' },
       heading('advice-title', t('Recommendations'), undefined),
-      ...found.map((lesson) => el('p', {}, localize(lesson))),
+      ...recommendations.map((lesson) => el('p', {}, localize(lesson))),
       drill.rescue.kind === 'failover' &&
         snapshot.origin === 'created' &&
-        el('p', {}, textButton(actionLabel('changeSettings'), change, { kind: 'second' })),
+        el('p', {}, textButton(actionLabel('changeSettings'), onChangeSettings, { kind: 'second' })),
     )
   );
 }
 
 /** The errors that failed writes received, over all clients. */
-function refusals({ felt }: DrillReport): Child {
-  const times = new Map<string, number>();
-  for (const one of felt.flatMap((client) => client.refusals))
-    times.set(one.words, (times.get(one.words) ?? 0) + one.times);
-  const all = [...times].sort(([, a], [, b]) => b - a);
+function clientErrorsSection({ felt }: DrillReport): Child {
+  const countsByError = new Map<string, number>();
+  for (const refusal of felt.flatMap((client) => client.refusals))
+    countsByError.set(refusal.words, (countsByError.get(refusal.words) ?? 0) + refusal.times);
+  const sortedErrors = [...countsByError].sort(([, a], [, b]) => b - a);
   return (
-    all.length > 0 &&
+    sortedErrors.length > 0 &&
     el(
       'section',
       { key: 'refusals', 'aria-labelledby': 'refusals-title' },
@@ -273,9 +277,9 @@ function refusals({ felt }: DrillReport): Child {
       el(
         'dl',
         { class: 'facts-list' },
-        ...all.flatMap(([words, count]) => [
-          el('dt', { class: 'n' }, number(count)),
-          el('dd', { class: 'mono' }, words),
+        ...sortedErrors.flatMap(([message, count]) => [
+          el('dt', { class: 'n' }, formatNumber(count)),
+          el('dd', { class: 'mono' }, message),
         ]),
       ),
     )
@@ -283,19 +287,24 @@ function refusals({ felt }: DrillReport): Child {
 }
 
 /** The longest wait in a drill: that of the user's programs, if any took part. */
-const waitIn = (drill: DrillReport): number =>
-  hadPrograms(drill) ? longestInterruption(drill) : longestWait(drill.felt);
+const longestWaitOf = (drill: DrillReport): number =>
+  hadPrograms(drill) ? longestInterruptionMs(drill) : longestWaitMs(drill.felt);
 
 /** The longest waits of all drills, each linked to its report. */
-function comparison(shown: DrillReport, all: readonly DrillReport[], now: number, act: PageActions): Child {
-  const most = Math.max(1, ...all.map(waitIn));
+function allDrillsSection(
+  currentDrill: DrillReport,
+  drills: readonly DrillReport[],
+  now: number,
+  pageActions: PageActions,
+): Child {
+  const maxWait = Math.max(1, ...drills.map(longestWaitOf));
   const item = (drill: DrillReport) => {
     const { at } = drill;
-    const wait = waitIn(drill);
+    const wait = longestWaitOf(drill);
     const [worst] = judgedPrograms(drill);
-    const whose = worst ? programTitle(worst, drill.programs ?? []) : text('Test clients');
+    const subject = worst ? programTitle(worst, drill.programs ?? []) : text('Test clients');
     const day = dayOf(at);
-    const time = fullTime(at).slice(11, 16);
+    const time = formatFullTime(at).slice(11, 16);
     return el(
       'li',
       { key: String(at) },
@@ -304,27 +313,31 @@ function comparison(shown: DrillReport, all: readonly DrillReport[], now: number
         {
           class: 'run',
           type: 'button',
-          'aria-current': at === shown.at ? 'true' : undefined,
-          on: { click: () => act.showDrill(at) },
+          'aria-current': at === currentDrill.at ? 'true' : undefined,
+          on: { click: () => pageActions.showDrill(at) },
         },
         el('span', { class: 'dim' }, day === dayOf(now) ? t('Today') : day, ` ${time}`),
-        el('span', { class: 'n' }, wait === 0 ? t('none') : duration(wait)),
+        el('span', { class: 'n' }, wait === 0 ? t('none') : localizeDuration(wait)),
         el(
           'span',
           {},
-          localize(all.some(hadPrograms) ? text('{0} · {1}', faultDone(drill), whose) : faultDone(drill)),
+          localize(
+            drills.some(hadPrograms)
+              ? text('{0} · {1}', describeFault(drill), subject)
+              : describeFault(drill),
+          ),
         ),
-        el('span', { class: 'track' }, el('i', { css: { transform: `scaleX(${wait / most})` } })),
+        el('span', { class: 'track' }, el('i', { css: { transform: `scaleX(${wait / maxWait})` } })),
       ),
     );
   };
   return (
-    all.length > 1 &&
+    drills.length > 1 &&
     el(
       'section',
       { key: 'comparison', 'aria-labelledby': 'comparison-title' },
       heading('comparison-title', t('Longest waits in all drills'), undefined),
-      el('ol', {}, ...all.map(item)),
+      el('ol', {}, ...drills.map(item)),
     )
   );
 }

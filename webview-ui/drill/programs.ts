@@ -1,21 +1,21 @@
 import type { ProgramImpact, ProgramsReport } from '../../src/core/model/observed/program-impact';
 import type { Shape } from '../../src/core/model/spec';
 import { joinTexts, type Text } from '../../src/core/model/text';
-import { type Advice, programAdvice } from '../../src/drills/programs/advice/program-advice';
+import { adviceForPrograms, type ProgramAdvice } from '../../src/drills/programs/advice/program-advice';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
 import {
-  identityFacts,
-  NO_PROGRAMS,
+  describeProgramIdentity,
+  NO_PROGRAMS_MESSAGE,
   programName,
   programTable,
   programVerdict,
   wasObserved,
 } from '../../src/drills/programs/program-impact';
-import { programsOutcome } from '../../src/drills/programs/programs-outcome';
-import { clock, joinNames, localize, number, t } from '../l10n';
+import { summarizePrograms } from '../../src/drills/programs/programs-outcome';
+import { formatNumber, formatTimeOfDay, joinNames, localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import { runningNote } from '../side-panel/side-panel';
-import type { PageActions, Scene } from '../state/scene';
+import { runningActionNote } from '../side-panel/side-panel';
+import type { PageActions, PageScene } from '../state/scene';
 import { heading } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
 import { statusIcon } from '../widgets/marks';
@@ -24,9 +24,13 @@ import { reportBar } from './report-bar';
 const LEVELS = { failed: 'error', unknown: 'warning', survived: 'ok' } as const;
 
 /** What to change in the user's programs, with the lines to copy. */
-export function fixes(programs: readonly ProgramImpact[], shape: Shape, { redraw }: PageActions): Child {
-  const advice = programAdvice(programs, shape);
-  const paragraphs = ({ what, code }: Advice, i: number): VNode[] => [
+export function programFixesSection(
+  programs: readonly ProgramImpact[],
+  shape: Shape,
+  { redraw }: PageActions,
+): Child {
+  const advice = adviceForPrograms(programs, shape);
+  const paragraphs = ({ what, code }: ProgramAdvice, i: number): VNode[] => [
     el('p', {}, localize(what)),
     ...code.map(({ library, line }) =>
       el(
@@ -50,7 +54,7 @@ export function fixes(programs: readonly ProgramImpact[], shape: Shape, { redraw
 }
 
 /** What an event meant for the user's programs; shown instead of the diagram. */
-export function programsReport(report: ProgramsReport, scene: Scene): VNode {
+export function programsReport(report: ProgramsReport, scene: PageScene): VNode {
   const { at, cause, shape, programs } = report;
   return el(
     'article',
@@ -58,13 +62,15 @@ export function programsReport(report: ProgramsReport, scene: Scene): VNode {
       key: `programs ${at}`,
       class: 'report',
       'aria-labelledby': 'verdict',
-      on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && scene.act.showDrill(undefined) },
+      on: {
+        keydown: (event: KeyboardEvent) => event.key === 'Escape' && scene.pageActions.showDrill(undefined),
+      },
     },
     reportBar(t('Your programs'), at, scene),
-    runningNote(scene.runningAction('report')),
-    el('h2', { id: 'verdict', class: 'verdict' }, localize(programsOutcome(programs))),
+    runningActionNote(scene.runningAction('report')),
+    el('h2', { id: 'verdict', class: 'verdict' }, localize(summarizePrograms(programs))),
     el('p', { class: 'dim' }, localize(cause)),
-    fixes(programs, shape, scene.act),
+    programFixesSection(programs, shape, scene.pageActions),
     programsTable(programs),
   );
 }
@@ -77,7 +83,7 @@ export function programsTable(programs: readonly ProgramImpact[], note?: Text): 
     { key: 'programs', class: 'programs', 'aria-labelledby': 'programs-title' },
     heading('programs-title', t('Your programs'), undefined),
     programs.length === 0
-      ? el('p', { class: 'dim' }, localize(NO_PROGRAMS))
+      ? el('p', { class: 'dim' }, localize(NO_PROGRAMS_MESSAGE))
       : table(
           t('Your programs'),
           head.map(localize),
@@ -94,22 +100,28 @@ export function programsTable(programs: readonly ProgramImpact[], note?: Text): 
 const MAX_CONNECTED = 20;
 
 /** A program that uses more nodes than this is shown with their number instead of their names. */
-const MAX_NAMED = 3;
+const MAX_NAMED_NODES = 3;
 
 /** The programs that use the topology now, and those that a failure has driven away. Absent if there are none. */
-export function connectedPrograms({ connected, outage, runningDrill }: Scene): Child {
+export function connectedProgramsSection({ connectedPrograms, outage, runningDrill }: PageScene): Child {
   // The diagram shows the programs of a drill.
-  if (connected.length === 0 || runningDrill?.programs?.length) return undefined;
-  const gone = connected.filter(({ goneAt, hasQuit }) => goneAt !== undefined && !hasQuit);
-  const present = connected.filter(({ goneAt, hasQuit }) => goneAt === undefined || hasQuit);
+  if (connectedPrograms.length === 0 || runningDrill?.programs?.length) return undefined;
+  const missingPrograms = connectedPrograms.filter(({ goneAt, hasQuit }) => goneAt !== undefined && !hasQuit);
+  const otherPrograms = connectedPrograms.filter(({ goneAt, hasQuit }) => goneAt === undefined || hasQuit);
   // If not all fit, each kind gets half of the rows.
-  const shown = new Set([...gone.slice(0, MAX_CONNECTED / 2), ...present, ...gone].slice(0, MAX_CONNECTED));
-  const rows = connected
-    .filter((program) => shown.has(program))
+  const visiblePrograms = new Set(
+    [...missingPrograms.slice(0, MAX_CONNECTED / 2), ...otherPrograms, ...missingPrograms].slice(
+      0,
+      MAX_CONNECTED,
+    ),
+  );
+  const rows = connectedPrograms
+    .filter((program) => visiblePrograms.has(program))
     .map((program) => connectedRow(program, outage !== undefined));
   const aside = [
-    gone.length > 0 && t('{0} missing', gone.length),
-    shown.size < connected.length && t('showing {0} of {1}', shown.size, connected.length),
+    missingPrograms.length > 0 && t('{0} missing', missingPrograms.length),
+    visiblePrograms.size < connectedPrograms.length &&
+      t('showing {0} of {1}', visiblePrograms.size, connectedPrograms.length),
   ].filter(Boolean);
   return el(
     'section',
@@ -124,33 +136,36 @@ export function connectedPrograms({ connected, outage, runningDrill }: Scene): C
 }
 
 /** During an outage, a program that is still connected gets errors. */
-function connectedRow(program: ConnectedProgram, isOutage: boolean): Row {
+function connectedRow(program: ConnectedProgram, isOutage: boolean): ProgramRow {
   const { connections, goneAt } = program;
-  const who = [programName(program), joinTexts(identityFacts(program), ' · ') ?? ''];
-  if (program.hasQuit) return { level: 'off', cells: [...who, t('disconnected'), number(0)] };
+  const identityCells = [programName(program), joinTexts(describeProgramIdentity(program), ' · ') ?? ''];
+  if (program.hasQuit) return { level: 'off', cells: [...identityCells, t('disconnected'), formatNumber(0)] };
   if (goneAt !== undefined)
-    return { level: 'error', cells: [...who, t('not seen since {0}', clock(goneAt)), number(0)] };
+    return {
+      level: 'error',
+      cells: [...identityCells, t('not seen since {0}', formatTimeOfDay(goneAt)), formatNumber(0)],
+    };
   const nodes = Object.keys(connections);
-  const where = nodes.length > MAX_NAMED ? t('{0} nodes', nodes.length) : joinNames(nodes);
+  const nodesLabel = nodes.length > MAX_NAMED_NODES ? t('{0} nodes', nodes.length) : joinNames(nodes);
   const count = Object.values(connections).reduce((sum, one) => sum + one, 0);
-  return { level: isOutage ? 'warning' : 'ok', cells: [...who, where, number(count)] };
+  return { level: isOutage ? 'warning' : 'ok', cells: [...identityCells, nodesLabel, formatNumber(count)] };
 }
 
-interface Row {
+interface ProgramRow {
   readonly level: 'ok' | 'warning' | 'error' | 'off' | undefined;
   /** The program's name comes first. */
   readonly cells: readonly (Text | string)[];
 }
 
-function table(label: string, columns: readonly string[], rows: readonly Row[]): VNode {
-  const row = ({ level, cells }: Row) => {
+function table(label: string, columns: readonly string[], rows: readonly ProgramRow[]): VNode {
+  const row = ({ level, cells }: ProgramRow) => {
     const [name, ...rest] = cells.map((cell) => (typeof cell === 'string' ? cell : localize(cell)));
     return el(
       'tr',
       {},
       el('th', { scope: 'row' }, level && statusIcon(level), name),
       // Narrow pages show the labels beside the values.
-      ...rest.map((words, i) => el('td', { 'data-label': columns[i + 1] }, words)),
+      ...rest.map((value, i) => el('td', { 'data-label': columns[i + 1] }, value)),
     );
   };
   return el(

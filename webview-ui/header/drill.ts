@@ -1,22 +1,22 @@
 import type { DrillStage, RunningDrill } from '../../src/drills/drill/running-drills';
-import { faultWords } from '../../src/drills/faults/faults';
+import { faultTextsOf } from '../../src/drills/faults/faults';
 import { localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { type Header, told } from './parts';
+import { type HeaderContent, textCells } from './parts';
 
 /** The header during a drill, which must not look like a real outage. */
-export function drillHeader(drill: RunningDrill, { asOf, act }: Scene): Header {
+export function drillHeader(drill: RunningDrill, { asOf, pageActions }: PageScene): HeaderContent {
   const { stage, faultAt, activity, isCanceling = false, victim = '' } = drill;
-  const look = { tone: 'busy', sign: 'beaker' } as const;
+  const style = { tone: 'busy', iconName: 'beaker' } as const;
   if (!stage)
     return {
-      ...look,
-      says: drill.fault === 'none' ? t('Failure drill') : t('Failure drill on {0}', victim),
-      cells: told(
-        [t('Fault'), localize(faultWords(drill).name)],
+      ...style,
+      sentence: drill.fault === 'none' ? t('Failure drill') : t('Failure drill on {0}', victim),
+      cells: textCells(
+        [t('Fault'), localize(faultTextsOf(drill).name)],
         [
           t('What happens'),
           t(
@@ -25,10 +25,10 @@ export function drillHeader(drill: RunningDrill, { asOf, act }: Scene): Header {
         ],
       ),
     };
-  const cancel = (): void => void act.ask({ name: 'cancelDrill' });
+  const cancel = (): void => void pageActions.ask({ name: 'cancelDrill' });
   return {
-    ...look,
-    says: t('Failure drill: {0}', isCanceling ? t('canceling') : stageWords(stage, drill)),
+    ...style,
+    sentence: t('Failure drill: {0}', isCanceling ? t('canceling') : describeStage(stage, drill)),
     aside: [
       faultAt !== undefined &&
         el(
@@ -41,13 +41,13 @@ export function drillHeader(drill: RunningDrill, { asOf, act }: Scene): Header {
     cells: el(
       'div',
       { key: 'drill', class: 'cells drill-progress' },
-      steps(stage),
+      stageList(stage),
       activity && el('p', { class: 'dim', title: localize(activity) }, localize(activity)),
     ),
   };
 }
 
-function stageWords(stage: DrillStage, drill: RunningDrill): string {
+function describeStage(stage: DrillStage, drill: RunningDrill): string {
   const { victim = '', command = '' } = drill;
   const isOnlyScript = drill.fault === 'none';
   switch (stage) {
@@ -56,7 +56,7 @@ function stageWords(stage: DrillStage, drill: RunningDrill): string {
     case 'preparing':
       return isOnlyScript ? t('about to run the script') : t('about to break {0}', victim);
     case 'fault':
-      return isOnlyScript ? t('running the script') : localize(faultWords(drill).done(victim));
+      return isOnlyScript ? t('running the script') : localize(faultTextsOf(drill).done(victim));
     case 'recovery':
       return isOnlyScript
         ? t('the script has ended, waiting for recovery')
@@ -66,7 +66,7 @@ function stageWords(stage: DrillStage, drill: RunningDrill): string {
   }
 }
 
-const STEP_OF: Readonly<Record<DrillStage, number>> = {
+const STEP_INDEX_BY_STAGE: Readonly<Record<DrillStage, number>> = {
   starting: 0,
   preparing: 0,
   fault: 1,
@@ -74,16 +74,19 @@ const STEP_OF: Readonly<Record<DrillStage, number>> = {
   checking: 3,
 };
 
-function steps(stage: DrillStage): VNode {
-  const now = STEP_OF[stage];
+function stageList(stage: DrillStage): VNode {
+  const currentIndex = STEP_INDEX_BY_STAGE[stage];
   return el(
     'ol',
     { 'aria-label': t('Phases of the drill') },
     ...[t('Preparation'), t('Fault'), t('Recovery'), t('Report')].map((name, i) =>
       el(
         'li',
-        { class: i < now ? 'done' : undefined, 'aria-current': i === now ? 'step' : undefined },
-        icon(i < now ? 'pass-filled' : 'circle-large'),
+        {
+          class: i < currentIndex ? 'done' : undefined,
+          'aria-current': i === currentIndex ? 'step' : undefined,
+        },
+        icon(i < currentIndex ? 'pass-filled' : 'circle-large'),
         name,
       ),
     ),

@@ -1,27 +1,32 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { builtInSteps, currentStep, describeProgress } from '../../src/core/model/exercise-steps';
-import { seriousIn } from '../../src/core/model/health/topology-health';
+import {
+  builtInSteps,
+  currentBuiltInStep,
+  describeExerciseProgress,
+} from '../../src/core/model/exercise-steps';
+import { seriousFindings } from '../../src/core/model/health/topology-health';
 import { text } from '../../src/core/model/text';
-import { planOf, wordsIn } from '../../src/learn/exercises/plan-of';
+import { exercisePlanOf, exerciseTextOf } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 
 /** The header's sentence during an exercise; undefined if there is none, or if only the header tells of a problem. */
-export function exerciseSentence({ snapshot, health, findings }: Scene): string | undefined {
+export function exerciseSentence({ snapshot, health, findings }: PageScene): string | undefined {
   const { exercise } = snapshot;
   if (!exercise) return undefined;
-  const step = planOf(exercise).steps[exercise.done];
-  const progress = describeProgress(snapshot);
+  const step = exercisePlanOf(exercise).steps[exercise.done];
+  const progress = describeExerciseProgress(snapshot);
   // The built-in steps beside the diagram explain a finding, and one explanation is enough.
-  const isExplained = builtInSteps(exercise).length > 0 && seriousIn(findings).length > 0;
+  const isExplained = builtInSteps(exercise).length > 0 && seriousFindings(findings).length > 0;
   if (!step || !progress) return isExplained ? t('The topology has a problem') : undefined;
   if (health.level !== 'pending' && !isExplained) return undefined;
-  return localize(text('{0}: {1}', progress, wordsIn(exercise, step.title)));
+  return localize(text('{0}: {1}', progress, exerciseTextOf(exercise, step.title)));
 }
 
 /** What the current built-in step asks for. It replaces the header's figures, unless the header has to explain why nothing works. */
-export function taskInHeader({ snapshot, outage, trouble }: Scene): string | undefined {
+export function taskInHeader({ snapshot, outage, engineProblem }: PageScene): string | undefined {
   const { exercise } = snapshot;
-  if (!exercise || !currentStep(snapshot) || outage || trouble || isStopped(snapshot)) return undefined;
-  return localize(wordsIn(exercise, planOf(exercise).steps[exercise.done]?.text ?? ''));
+  if (!exercise || !currentBuiltInStep(snapshot) || outage || engineProblem || isStopped(snapshot))
+    return undefined;
+  return localize(exerciseTextOf(exercise, exercisePlanOf(exercise).steps[exercise.done]?.text ?? ''));
 }

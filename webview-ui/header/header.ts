@@ -1,22 +1,34 @@
 import { isStopped } from '../../src/core/model/capabilities';
-import { hidesFindings, isExperiment, openStep } from '../../src/core/model/exercise-steps';
+import { currentStepIndex, hidesFindings, isExperiment } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { isBeingRemoved } from '../../src/core/model/health/explained';
-import { failoverCourses } from '../../src/core/model/health/failover-progress';
-import { isAboutToFollow, isBeingDemoted, troubles } from '../../src/core/model/health/node-health';
+import { failoversInProgress } from '../../src/core/model/health/failover-progress';
+import {
+  isAboutToBecomeReplica,
+  isBeingDemoted,
+  summarizeNodeProblems,
+} from '../../src/core/model/health/node-health';
 import { isAlarm } from '../../src/core/model/health/shown-state';
-import { splitOf } from '../../src/core/model/health/sides';
+import { observedPartitionOf } from '../../src/core/model/health/sides';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
-import type { Answer, TopologyState } from '../../src/core/model/snapshot';
-import { lagBytes, observedRole, rightfulMaster } from '../../src/core/model/topology';
-import { alarmingPlace } from '../../src/diagnosis/client-access/client-access';
+import type { NodeAnswer, TopologyState } from '../../src/core/model/snapshot';
+import { authoritativeMaster, lagBytes, observedRole } from '../../src/core/model/topology';
+import { findLocationToWarnAbout } from '../../src/diagnosis/client-access/client-access';
 import type { TopologyAction } from '../../src/protocol';
-import { clock, duration, joinNames, localize, localizeAll, number, t } from '../l10n';
+import {
+  formatNumber,
+  formatTimeOfDay,
+  joinNames,
+  localize,
+  localizeAll,
+  localizeDuration,
+  t,
+} from '../l10n';
 import { migrationHeader } from '../migration/progress';
 import { type Child, el, type VNode } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';
 import { recentTakeover } from '../state/events';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { totalSparkline } from '../throughput-chart';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
@@ -26,9 +38,9 @@ import { drillHeader } from './drill';
 import { exerciseSentence, taskInHeader } from './exercise';
 import { lossLine } from './loss';
 import { partitionHeader } from './partition';
-import { cell, type Header, type Tone, told } from './parts';
+import { figureCell, type HeaderContent, type HeaderTone, textCells } from './parts';
 
-const SIGNS: Readonly<Record<Tone, IconName>> = {
+const ICONS_BY_TONE: Readonly<Record<HeaderTone, IconName>> = {
   ok: 'pass-filled',
   warning: 'warning',
   error: 'error',
@@ -38,125 +50,150 @@ const SIGNS: Readonly<Record<Tone, IconName>> = {
 };
 
 /** The current state: one sentence and one row of figures. It only grows if its words need more lines. */
-export function header(scene: Scene): VNode {
-  const { tone, sign = SIGNS[tone], says, title = says, aside = [], cells } = content(scene);
+export function stateHeader(scene: PageScene): VNode {
+  const {
+    tone,
+    iconName = ICONS_BY_TONE[tone],
+    sentence,
+    title = sentence,
+    aside = [],
+    cells,
+  } = headerContent(scene);
   const loss = lossLine(scene);
   // The servers are well again, but a check mark would say that nothing has happened.
-  const isMarred = loss !== undefined && tone === 'ok';
+  const hasLossDespiteOk = loss !== undefined && tone === 'ok';
   return el(
     'section',
-    { key: 'header', class: `header ${isMarred ? 'warning' : tone}`, 'aria-label': t('State') },
-    icon(isMarred ? SIGNS.warning : sign, 'sign'),
-    el('p', { key: 'says', class: 'says', role: 'status', title }, says),
+    { key: 'header', class: `header ${hasLossDespiteOk ? 'warning' : tone}`, 'aria-label': t('State') },
+    icon(hasLossDespiteOk ? ICONS_BY_TONE.warning : iconName, 'sign'),
+    el('p', { key: 'says', class: 'says', role: 'status', title }, sentence),
     el('div', { key: 'aside', class: 'aside' }, ...aside),
     cells,
     loss,
   );
 }
 
-function content(scene: Scene): Header {
-  const { snapshot, trouble, asOf, outage, health } = scene;
-  const whole = localize(health.sentence);
-  if (trouble)
+function headerContent(scene: PageScene): HeaderContent {
+  const { snapshot, engineProblem, asOf, outage, health } = scene;
+  const fullSentence = localize(health.sentence);
+  if (engineProblem)
     return {
       tone: 'off',
-      says: localize(trouble),
+      sentence: localize(engineProblem),
       aside: [actionButton('refreshEngine', scene, 'primary')],
-      cells: told(
-        [t('Last update'), clock(asOf)],
+      cells: textCells(
+        [t('Last update'), formatTimeOfDay(asOf)],
         [t('What to do'), t('Start Docker, or check your connection to it.')],
       ),
     };
-  if (isBeingRemoved(snapshot)) return { tone: 'busy', says: whole, cells: told() };
-  if (snapshot.state !== 'complete') return unfinished(snapshot.state, scene);
+  if (isBeingRemoved(snapshot)) return { tone: 'busy', sentence: fullSentence, cells: textCells() };
+  if (snapshot.state !== 'complete') return unfinishedHeader(snapshot.state, scene);
   if (scene.runningDrill) return drillHeader(scene.runningDrill, scene);
-  const split = splitOf(snapshot);
+  const split = observedPartitionOf(snapshot);
   // In an exercise, the step says what to do next.
-  const healing = openStep(snapshot) === undefined ? 'primary' : 'second';
-  if (split) return partitionHeader(split, actionButton('heal', scene, healing), scene);
-  const moving = migrationHeader(
+  const healButtonKind = currentStepIndex(snapshot) === undefined ? 'primary' : 'second';
+  if (split) return partitionHeader(split, actionButton('heal', scene, healButtonKind), scene);
+  const migrationContent = migrationHeader(
     hidesFindings(snapshot) || isExperiment(snapshot) ? [] : openSlots(snapshot),
     scene,
   );
-  if (moving) return scene.migration.progress ? withProblem(moving, scene) : moving;
+  if (migrationContent)
+    return scene.migration.progress ? withProblem(migrationContent, scene) : migrationContent;
   if (outage) {
-    const { since, sentence, clientsSee, lost, isFailingOver } = outage;
+    const { since, sentence, clientImpact, lostMaster, isFailingOver } = outage;
     // Starting a master does not help if its log says why it cannot run.
-    const exit = scene.findings.find(({ brief, nodes }) => brief && lost && nodes.includes(lost.id));
-    const cause = exit?.what ?? outage.cause;
-    const whatToDo = exit?.remedy.kind === 'advice' && !isFailingOver ? exit.remedy.text : outage.whatToDo;
-    const seen = [t('What clients see'), localize(clientsSee)] as const;
-    const elapsed = since !== undefined && duration(Math.max(0, asOf - since));
+    const exitFinding = scene.findings.find(
+      ({ brief, nodes }) => brief && lostMaster && nodes.includes(lostMaster.id),
+    );
+    const cause = exitFinding?.what ?? outage.cause;
+    const whatToDo =
+      exitFinding?.remedy.kind === 'advice' && !isFailingOver ? exitFinding.remedy.text : outage.whatToDo;
+    const clientsSeeCell = [t('What clients see'), localize(clientImpact)] as const;
+    const elapsed = since !== undefined && localizeDuration(Math.max(0, asOf - since));
     return {
       tone: 'outage',
-      says: localize(sentence),
-      title: whole,
+      sentence: localize(sentence),
+      title: fullSentence,
       aside: [elapsed && el('span', { key: 'count', class: 'count' }, elapsed), findingsButton(scene)],
       cells: hidesFindings(snapshot)
-        ? told(seen)
-        : told(
+        ? textCells(clientsSeeCell)
+        : textCells(
             [
-              since === undefined ? t('What happened') : t('What happened at {0}', clock(since)),
+              since === undefined ? t('What happened') : t('What happened at {0}', formatTimeOfDay(since)),
               localize(cause),
             ],
-            seen,
+            clientsSeeCell,
             ...(isExperiment(snapshot) ? [] : [[t('What to do'), localize(whatToDo)] as const]),
           ),
     };
   }
   if (scene.doing && !snapshot.joining?.length)
-    return { tone: 'busy', says: whole, aside: [findingsButton(scene), live(scene)], cells: figures(scene) };
-  const [course] = failoverCourses(snapshot);
-  const master = scene.structure.shards[0]?.master;
-  const isDisturbed = scene.isInTransition && isAlarm(health.level);
-  if (!isDisturbed && course && master && course.of !== master.name && snapshot.shape !== 'cluster')
     return {
       tone: 'busy',
-      says: t('{0} is now master; the other nodes are being reconfigured', master.name),
-      title: whole,
-      aside: [findingsButton(scene), live(scene)],
+      sentence: fullSentence,
+      aside: [findingsButton(scene), liveBadge(scene)],
       cells: figures(scene),
     };
-  const addition = addedNodes(scene);
+  const [failover] = failoversInProgress(snapshot);
+  const master = scene.structure.shards[0]?.master;
+  const isDisturbed = scene.isInTransition && isAlarm(health.level);
+  if (
+    !isDisturbed &&
+    failover &&
+    master &&
+    failover.masterName !== master.name &&
+    snapshot.shape !== 'cluster'
+  )
+    return {
+      tone: 'busy',
+      sentence: t('{0} is now master; the other nodes are being reconfigured', master.name),
+      title: fullSentence,
+      aside: [findingsButton(scene), liveBadge(scene)],
+      cells: figures(scene),
+    };
+  const addition = additionHeader(scene);
   if (addition) return addition;
   const state = {
     tone: health.level === 'pending' ? 'busy' : health.level,
-    says: health.level === 'ok' ? summary(scene) : afterTakeover(scene, troubleOf(scene, whole)),
-    title: whole,
+    sentence:
+      health.level === 'ok'
+        ? healthySummary(scene)
+        : afterTakeover(scene, describeWorstProblem(scene, fullSentence)),
+    title: fullSentence,
   } as const;
   if (isStopped(snapshot))
     return {
       ...state,
       aside: [findingsButton(scene), actionButton('startAll', scene, 'primary')],
-      cells: told(
+      cells: textCells(
         [t('What clients see'), t('No node accepts connections')],
         [t('What to do'), t('Start all nodes')],
       ),
     };
   const step = exerciseSentence(scene);
   // A check mark would promise that the user's program works. In an exercise, the console is the client.
-  const isShutOut = health.level === 'ok' && alarmingPlace(scene.access) !== undefined;
+  const areClientsBlocked = health.level === 'ok' && findLocationToWarnAbout(scene.access) !== undefined;
   return {
     ...state,
-    ...(isShutOut && (snapshot.exercise ? { sign: 'lightbulb' } : { tone: 'warning' })),
-    ...(step && { says: step }),
-    ...(step && state.tone === 'busy' && { sign: 'lightbulb' }),
-    aside: [findingsButton(scene), live(scene)],
+    ...(areClientsBlocked && (snapshot.exercise ? { iconName: 'lightbulb' } : { tone: 'warning' })),
+    ...(step && { sentence: step }),
+    ...(step && state.tone === 'busy' && { iconName: 'lightbulb' }),
+    aside: [findingsButton(scene), liveBadge(scene)],
     cells: figures(scene),
   };
 }
 
 /** The header of an operation keeps its progress and its buttons, but a problem comes first. */
-function withProblem(busy: Header, scene: Scene): Header {
+function withProblem(operationHeader: HeaderContent, scene: PageScene): HeaderContent {
   const { health, outage } = scene;
-  if (health.level !== 'warning' && health.level !== 'error') return busy;
+  if (health.level !== 'warning' && health.level !== 'error') return operationHeader;
   const title = localize(health.sentence);
   return {
-    ...busy,
+    ...operationHeader,
     tone: outage ? 'outage' : health.level,
-    says: outage ? localize(outage.sentence) : troubleOf(scene, title),
+    sentence: outage ? localize(outage.sentence) : describeWorstProblem(scene, title),
     title,
-    aside: [findingsButton(scene), ...(busy.aside ?? [])],
+    aside: [findingsButton(scene), ...(operationHeader.aside ?? [])],
   };
 }
 
@@ -164,21 +201,26 @@ function withProblem(busy: Header, scene: Scene): Header {
  * Nodes being added, or left over from an interrupted addition. They are not members yet, so nothing else on the page
  * shows them. An interrupted addition takes precedence over problems that it may have caused.
  */
-function addedNodes(scene: Scene): Header | undefined {
-  const { snapshot, health, act, runningAction } = scene;
+function additionHeader(scene: PageScene): HeaderContent | undefined {
+  const { snapshot, health, pageActions, runningAction } = scene;
   const joining = snapshot.joining ?? [];
   const [first] = joining;
   if (!first) return undefined;
   const names = joinNames(joining.map((n) => n.name));
   if (joining.every((n) => n.state === 'joining'))
     return health.level === 'ok' || scene.doing
-      ? { tone: 'busy', says: t('Being added: {0}', names), aside: [live(scene)], cells: figures(scene) }
+      ? {
+          tone: 'busy',
+          sentence: t('Being added: {0}', names),
+          aside: [liveBadge(scene)],
+          cells: figures(scene),
+        }
       : undefined;
   if (health.level !== 'ok' && health.level !== 'warning') return undefined;
-  const remove = () => act.call({ name: 'node', node: first.id, action: 'removeNode' });
+  const remove = () => pageActions.call({ name: 'node', node: first.id, action: 'removeNode' });
   return {
     tone: 'warning',
-    says: t('{0} was not fully added', names),
+    sentence: t('{0} was not fully added', names),
     aside: [
       findingsButton(scene),
       actionButton('finishAddition', scene),
@@ -193,58 +235,65 @@ function addedNodes(scene: Scene): Header | undefined {
 
 const actionButton = (
   action: TopologyAction,
-  { act, runningAction }: Scene,
+  { pageActions, runningAction }: PageScene,
   kind: 'primary' | 'second' = 'second',
 ): VNode =>
-  textButton(actionLabel(action), () => act.call({ name: 'topology', action }), {
+  textButton(actionLabel(action), () => pageActions.call({ name: 'topology', action }), {
     kind,
     disabled: runningAction()?.kind === 'running',
   });
 
 /** Puts the news of a failover first while the old master is still down. */
-function afterTakeover({ events, asOf, snapshot, findings, healthOf }: Scene, trouble: string): string {
+function afterTakeover({ events, asOf, snapshot, findings, healthOf }: PageScene, problem: string): string {
   const takeover = recentTakeover(events, asOf)?.takeover;
-  const [old, heir] = [takeover?.from, takeover?.to].map((id) => snapshot.nodes.find((n) => n.id === id));
-  if (!old || !heir || old.answer.kind === 'data' || observedRole(heir) !== 'master') return trouble;
-  const isOnlyTrouble =
+  const [oldMaster, newMaster] = [takeover?.from, takeover?.to].map((id) =>
+    snapshot.nodes.find((n) => n.id === id),
+  );
+  if (!oldMaster || !newMaster || oldMaster.answer.kind === 'data' || observedRole(newMaster) !== 'master')
+    return problem;
+  const isOnlyProblem =
     findings.every(({ severity }) => severity === 'info') &&
-    snapshot.nodes.every((node) => node === old || healthOf(node).level === 'ok');
-  return isOnlyTrouble
-    ? t('{0} took over from {1}, which is down', heir.name, old.name)
-    : t('{0} took over; {1}', heir.name, trouble);
+    snapshot.nodes.every((node) => node === oldMaster || healthOf(node).level === 'ok');
+  return isOnlyProblem
+    ? t('{0} took over from {1}, which is down', newMaster.name, oldMaster.name)
+    : t('{0} took over; {1}', newMaster.name, problem);
 }
 
 /** The worst problem; the side panel lists all of them. */
-const troubleOf = ({ findings, health, snapshot, isExplained }: Scene, whole: string): string => {
-  if (isExplained) return whole;
+const describeWorstProblem = (
+  { findings, health, snapshot, isExplained }: PageScene,
+  fullSentence: string,
+): string => {
+  if (isExplained) return fullSentence;
   const [worst] = findings.filter((f) => f.severity !== 'info');
   if (worst && health.level !== 'off') return localize(worst.what);
-  const demoted = snapshot.nodes.find((node) => isAboutToFollow(node, snapshot));
+  const demoted = snapshot.nodes.find((node) => isAboutToBecomeReplica(node, snapshot));
   if (demoted)
     return t(
       '{0} is master, {1} will become a replica shortly',
-      rightfulMaster(snapshot)?.name ?? '',
+      authoritativeMaster(snapshot)?.name ?? '',
       demoted.name,
     );
-  const nodes = health.level === 'warning' ? troubles(snapshot.nodes, snapshot).texts : [];
-  return localizeAll(nodes, '; ') || whole;
+  const nodeProblems =
+    health.level === 'warning' ? summarizeNodeProblems(snapshot.nodes, snapshot).texts : [];
+  return localizeAll(nodeProblems, '; ') || fullSentence;
 };
 
 /** A healthy topology in one sentence. */
-function summary({ snapshot, structure }: Scene): string {
+function healthySummary({ snapshot, structure }: PageScene): string {
   const { nodes } = snapshot;
-  const asked = nodes.filter(({ answer }) => answer.kind !== 'notAsked').length;
-  if (asked < nodes.length)
-    return t('No problems found; only {0} of {1} nodes could be queried', asked, nodes.length);
-  const replicas = structure.shards.some((s) => s.replicas.length > 0);
+  const queriedCount = nodes.filter(({ answer }) => answer.kind !== 'notAsked').length;
+  if (queriedCount < nodes.length)
+    return t('No problems found; only {0} of {1} nodes could be queried', queriedCount, nodes.length);
+  const hasReplicas = structure.shards.some((s) => s.replicas.length > 0);
   const master = structure.shards[0]?.master?.name ?? '';
   switch (snapshot.shape) {
     case 'cluster':
-      return replicas ? t('All slots served, all replicas in sync') : t('All slots served');
+      return hasReplicas ? t('All slots served, all replicas in sync') : t('All slots served');
     case 'sentinel':
       return t('{0} is master, and all sentinels agree', master);
     case 'replication':
-      return replicas ? t('{0} is master, all replicas in sync', master) : t('{0} is master', master);
+      return hasReplicas ? t('{0} is master, all replicas in sync', master) : t('{0} is master', master);
   }
 }
 
@@ -252,21 +301,21 @@ function summary({ snapshot, structure }: Scene): string {
  * A topology that is being created, or whose creation was interrupted. If containers are missing, it can only be
  * removed.
  */
-function unfinished(state: Exclude<TopologyState, 'complete'>, scene: Scene): Header {
-  const says = localize(scene.health.sentence);
+function unfinishedHeader(state: Exclude<TopologyState, 'complete'>, scene: PageScene): HeaderContent {
+  const sentence = localize(scene.health.sentence);
   switch (state) {
     case 'creating':
       return {
         tone: isAlarm(scene.health.level) ? 'warning' : 'busy',
-        says,
-        cells: told([t('What happens'), t('Nodes appear here as they start.')]),
+        sentence,
+        cells: textCells([t('What happens'), t('Nodes appear here as they start.')]),
       };
     case 'incomplete':
       return {
         tone: 'warning',
-        says,
+        sentence,
         aside: [actionButton('finishTopology', scene), actionButton('removeTopology', scene)],
-        cells: told(
+        cells: textCells(
           [t('What happened'), t('A window was closed or disconnected while it was creating the topology.')],
           [t('What to do'), t('Finish creating the topology, or remove it.')],
         ),
@@ -275,18 +324,18 @@ function unfinished(state: Exclude<TopologyState, 'complete'>, scene: Scene): He
       if (scene.snapshot.missing)
         return {
           tone: 'warning',
-          says,
+          sentence,
           aside: [actionButton('startAll', scene, 'primary'), actionButton('removeTopology', scene)],
-          cells: told(
+          cells: textCells(
             [t('What happened'), t('Containers were removed, but their volumes are still there.')],
             [t('What to do'), t('Start all nodes to recreate their containers with the existing data.')],
           ),
         };
       return {
         tone: 'warning',
-        says,
+        sentence,
         aside: [actionButton('removeTopology', scene)],
-        cells: told(
+        cells: textCells(
           [t('What happened'), t('Creating the topology was interrupted, or containers were removed.')],
           [t('What to do'), t('Remove it, which deletes its data, and create it again.')],
         ),
@@ -294,7 +343,7 @@ function unfinished(state: Exclude<TopologyState, 'complete'>, scene: Scene): He
   }
 }
 
-const live = ({ snapshot }: Scene): Child =>
+const liveBadge = ({ snapshot }: PageScene): Child =>
   snapshot.nodes.some((n) => n.answer.kind === 'data' || n.answer.kind === 'sentinel') &&
   el(
     'span',
@@ -302,36 +351,41 @@ const live = ({ snapshot }: Scene): Child =>
     t('Live'),
   );
 
-type Data = Extract<Answer, { kind: 'data' }>;
+type DataNodeAnswer = Extract<NodeAnswer, { kind: 'data' }>;
 
 /** Totals over the responding nodes; figures that none of them reports are left out. */
-function figures(scene: Scene): VNode {
+function figures(scene: PageScene): VNode {
   const task = taskInHeader(scene);
   if (task) return el('p', { key: 'task', class: 'task' }, task);
   const { snapshot } = scene;
   const responding = snapshot.nodes.flatMap((node) =>
     node.answer.kind === 'data' ? [{ node, answer: node.answer }] : [],
   );
-  const all = responding.map(({ answer }) => answer);
+  const answers = responding.map(({ answer }) => answer);
   const masters = responding
     .filter(({ node, answer }) => answer.replication.role === 'master' && !isBeingDemoted(node, snapshot))
     .map(({ answer }) => answer);
-  const sum = (of: readonly Data[], read: (server: Data['server']) => number) =>
-    of.reduce((total, { server }) => total + read(server), 0);
-  const memories = all.flatMap(({ server }) => server.usedMemory ?? []);
+  const sum = (summed: readonly DataNodeAnswer[], read: (server: DataNodeAnswer['server']) => number) =>
+    summed.reduce((total, { server }) => total + read(server), 0);
+  const memories = answers.flatMap(({ server }) => server.usedMemory ?? []);
   const lags = responding.flatMap(({ node }) => lagBytes(node, snapshot) ?? []);
   // One that its master does not list has no known lag, and may be far behind.
-  const replicas = all.filter(({ replication }) => replication.role === 'replica').length;
-  const counted = lags.length < replicas ? t('{0} of {1} replicas', lags.length, replicas) : '';
+  const replicaCount = answers.filter(({ replication }) => replication.role === 'replica').length;
+  const lagCoverage = lags.length < replicaCount ? t('{0} of {1} replicas', lags.length, replicaCount) : '';
   return el(
     'dl',
     { key: 'figures', class: 'cells' },
     masters.length > 0 &&
-      cell(t('Commands'), t('{0}/s', number(sum(masters, (s) => s.opsPerSecond))), '', totalSparkline(scene)),
-    lags.length > 0 && cell(t('Lag'), formatBytes(Math.max(...lags)), counted),
-    masters.length > 0 && cell(t('Keys'), number(sum(masters, (s) => s.keys))),
-    memories.length > 0 && cell(t('Memory'), formatBytes(memories.reduce((a, b) => a + b))),
-    all.length > 0 && cell(t('Clients'), number(sum(all, (s) => s.connectedClients))),
+      figureCell(
+        t('Commands'),
+        t('{0}/s', formatNumber(sum(masters, (s) => s.opsPerSecond))),
+        '',
+        totalSparkline(scene),
+      ),
+    lags.length > 0 && figureCell(t('Lag'), formatBytes(Math.max(...lags)), lagCoverage),
+    masters.length > 0 && figureCell(t('Keys'), formatNumber(sum(masters, (s) => s.keys))),
+    memories.length > 0 && figureCell(t('Memory'), formatBytes(memories.reduce((a, b) => a + b))),
+    answers.length > 0 && figureCell(t('Clients'), formatNumber(sum(answers, (s) => s.connectedClients))),
     connectCell(scene),
   );
 }

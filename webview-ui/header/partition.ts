@@ -1,30 +1,34 @@
 import {
+  describePartitionImpact,
   describeSides,
-  type Split,
-  splitConsequence,
-  splitHeadline,
+  type ObservedPartition,
+  partitionHeadline,
 } from '../../src/core/model/health/sides';
-import { clock, duration, localize, t } from '../l10n';
+import { formatTimeOfDay, localize, localizeDuration, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { findingsButton } from '../side-panel/findings';
-import type { Scene } from '../state/scene';
-import { type Header, told } from './parts';
+import type { PageScene } from '../state/scene';
+import { type HeaderContent, textCells } from './parts';
 
-/** @param heal the button that ends the partition */
-export function partitionHeader(split: Split, heal: VNode, scene: Scene): Header {
+/** @param healButton the button that ends the partition */
+export function partitionHeader(
+  split: ObservedPartition,
+  healButton: VNode,
+  scene: PageScene,
+): HeaderContent {
   const { snapshot, health, asOf } = scene;
   return {
     tone: health.level === 'error' ? 'outage' : 'warning',
-    says: localize(splitHeadline(split)),
+    sentence: localize(partitionHeadline(split)),
     title: localize(health.sentence),
     aside: [
-      el('span', { key: 'count', class: 'count' }, duration(Math.max(0, asOf - split.since))),
+      el('span', { key: 'count', class: 'count' }, localizeDuration(Math.max(0, asOf - split.since))),
       findingsButton(scene),
-      heal,
+      healButton,
     ],
-    cells: told(
-      [t('What happened at {0}', clock(split.since)), localize(describeSides(split))],
-      [t('What clients see'), localize(splitConsequence(split, snapshot))],
+    cells: textCells(
+      [t('What happened at {0}', formatTimeOfDay(split.since)), localize(describeSides(split))],
+      [t('What clients see'), localize(describePartitionImpact(split, snapshot))],
     ),
   };
 }

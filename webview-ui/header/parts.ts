@@ -1,16 +1,16 @@
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { IconName } from '../widgets/icons';
-import { withWholeNames } from '../widgets/whole-names';
+import { withUnbreakableNames } from '../widgets/whole-names';
 
 /** The topology's overall state. `outage`: clients are affected, the only reason for a red header. */
-export type Tone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';
+export type HeaderTone = 'ok' | 'warning' | 'error' | 'outage' | 'busy' | 'off';
 
 /** What the header says. */
-export interface Header {
-  readonly tone: Tone;
+export interface HeaderContent {
+  readonly tone: HeaderTone;
   /** Replaces the icon of the tone. */
-  readonly sign?: IconName;
-  readonly says: string;
+  readonly iconName?: IconName;
+  readonly sentence: string;
   /** The full text if `says` is shortened. */
   readonly title?: string;
   readonly aside?: readonly Child[];
@@ -18,25 +18,25 @@ export interface Header {
 }
 
 /** Labels with text, each a third of the row wide. */
-export const told = (...pairs: readonly (readonly [label: string, words: string])[]): VNode =>
+export const textCells = (...pairs: readonly (readonly [label: string, words: string])[]): VNode =>
   el(
     'dl',
     { key: 'told', class: 'cells told' },
-    ...pairs.map(([label, words]) =>
+    ...pairs.map(([label, value]) =>
       el(
         'div',
         { key: label, class: 'cell' },
         el('dt', {}, label),
-        el('dd', { title: words }, ...withWholeNames(words)),
+        el('dd', { title: value }, ...withUnbreakableNames(value)),
       ),
     ),
   );
 
 /** A label with a figure. */
-export const cell = (label: string, value: string, unit = '', ...more: Child[]): VNode =>
+export const figureCell = (label: string, value: string, unit = '', ...children: Child[]): VNode =>
   el(
     'div',
     { key: label, class: 'cell' },
     el('dt', {}, label),
-    el('dd', {}, value, unit !== '' && el('small', {}, unit), ...more),
+    el('dd', {}, value, unit !== '' && el('small', {}, unit), ...children),
   );

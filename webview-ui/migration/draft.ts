@@ -1,15 +1,15 @@
-import { countSlots, parseRanges, SLOT_COUNT } from '../../src/core/model/slot-ranges';
+import { countSlots, parseSlotRanges, SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../src/core/model/snapshot';
 import type { MoveForm } from '../../src/protocol';
 import { type MasterSlots, type MovePlan, slotsByMaster } from '../../src/topologies/slots/plans/moves';
 import {
-  DEFAULT_THRESHOLD,
+  DEFAULT_REBALANCE_THRESHOLD,
   type MigrationRequest,
   planMoves,
 } from '../../src/topologies/slots/plans/plan-migration';
-import { number, t } from '../l10n';
-import type { Scene } from '../state/scene';
+import { formatNumber, t } from '../l10n';
+import type { PageScene } from '../state/scene';
 
 /**
  * The user's input, exactly as typed. For fields that are undefined, the functions below pick a value. VS Code keeps it
@@ -42,7 +42,7 @@ let serial = 0;
 let opener: Element | null = null;
 
 /** The open form, if any. */
-export const openDraft = (): FormDraft | undefined => draft;
+export const currentDraft = (): FormDraft | undefined => draft;
 
 /** Opens a form. @param node the master on which it was opened @param key the key whose slot is to move */
 export function openForm(form: MoveForm, node?: string, key = ''): void {
@@ -51,9 +51,15 @@ export function openForm(form: MoveForm, node?: string, key = ''): void {
 }
 
 /** Opens the form again that a page had when it was hidden, if any. */
-export function reopenForm(kept: FormDraft | undefined): void {
-  if (kept)
-    draft = { ...newDraft(kept.form), ...kept, serial: ++serial, starting: false, refused: undefined };
+export function reopenForm(persistedDraft: FormDraft | undefined): void {
+  if (persistedDraft)
+    draft = {
+      ...newDraft(persistedDraft.form),
+      ...persistedDraft,
+      serial: ++serial,
+      starting: false,
+      refused: undefined,
+    };
 }
 
 function newDraft(form: MoveForm, node?: string, key = ''): FormDraft {
@@ -86,41 +92,42 @@ export function closeForm(redraw: () => void): void {
 }
 
 /** Proposed number of slots if nothing suggests another: enough for a first try. */
-const SOME = 1000;
+const DEFAULT_SLOT_COUNT = 1000;
 
 export type Masters = readonly MasterSlots[];
 
-export const isEmpty = (held: MasterSlots): boolean => held.slots.length === 0;
+export const hasNoSlots = (master: MasterSlots): boolean => master.slots.length === 0;
 
 /** The master that receives slots: the chosen one, or else the one with the fewest. */
 export function selectedTarget({ form, target, key }: FormDraft, masters: Masters): MasterSlots | undefined {
   const chosen = masters.find((m) => m.id === target);
   if (chosen) return chosen;
-  const owner = form === 'moveSlot' && key !== '' ? ownerOf(keySlot(key), masters) : undefined;
+  const owner = form === 'moveSlot' && key !== '' ? findSlotOwner(keySlot(key), masters) : undefined;
   const others = masters.filter((m) => m !== owner);
   return [...others].sort((a, b) => countSlots(a.slots) - countSlots(b.slots))[0];
 }
 
 /** The master to drain: the chosen one, or else the first that has slots. */
-export function sourceOf({ source }: FormDraft, masters: Masters): MasterSlots | undefined {
-  return masters.find((m) => m.id === source) ?? masters.find((m) => !isEmpty(m));
+export function selectedSource({ source }: FormDraft, masters: Masters): MasterSlots | undefined {
+  return masters.find((m) => m.id === source) ?? masters.find((m) => !hasNoSlots(m));
 }
 
-export const ownerOf = (slot: number, masters: Masters): MasterSlots | undefined =>
+export const findSlotOwner = (slot: number, masters: Masters): MasterSlots | undefined =>
   masters.find((m) => m.slots.some(([first, last]) => first <= slot && slot <= last));
 
 /** How many slots to move: the number entered, or else what the target needs for an equal share. */
-export function countOf({ count }: FormDraft, target: MasterSlots | undefined, masters: Masters): string {
+export function slotCountOf({ count }: FormDraft, target: MasterSlots | undefined, masters: Masters): string {
   if (count !== undefined) return count;
-  const lacks = Math.floor(SLOT_COUNT / masters.length) - (target ? countSlots(target.slots) : 0);
-  return String(lacks > 0 ? lacks : SOME);
+  const missingCount = Math.floor(SLOT_COUNT / masters.length) - (target ? countSlots(target.slots) : 0);
+  return String(missingCount > 0 ? missingCount : DEFAULT_SLOT_COUNT);
 }
 
-export const thresholdOf = ({ threshold }: FormDraft): string => threshold ?? String(DEFAULT_THRESHOLD);
+export const thresholdOf = ({ threshold }: FormDraft): string =>
+  threshold ?? String(DEFAULT_REBALANCE_THRESHOLD);
 export const weightOf = ({ weights }: FormDraft, id: string): string => weights[id] ?? '1';
 
 /** The request that the form describes, or a sentence that says what is missing. */
-export function requestOf(draft: FormDraft, masters: Masters): MigrationRequest | string {
+export function migrationRequestOf(draft: FormDraft, masters: Masters): MigrationRequest | string {
   const target = selectedTarget(draft, masters);
   switch (draft.form) {
     case 'reshard':
@@ -128,7 +135,7 @@ export function requestOf(draft: FormDraft, masters: Masters): MigrationRequest 
     case 'rebalance':
       return rebalanceRequest(draft, masters);
     case 'drain': {
-      const source = sourceOf(draft, masters);
+      const source = selectedSource(draft, masters);
       const { includeEmpty } = draft;
       return source ? { kind: 'drain', from: source.id, includeEmpty } : t('No master has slots.');
     }
@@ -139,47 +146,49 @@ export function requestOf(draft: FormDraft, masters: Masters): MigrationRequest 
 }
 
 /** Takes plain digits, and the thousands separator that the page itself prints. If that is a space, any kind will do. */
-function readCount(typed: string): number | undefined {
-  const digits = typed.replace(/\D/g, '');
+function parseCount(input: string): number | undefined {
+  const digits = input.replace(/\D/g, '');
   if (!/^\d{1,5}$/.test(digits)) return undefined;
   const count = Number(digits);
-  const printed = number(count).normalize('NFKC');
-  return [digits, printed].includes(typed.normalize('NFKC')) ? count : undefined;
+  const printed = formatNumber(count).normalize('NFKC');
+  return [digits, printed].includes(input.normalize('NFKC')) ? count : undefined;
 }
 
 function reshardRequest(draft: FormDraft, target: MasterSlots, masters: Masters): MigrationRequest | string {
-  const givers = masters.filter((m) => m !== target && !isEmpty(m) && !draft.spared.includes(m.id));
-  if (givers.length === 0) return t('Choose at least one master to take slots from.');
-  const request = { kind: 'reshard', from: givers.map((m) => m.id), to: target.id } as const;
+  const sources = masters.filter((m) => m !== target && !hasNoSlots(m) && !draft.spared.includes(m.id));
+  if (sources.length === 0) return t('Choose at least one master to take slots from.');
+  const request = { kind: 'reshard', from: sources.map((m) => m.id), to: target.id } as const;
   if (draft.by === 'count') {
-    const count = readCount(countOf(draft, target, masters).trim());
+    const count = parseCount(slotCountOf(draft, target, masters).trim());
     if (count === undefined) return t('Enter a number of slots, such as 1000.');
     return { ...request, slots: { count } };
   }
-  const ranges = parseRanges(draft.ranges);
+  const ranges = parseSlotRanges(draft.ranges);
   return ranges ? { ...request, slots: { ranges } } : t('Enter slots, such as 0-99, 7000.');
 }
 
 function rebalanceRequest(draft: FormDraft, masters: Masters): MigrationRequest | string {
-  const read = (typed: string) =>
-    /^\d+([.,]\d+)?$/.test(typed) ? Number(typed.replace(',', '.')) : Number.NaN;
-  const weights = Object.fromEntries(masters.map(({ id }) => [id, read(weightOf(draft, id).trim())]));
-  const thresholdPercent = read(thresholdOf(draft).trim());
+  const parseDecimal = (input: string) =>
+    /^\d+([.,]\d+)?$/.test(input) ? Number(input.replace(',', '.')) : Number.NaN;
+  const weights = Object.fromEntries(masters.map(({ id }) => [id, parseDecimal(weightOf(draft, id).trim())]));
+  const thresholdPercent = parseDecimal(thresholdOf(draft).trim());
   return { kind: 'rebalance', weights, thresholdPercent, includeEmpty: draft.includeEmpty };
 }
 
-let last: { readonly snapshot: TopologySnapshot; readonly key: string; readonly plan: MovePlan } | undefined;
+let cachedPlan:
+  | { readonly snapshot: TopologySnapshot; readonly key: string; readonly plan: MovePlan }
+  | undefined;
 
 /** The plan for the open form, used by the form and the diagram; a sentence if the form is incomplete. */
-export function openPlan({ snapshot }: Pick<Scene, 'snapshot'>): MovePlan | string | undefined {
-  const draft = openDraft();
+export function currentPlan({ snapshot }: Pick<PageScene, 'snapshot'>): MovePlan | string | undefined {
+  const draft = currentDraft();
   if (!draft) return undefined;
-  const request = requestOf(draft, slotsByMaster(snapshot));
+  const request = migrationRequestOf(draft, slotsByMaster(snapshot));
   if (typeof request === 'string') return request;
   // NaN stands for a number that could not be parsed; JSON would turn it into null.
   const key = JSON.stringify(request, (_, value) => (Number.isNaN(value) ? 'NaN' : value));
-  if (last?.snapshot !== snapshot || last.key !== key) {
-    last = { snapshot, key, plan: planMoves(snapshot, request) };
+  if (cachedPlan?.snapshot !== snapshot || cachedPlan.key !== key) {
+    cachedPlan = { snapshot, key, plan: planMoves(snapshot, request) };
   }
-  return last.plan;
+  return cachedPlan.plan;
 }

@@ -1,7 +1,11 @@
 import { formatBytes } from '../../src/core/model/format';
-import type { MigrationEstimate, Move, MoveMethod } from '../../src/core/model/slots/migration-progress';
+import type {
+  MigrationEstimate,
+  MigrationMethod,
+  SlotMove,
+} from '../../src/core/model/slots/migration-progress';
 import type { CallResult } from '../../src/protocol';
-import { localize, number, t } from '../l10n';
+import { formatNumber, localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { PageActions } from '../state/scene';
 import { textButton } from '../widgets/controls';
@@ -10,41 +14,41 @@ import type { FormDraft } from './draft';
 import { radioGroup } from './fields';
 
 /** Typing changes the plan with every keystroke, so the estimate is only requested after a pause, ms. */
-const PAUSE_MS = 350;
+const ESTIMATE_DELAY_MS = 350;
 
-export type Estimate =
+export type EstimateState =
   | { readonly kind: 'asking' }
   | { readonly kind: 'known'; readonly value: MigrationEstimate }
   | { readonly kind: 'failed'; readonly message: string };
 
-let asked = '';
-let estimate: Estimate = { kind: 'asking' };
+let requestedKey = '';
+let estimate: EstimateState = { kind: 'asking' };
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /** The estimate for these moves as far as it is known; requests a new one if the moves changed or the form is new. */
 export function estimateOf(
-  moves: readonly Move[],
+  moves: readonly SlotMove[],
   { serial }: FormDraft,
   { ask, redraw }: PageActions,
-): Estimate {
+): EstimateState {
   const key = JSON.stringify([serial, moves]);
-  if (key !== asked) {
-    asked = key;
+  if (key !== requestedKey) {
+    requestedKey = key;
     estimate = { kind: 'asking' };
     clearTimeout(timer);
     timer = setTimeout(() => {
       ask({ name: 'estimateMigration', moves }).then((result) => {
         // The moves have changed meanwhile.
-        if (asked !== key) return;
-        estimate = read(result);
+        if (requestedKey !== key) return;
+        estimate = toEstimateState(result);
         redraw();
       });
-    }, PAUSE_MS);
+    }, ESTIMATE_DELAY_MS);
   }
   return estimate;
 }
 
-function read(result: CallResult): Estimate {
+function toEstimateState(result: CallResult): EstimateState {
   if (!result.ok) return { kind: 'failed', message: result.message };
   const { value } = result;
   return isEstimate(value)
@@ -52,9 +56,9 @@ function read(result: CallResult): Estimate {
     : { kind: 'failed', message: t('The reply could not be read.') };
 }
 
-function isEstimate(v: unknown): v is MigrationEstimate {
-  if (typeof v !== 'object' || v === null) return false;
-  const { keys, bytes, method, why } = v as Partial<Record<keyof MigrationEstimate, unknown>>;
+function isEstimate(value: unknown): value is MigrationEstimate {
+  if (typeof value !== 'object' || value === null) return false;
+  const { keys, bytes, method, why } = value as Partial<Record<keyof MigrationEstimate, unknown>>;
   return (
     [keys, bytes].every(Number.isFinite) &&
     (method === 'atomic' || method === 'keyByKey') &&
@@ -62,17 +66,17 @@ function isEstimate(v: unknown): v is MigrationEstimate {
   );
 }
 
-export function methodWord(method: MoveMethod): string {
+export function methodLabel(method: MigrationMethod): string {
   return method === 'atomic' ? t('atomic') : t('key by key');
 }
 
 /** Keys, bytes and method with its reason; also the alternative method if there is a choice. */
-export function estimateLines(estimate: Estimate, draft: FormDraft, redraw: () => void): Child {
+export function estimateLines(estimate: EstimateState, draft: FormDraft, redraw: () => void): Child {
   switch (estimate.kind) {
     case 'asking':
-      return sum(el('b', { key: 'counting' }, t('Counting keys…')));
+      return estimateBox(el('b', { key: 'counting' }, t('Counting keys…')));
     case 'failed':
-      return sum(
+      return estimateBox(
         el(
           'p',
           { key: 'failed' },
@@ -80,7 +84,7 @@ export function estimateLines(estimate: Estimate, draft: FormDraft, redraw: () =
           t('Keys could not be counted: {0}', estimate.message),
         ),
         textButton(t('Try Again'), () => {
-          asked = '';
+          requestedKey = '';
           redraw();
         }),
       );
@@ -88,8 +92,8 @@ export function estimateLines(estimate: Estimate, draft: FormDraft, redraw: () =
       break;
   }
   const { keys, bytes, method, why } = estimate.value;
-  const size = keys === 1 ? t('1 key') : t('{0} keys', number(keys));
-  return sum(
+  const size = keys === 1 ? t('1 key') : t('{0} keys', formatNumber(keys));
+  return estimateBox(
     el('b', { key: 'size' }, size),
     el('p', { key: 'why', class: 'dim' }, `${formatBytes(bytes)} · ${localize(why)}`),
     // Every server can move single keys, so there is only a choice if whole slots can be moved too.
@@ -112,5 +116,5 @@ export function estimateLines(estimate: Estimate, draft: FormDraft, redraw: () =
   );
 }
 
-const sum = (...children: Child[]): VNode =>
+const estimateBox = (...children: Child[]): VNode =>
   el('div', { class: 'sum', role: 'status', key: 'estimate' }, ...children);

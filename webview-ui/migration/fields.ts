@@ -1,5 +1,5 @@
 import { countSlots } from '../../src/core/model/slot-ranges';
-import { number, t } from '../l10n';
+import { formatNumber, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { Masters } from './draft';
 
@@ -7,23 +7,23 @@ import type { Masters } from './draft';
 // control.
 
 /** A label with its control below. */
-export const field = (id: string, label: string, control: VNode, ...more: Child[]): VNode =>
-  el('div', { class: 'field', key: id }, el('label', { for: id }, label), control, ...more);
+export const labeledField = (id: string, label: string, control: VNode, ...children: Child[]): VNode =>
+  el('div', { class: 'field', key: id }, el('label', { for: id }, label), control, ...children);
 
 /** Several controls with a common label. */
-export const group = (key: string, label: string, ...controls: Child[]): VNode =>
+export const fieldGroup = (key: string, label: string, ...controls: Child[]): VNode =>
   el('fieldset', { class: 'field', key }, el('legend', {}, label), ...controls);
 
-interface Typed {
+interface TextFieldOptions {
   readonly id: string;
   readonly label: string;
   /** The initial value; from then on the control keeps its own. */
   readonly value: string;
   readonly placeholder?: string;
-  readonly input: (value: string) => void;
+  readonly onInput: (value: string) => void;
 }
 
-export const textField = ({ id, label, value, placeholder, input }: Typed): VNode =>
+export const textField = ({ id, label, value, placeholder, onInput }: TextFieldOptions): VNode =>
   el('vscode-text-field', {
     id,
     key: id,
@@ -31,15 +31,15 @@ export const textField = ({ id, label, value, placeholder, input }: Typed): VNod
     placeholder,
     'aria-label': label,
     spellcheck: 'false',
-    on: { input: (event: Event) => input((event.target as HTMLInputElement).value) },
+    on: { input: (event: Event) => onInput((event.target as HTMLInputElement).value) },
   });
 
 export const masterSelect = (
   id: string,
   label: string,
   masters: Masters,
-  chosen: string | undefined,
-  change: (id: string) => void,
+  selectedValue: string | undefined,
+  onChange: (id: string) => void,
 ): VNode =>
   el(
     'vscode-dropdown',
@@ -47,15 +47,15 @@ export const masterSelect = (
       id,
       key: id,
       'aria-label': label,
-      on: { change: (event: Event) => change((event.target as HTMLSelectElement).value) },
+      on: { change: (event: Event) => onChange((event.target as HTMLSelectElement).value) },
     },
     ...masters.map((m) =>
       el(
         'vscode-option',
-        { key: m.id, value: m.id, selected: m.id === chosen },
+        { key: m.id, value: m.id, selected: m.id === selectedValue },
         m.slots.length === 0
           ? t('{0} (no slots)', m.name)
-          : t('{0} ({1} slots)', m.name, number(countSlots(m.slots))),
+          : t('{0} ({1} slots)', m.name, formatNumber(countSlots(m.slots))),
       ),
     ),
   );
@@ -64,7 +64,7 @@ export const checkbox = (
   id: string,
   label: string,
   checked: boolean,
-  change: (checked: boolean) => void,
+  onChange: (checked: boolean) => void,
 ): VNode =>
   el(
     'vscode-checkbox',
@@ -72,7 +72,7 @@ export const checkbox = (
       id,
       key: id,
       checked,
-      on: { change: (event: Event) => change((event.target as HTMLInputElement).checked) },
+      on: { change: (event: Event) => onChange((event.target as HTMLInputElement).checked) },
     },
     label,
   );
@@ -81,24 +81,24 @@ export const radioGroup = <Value extends string>(
   id: string,
   label: string,
   options: readonly (readonly [value: Value, label: Child])[],
-  chosen: Value,
-  change: (value: Value) => void,
+  selectedValue: Value,
+  onChange: (value: Value) => void,
 ): VNode =>
   el(
     'div',
     { id, key: id, class: 'radios', role: 'radiogroup', 'aria-label': label },
-    ...options.map(([value, words]) =>
+    ...options.map(([value, optionLabel]) =>
       el(
         'label',
         { key: value },
         el('input', {
           type: 'radio',
           name: id,
-          on: { change: () => change(value) },
+          on: { change: () => onChange(value) },
           // The attribute has no effect once the user has clicked.
-          after: (input) => void Object.assign(input, { checked: value === chosen }),
+          after: (input) => void Object.assign(input, { checked: value === selectedValue }),
         }),
-        words,
+        optionLabel,
       ),
     ),
   );

@@ -2,55 +2,55 @@ import { keySlot } from '../../src/core/model/slots/key-slot';
 import { joinNames, t } from '../l10n';
 import { type Child, el } from '../rendering/elements';
 import {
-  countOf,
   type FormDraft,
-  isEmpty,
+  findSlotOwner,
+  hasNoSlots,
   type Masters,
-  ownerOf,
+  selectedSource,
   selectedTarget,
-  sourceOf,
+  slotCountOf,
   thresholdOf,
   weightOf,
 } from './draft';
-import { checkbox, field, group, masterSelect, radioGroup, textField } from './fields';
+import { checkbox, fieldGroup, labeledField, masterSelect, radioGroup, textField } from './fields';
 
 /** The controls of a form. `changed` is called after each change of the draft. */
-export function formFields(draft: FormDraft, masters: Masters, changed: () => void): readonly Child[] {
+export function formFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
   switch (draft.form) {
     case 'reshard':
-      return reshardFields(draft, masters, changed);
+      return reshardFields(draft, masters, onChange);
     case 'rebalance':
-      return rebalanceFields(draft, masters, changed);
+      return rebalanceFields(draft, masters, onChange);
     case 'drain':
-      return drainFields(draft, masters, changed);
+      return drainFields(draft, masters, onChange);
     case 'moveSlot':
-      return keyFields(draft, masters, changed);
+      return keyFields(draft, masters, onChange);
   }
 }
 
 /** The target, the sources, and how many slots or which ones. */
-function reshardFields(draft: FormDraft, masters: Masters, changed: () => void): readonly Child[] {
+function reshardFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
   const target = selectedTarget(draft, masters);
-  const givers = masters.filter((m) => m !== target && !isEmpty(m));
+  const sources = masters.filter((m) => m !== target && !hasNoSlots(m));
   return [
-    toField(draft, masters, changed),
-    group(
+    targetField(draft, masters, onChange),
+    fieldGroup(
       'move-from',
       t('From'),
-      ...givers.map((m) =>
+      ...sources.map((m) =>
         checkbox(`from-${m.name}`, m.name, !draft.spared.includes(m.id), (checked) => {
           const others = draft.spared.filter((id) => id !== m.id);
           draft.spared = checked ? others : [...others, m.id];
-          changed();
+          onChange();
         }),
       ),
     ),
-    group('move-what', t('Slots'), ...amountFields(draft, masters, changed)),
+    fieldGroup('move-what', t('Slots'), ...amountFields(draft, masters, onChange)),
   ];
 }
 
-function amountFields(draft: FormDraft, masters: Masters, changed: () => void): readonly Child[] {
-  const by = radioGroup(
+function amountFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
+  const modeRadios = radioGroup(
     'move-by',
     t('Slots'),
     [
@@ -58,118 +58,123 @@ function amountFields(draft: FormDraft, masters: Masters, changed: () => void): 
       ['ranges', t('specific slots')],
     ],
     draft.by,
-    (which) => {
-      draft.by = which;
-      changed();
+    (mode) => {
+      draft.by = mode;
+      onChange();
     },
   );
-  const count = textField({
+  const countField = textField({
     id: 'move-count',
     label: t('Number of slots'),
-    value: countOf(draft, selectedTarget(draft, masters), masters),
-    input: (value) => {
+    value: slotCountOf(draft, selectedTarget(draft, masters), masters),
+    onInput: (value) => {
       draft.count = value;
-      changed();
+      onChange();
     },
   });
-  const ranges = textField({
+  const rangesField = textField({
     id: 'move-ranges',
     label: t('Slots and ranges of slots'),
     value: draft.ranges,
     placeholder: '0-99, 7000',
-    input: (value) => {
+    onInput: (value) => {
       draft.ranges = value;
-      changed();
+      onChange();
     },
   });
-  return [by, draft.by === 'count' ? count : ranges];
+  return [modeRadios, draft.by === 'count' ? countField : rangesField];
 }
 
 /** A weight for each master, and the tolerance. */
-function rebalanceFields(draft: FormDraft, masters: Masters, changed: () => void): readonly Child[] {
+function rebalanceFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
   return [
-    group(
+    fieldGroup(
       'move-weights',
       t('Weights'),
       ...masters.map((m) => {
         const id = `weight-${m.name}`;
-        const input = (value: string) => {
+        const onInput = (value: string) => {
           draft.weights[m.id] = value;
-          changed();
+          onChange();
         };
-        const control = textField({ id, label: m.name, value: weightOf(draft, m.id), input });
+        const control = textField({ id, label: m.name, value: weightOf(draft, m.id), onInput });
         return el('div', { class: 'weight', key: id }, el('label', { for: id }, m.name), control);
       }),
     ),
-    field(
+    labeledField(
       'move-threshold',
       t('Tolerance (%)'),
       textField({
         id: 'move-threshold',
         label: t('Tolerance (%)'),
         value: thresholdOf(draft),
-        input: (value) => {
+        onInput: (value) => {
           draft.threshold = value;
-          changed();
+          onChange();
         },
       }),
     ),
-    emptyField(draft, masters, changed),
+    includeEmptyField(draft, masters, onChange),
   ];
 }
 
-function drainFields(draft: FormDraft, masters: Masters, changed: () => void): readonly Child[] {
-  const source = sourceOf(draft, masters);
+function drainFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
+  const source = selectedSource(draft, masters);
   const label = t('Master to drain');
-  const choose = (id: string) => {
+  const onSelect = (id: string) => {
     draft.source = id;
-    changed();
+    onChange();
   };
   const others = masters.filter((m) => m !== source);
   return [
-    field('move-source', label, masterSelect('move-source', label, masters, source?.id, choose)),
-    emptyField(draft, others, changed),
+    labeledField('move-source', label, masterSelect('move-source', label, masters, source?.id, onSelect)),
+    includeEmptyField(draft, others, onChange),
   ];
 }
 
 /** The key and the target. */
-function keyFields(draft: FormDraft, masters: Masters, changed: () => void): readonly Child[] {
+function keyFields(draft: FormDraft, masters: Masters, onChange: () => void): readonly Child[] {
   const slot = draft.key === '' ? undefined : keySlot(draft.key);
-  const owner = slot === undefined ? undefined : ownerOf(slot, masters);
+  const owner = slot === undefined ? undefined : findSlotOwner(slot, masters);
   const control = textField({
     id: 'move-key',
     label: t('Key'),
     value: draft.key,
     placeholder: '{user:42}.cart',
-    input: (value) => {
+    onInput: (value) => {
       draft.key = value;
-      changed();
+      onChange();
     },
   });
-  const found = slot !== undefined && t('slot {0}, owner: {1}', slot, owner?.name ?? t('unassigned'));
+  const slotHint = slot !== undefined && t('slot {0}, owner: {1}', slot, owner?.name ?? t('unassigned'));
   return [
-    field('move-key', t('Key'), control, found && el('span', { class: 'hint', key: 'found' }, found)),
-    toField(draft, masters, changed),
+    labeledField(
+      'move-key',
+      t('Key'),
+      control,
+      slotHint && el('span', { class: 'hint', key: 'found' }, slotHint),
+    ),
+    targetField(draft, masters, onChange),
   ];
 }
 
 /** The target. */
-function toField(draft: FormDraft, masters: Masters, changed: () => void): Child {
-  const choose = (id: string) => {
+function targetField(draft: FormDraft, masters: Masters, onChange: () => void): Child {
+  const onSelect = (id: string) => {
     draft.target = id;
-    changed();
+    onChange();
   };
   const target = selectedTarget(draft, masters)?.id;
-  return field('move-to', t('To'), masterSelect('move-to', t('To'), masters, target, choose));
+  return labeledField('move-to', t('To'), masterSelect('move-to', t('To'), masters, target, onSelect));
 }
 
 /** Whether masters without slots receive some; omitted if there are none. */
-function emptyField(draft: FormDraft, masters: Masters, changed: () => void): Child {
-  const empty = masters.filter(isEmpty).map((m) => m.name);
-  if (empty.length === 0) return undefined;
-  const label = t('Also give slots to masters without slots: {0}', joinNames(empty));
+function includeEmptyField(draft: FormDraft, masters: Masters, onChange: () => void): Child {
+  const emptyMasterNames = masters.filter(hasNoSlots).map((m) => m.name);
+  if (emptyMasterNames.length === 0) return undefined;
+  const label = t('Also give slots to masters without slots: {0}', joinNames(emptyMasterNames));
   return checkbox('move-empty', label, draft.includeEmpty, (checked) => {
     draft.includeEmpty = checked;
-    changed();
+    onChange();
   });
 }

@@ -1,19 +1,19 @@
-import { nameWithin } from '../../src/core/model/node-names';
+import { shortNodeName } from '../../src/core/model/node-names';
 import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
-import type { Move } from '../../src/core/model/slots/migration-progress';
+import type { SlotMove } from '../../src/core/model/slots/migration-progress';
 import type { MoveForm } from '../../src/protocol';
 import { slotsByMaster } from '../../src/topologies/slots/plans/moves';
-import { localize, number, t } from '../l10n';
+import { formatNumber, localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { heading, iconButton, textButton } from '../widgets/controls';
 import { statusIcon } from '../widgets/marks';
-import { closeForm, type FormDraft, type Masters, openPlan } from './draft';
+import { closeForm, currentPlan, type FormDraft, type Masters } from './draft';
 import { estimateLines, estimateOf } from './estimate';
 import { formFields } from './form-fields';
-import { start } from './progress';
+import { startMigration } from './progress';
 
-function title(form: MoveForm): string {
+function formTitle(form: MoveForm): string {
   switch (form) {
     case 'reshard':
       return t('Move slots to one master');
@@ -27,13 +27,13 @@ function title(form: MoveForm): string {
 }
 
 /** The form and the resulting plan; the diagram beside it previews where the slots will be. */
-export function form(draft: FormDraft, scene: Scene): VNode {
+export function migrationForm(draft: FormDraft, scene: PageScene): VNode {
   const masters = slotsByMaster(scene.snapshot).map((master) => ({
     ...master,
-    name: nameWithin(master, scene.snapshot),
+    name: shortNodeName(master, scene.snapshot),
   }));
-  const { redraw } = scene.act;
-  const changed = () => {
+  const { redraw } = scene.pageActions;
+  const onChange = () => {
     draft.refused = undefined;
     redraw();
   };
@@ -44,49 +44,49 @@ export function form(draft: FormDraft, scene: Scene): VNode {
       key: `form ${draft.serial}`,
       'aria-labelledby': 'migration-title',
       on: { keydown: (event: KeyboardEvent) => event.key === 'Escape' && closeForm(redraw) },
-      after: (section) => enter(section, draft),
+      after: (section) => focusNewForm(section, draft),
     },
     heading(
       'migration-title',
-      title(draft.form),
+      formTitle(draft.form),
       undefined,
       iconButton('close', t('Close'), () => closeForm(redraw), { kind: 'small' }),
     ),
-    el('div', { class: 'form', key: 'fields' }, ...formFields(draft, masters, changed)),
-    ...plan(draft, masters, scene),
+    el('div', { class: 'form', key: 'fields' }, ...formFields(draft, masters, onChange)),
+    ...planSection(draft, masters, scene),
   );
 }
 
-let entered = 0;
+let focusedSerial = 0;
 
 /**
  * Moves the focus to a form that was just opened. Waits for the next frame, because the form is not in the document
  * yet.
  */
-function enter(section: Element, { serial }: FormDraft): void {
-  if (entered === serial) return;
-  entered = serial;
+function focusNewForm(section: Element, { serial }: FormDraft): void {
+  if (focusedSerial === serial) return;
+  focusedSerial = serial;
   requestAnimationFrame(() => {
     section.scrollIntoView({ block: 'nearest' });
     section.querySelector<HTMLElement>('vscode-dropdown, vscode-text-field')?.focus({ preventScroll: true });
   });
 }
 
-function plan(draft: FormDraft, masters: Masters, scene: Scene): readonly Child[] {
-  const planned = openPlan(scene);
+function planSection(draft: FormDraft, masters: Masters, scene: PageScene): readonly Child[] {
+  const planned = currentPlan(scene);
   if (planned === undefined || typeof planned === 'string')
-    return [sentence('pending', planned ?? ''), buttons(draft, [], scene)];
+    return [statusLine('pending', planned ?? ''), formButtons(draft, [], scene)];
   if (planned.kind !== 'move')
     return [
-      sentence(planned.kind === 'nothing' ? 'ok' : 'warning', localize(planned.why)),
-      buttons(draft, [], scene),
+      statusLine(planned.kind === 'nothing' ? 'ok' : 'warning', localize(planned.why)),
+      formButtons(draft, [], scene),
     ];
-  const { redraw } = scene.act;
-  const emptied = planned.shares.filter(({ before, after }) => before > 0 && after === 0);
+  const { redraw } = scene.pageActions;
+  const drainedMasters = planned.shares.filter(({ before, after }) => before > 0 && after === 0);
   return [
-    estimateLines(estimateOf(planned.moves, draft, scene.act), draft, redraw),
+    estimateLines(estimateOf(planned.moves, draft, scene.pageActions), draft, redraw),
     // Servers do this to a master that loses its last slot (`cluster-allow-replica-migration`).
-    ...emptied.map(({ id, name }) =>
+    ...drainedMasters.map(({ id, name }) =>
       el(
         'p',
         { key: `emptied ${id}` },
@@ -98,17 +98,17 @@ function plan(draft: FormDraft, masters: Masters, scene: Scene): readonly Child[
       ),
     ),
     moveList(planned.moves, masters),
-    buttons(draft, planned.moves, scene),
+    formButtons(draft, planned.moves, scene),
   ];
 }
 
-const sentence = (level: 'ok' | 'warning' | 'pending', words: string): VNode =>
-  el('p', { class: 'verdict', role: 'status', key: 'verdict' }, statusIcon(level), words);
+const statusLine = (level: 'ok' | 'warning' | 'pending', message: string): VNode =>
+  el('p', { class: 'verdict', role: 'status', key: 'verdict' }, statusIcon(level), message);
 
 const MAX_RANGES = 12;
 
 /** Which slots move from where to where. */
-function moveList(moves: readonly Move[], masters: Masters): VNode {
+function moveList(moves: readonly SlotMove[], masters: Masters): VNode {
   const nameOf = (id: string) => masters.find((m) => m.id === id)?.name ?? id;
   return el(
     'details',
@@ -121,7 +121,7 @@ function moveList(moves: readonly Move[], masters: Masters): VNode {
         el(
           'li',
           { key: `${from} ${to}` },
-          t('{0} → {1}: {2} slots', nameOf(from), nameOf(to), number(countSlots(slots))),
+          t('{0} → {1}: {2} slots', nameOf(from), nameOf(to), formatNumber(countSlots(slots))),
           el('span', { class: 'dim' }, ` ${formatSlots(slots, MAX_RANGES)}`),
         ),
       ),
@@ -129,19 +129,19 @@ function moveList(moves: readonly Move[], masters: Masters): VNode {
   );
 }
 
-function buttons(draft: FormDraft, moves: readonly Move[], { act }: Scene): VNode {
+function formButtons(draft: FormDraft, moves: readonly SlotMove[], { pageActions }: PageScene): VNode {
   const count = moves.reduce((sum, { slots }) => sum + countSlots(slots), 0);
   const label =
-    count === 0 ? t('Move Slots') : count === 1 ? t('Move 1 Slot') : t('Move {0} Slots', number(count));
+    count === 0 ? t('Move Slots') : count === 1 ? t('Move 1 Slot') : t('Move {0} Slots', formatNumber(count));
   return el(
     'div',
     { class: 'strip', key: 'buttons' },
-    textButton(label, () => start(draft, moves, act), {
+    textButton(label, () => startMigration(draft, moves, pageActions), {
       key: 'start',
       kind: 'primary',
       disabled: count === 0 || draft.starting,
     }),
-    textButton(t('Cancel'), () => closeForm(act.redraw), { key: 'cancel' }),
+    textButton(t('Cancel'), () => closeForm(pageActions.redraw), { key: 'cancel' }),
     draft.refused !== undefined &&
       el('p', { class: 'failed', role: 'alert', key: 'refused' }, statusIcon('error'), draft.refused),
   );

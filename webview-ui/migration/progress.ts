@@ -1,56 +1,62 @@
-import { formatSlots, rangesOf } from '../../src/core/model/slot-ranges';
-import type { MigrationProgress, Move } from '../../src/core/model/slots/migration-progress';
+import { formatSlots, toSlotRanges } from '../../src/core/model/slot-ranges';
+import type { MigrationProgress, SlotMove } from '../../src/core/model/slots/migration-progress';
 import { isReadOnly } from '../../src/core/model/sources';
 import type { MigrationAction, MigrationStatus } from '../../src/protocol';
-import { cell, type Header, told } from '../header/parts';
-import { duration, localize, number, t } from '../l10n';
+import { figureCell, type HeaderContent, textCells } from '../header/parts';
+import { formatNumber, localize, localizeDuration, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { PageActions, Scene } from '../state/scene';
+import type { PageActions, PageScene } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 import { closeForm, type FormDraft } from './draft';
-import { methodWord } from './estimate';
-import { type Openness, openSlotsState, tangled } from './open-slots';
+import { methodLabel } from './estimate';
+import { hasOpenSlotsError, type OpenSlotsState, openSlotsState } from './open-slots';
 
-let refusal: string | undefined;
+let actionError: string | undefined;
 
 /** Sends an action on the migration. Its effect shows in the migration's progress. */
-function order(action: MigrationAction, { ask, redraw }: PageActions): void {
-  refusal = undefined;
+function sendMigrationAction(action: MigrationAction, { ask, redraw }: PageActions): void {
+  actionError = undefined;
   ask({ name: 'migration', action }).then((result) => {
-    if (!result.ok) refusal = result.message;
+    if (!result.ok) actionError = result.message;
     redraw();
   });
 }
 
 /** The header while this window moves slots, or if slots were left half moved; undefined otherwise. */
-export function migrationHeader(open: readonly number[], scene: Scene): Header | undefined {
+export function migrationHeader(openSlots: readonly number[], scene: PageScene): HeaderContent | undefined {
   const { snapshot, migration, asOf, findings } = scene;
   if (snapshot.shape !== 'cluster' || isReadOnly(snapshot)) return undefined;
   const { progress } = migration;
-  const begins = isBeginning(migration);
-  const openness = openSlotsState(snapshot.id, open, progress !== undefined || begins, asOf);
-  if (progress) return running(progress, scene);
-  if (begins) return { tone: 'busy', says: t('Moving slots'), cells: told([t('State'), t('Preparing…')]) };
-  if (openness === 'none' || tangled(findings)) return undefined;
-  return leftOpen(open, openness, scene);
+  const isStarting = isMigrationStarting(migration);
+  const slotsState = openSlotsState(snapshot.id, openSlots, progress !== undefined || isStarting, asOf);
+  if (progress) return runningMigrationHeader(progress, scene);
+  if (isStarting)
+    return { tone: 'busy', sentence: t('Moving slots'), cells: textCells([t('State'), t('Preparing…')]) };
+  if (slotsState === 'none' || hasOpenSlotsError(findings)) return undefined;
+  return openSlotsHeader(openSlots, slotsState, scene);
 }
 
-function running(progress: MigrationProgress, { act }: Scene): Header {
+function runningMigrationHeader(progress: MigrationProgress, { pageActions }: PageScene): HeaderContent {
   const { state, method, slotsDone, slotsTotal, keysDone, keysTotal, keysPerSecond, remainingMs } = progress;
-  const brake = (label: string, action: MigrationAction, disabled = false) =>
-    textButton(label, () => order(action, act), { key: action, kind: 'small', disabled });
+  const controlButton = (label: string, action: MigrationAction, disabled = false) =>
+    textButton(label, () => sendMigrationAction(action, pageActions), {
+      key: action,
+      kind: 'small',
+      disabled,
+    });
   const share = slotsTotal === 0 ? 0 : slotsDone / slotsTotal;
   return {
     tone: 'busy',
-    says: slotsTotal === 1 ? t('Moving 1 slot') : t('Moving {0} slots', number(slotsTotal)),
-    title: `${stateWord(progress)} · ${methodWord(method)}`,
+    sentence: slotsTotal === 1 ? t('Moving 1 slot') : t('Moving {0} slots', formatNumber(slotsTotal)),
+    title: `${migrationStateLabel(progress)} · ${methodLabel(method)}`,
     aside: [
-      refusal !== undefined && el('span', { key: 'refused', class: 'failed', role: 'alert' }, refusal),
+      actionError !== undefined &&
+        el('span', { key: 'refused', class: 'failed', role: 'alert' }, actionError),
       state === 'paused'
-        ? brake(t('Continue'), 'continue')
-        : brake(t('Pause'), 'pause', state === 'cancelling'),
-      brake(t('Cancel'), 'cancel', state === 'cancelling'),
+        ? controlButton(t('Continue'), 'continue')
+        : controlButton(t('Pause'), 'pause', state === 'cancelling'),
+      controlButton(t('Cancel'), 'cancel', state === 'cancelling'),
     ],
     cells: el(
       'dl',
@@ -62,8 +68,8 @@ function running(progress: MigrationProgress, { act }: Scene): Header {
         el(
           'dd',
           {},
-          number(slotsDone),
-          el('small', {}, `/ ${number(slotsTotal)}`),
+          formatNumber(slotsDone),
+          el('small', {}, `/ ${formatNumber(slotsTotal)}`),
           el(
             'span',
             {
@@ -78,16 +84,18 @@ function running(progress: MigrationProgress, { act }: Scene): Header {
           ),
         ),
       ),
-      cell(t('Keys'), number(keysDone), `/ ${number(keysTotal)}`),
+      figureCell(t('Keys'), formatNumber(keysDone), `/ ${formatNumber(keysTotal)}`),
       state === 'running'
-        ? cell(t('Speed'), t('{0} keys/s', number(Math.round(keysPerSecond))))
-        : cell(t('State'), stateWord(progress)),
-      state === 'running' && remainingMs !== undefined && cell(t('Time left'), duration(remainingMs)),
+        ? figureCell(t('Speed'), t('{0} keys/s', formatNumber(Math.round(keysPerSecond))))
+        : figureCell(t('State'), migrationStateLabel(progress)),
+      state === 'running' &&
+        remainingMs !== undefined &&
+        figureCell(t('Time left'), localizeDuration(remainingMs)),
     ),
   };
 }
 
-function stateWord({ state, current }: MigrationProgress): string {
+function migrationStateLabel({ state, current }: MigrationProgress): string {
   switch (state) {
     case 'running':
       return t('in progress');
@@ -102,12 +110,12 @@ function stateWord({ state, current }: MigrationProgress): string {
 const MAX_MOVES = 6;
 
 /** The moves in progress and what the user should know about them, for the activity. */
-export function runningMigration({ migration, snapshot }: Scene): Child {
+export function runningMigrationItem({ migration, snapshot }: PageScene): Child {
   const { progress } = migration;
   if (!progress) return undefined;
   const nameOf = (id: string) => snapshot.nodes.find((n) => n.id === id)?.name ?? id;
-  const step = (key: string, words: string): VNode =>
-    el('li', { key, class: 'now' }, el('i', { class: 'b' }), el('span', {}, words));
+  const step = (key: string, label: string): VNode =>
+    el('li', { key, class: 'now' }, el('i', { class: 'b' }), el('span', {}, label));
   return el(
     'li',
     { key: 'migration', class: 'entry' },
@@ -130,19 +138,23 @@ export function runningMigration({ migration, snapshot }: Scene): Child {
  * Slots are open although this window runs no migration: says what that means, and offers to finish or undo their
  * moves.
  */
-function leftOpen(open: readonly number[], openness: Openness, { act }: Scene): Header {
-  const way = (label: string, action: MigrationAction) =>
-    textButton(label, () => order(action, act), { key: action, kind: 'second' });
-  const isMoving = openness === 'moving';
+function openSlotsHeader(
+  openSlots: readonly number[],
+  slotsState: OpenSlotsState,
+  { pageActions }: PageScene,
+): HeaderContent {
+  const actionButton = (label: string, action: MigrationAction) =>
+    textButton(label, () => sendMigrationAction(action, pageActions), { key: action, kind: 'second' });
+  const isMoving = slotsState === 'moving';
   return {
     tone: isMoving ? 'busy' : 'warning',
-    says: whatIsOpen(open.length, openness),
-    aside: [way(t('Finish'), 'finish'), way(t('Undo'), 'undo')],
-    cells: told(
-      [t('Slots'), formatSlots(rangesOf(open), 4)],
+    sentence: describeOpenSlots(openSlots.length, slotsState),
+    aside: [actionButton(t('Finish'), 'finish'), actionButton(t('Undo'), 'undo')],
+    cells: textCells(
+      [t('Slots'), formatSlots(toSlotRanges(openSlots), 4)],
       [
         t('What to do'),
-        refusal ??
+        actionError ??
           (isMoving
             ? t('Wait until the migration has finished, unless you are sure that no migration is running.')
             : t(
@@ -153,27 +165,31 @@ function leftOpen(open: readonly number[], openness: Openness, { act }: Scene): 
   };
 }
 
-function whatIsOpen(count: number, openness: Openness): string {
-  if (openness === 'moving') return t('Another client is moving slots ({0} open)', number(count));
+function describeOpenSlots(count: number, slotsState: OpenSlotsState): string {
+  if (slotsState === 'moving') return t('Another client is moving slots ({0} open)', formatNumber(count));
   if (count === 1) {
-    return openness === 'left'
+    return slotsState === 'left'
       ? t('Unfinished migration: 1 slot is open')
       : t('1 slot is open: a migration is running or was interrupted');
   }
-  return openness === 'left'
-    ? t('Unfinished migration: {0} slots are open', number(count))
-    : t('{0} slots are open: a migration is running or was interrupted', number(count));
+  return slotsState === 'left'
+    ? t('Unfinished migration: {0} slots are open', formatNumber(count))
+    : t('{0} slots are open: a migration is running or was interrupted', formatNumber(count));
 }
 
 /**
  * Set from the extension's confirmation that the migration has started until its first status arrives; holds the last
  * outcome known before.
  */
-let begun: { readonly before: MigrationStatus['ended'] } | undefined;
-let latest: MigrationStatus['ended'];
+let pendingStart: { readonly previousEnd: MigrationStatus['ended'] } | undefined;
+let latestEnd: MigrationStatus['ended'];
 
 /** Asks the extension to start the migration. The form stays open until it has started, or shows why it did not. */
-export function start(draft: FormDraft, moves: readonly Move[], { ask, redraw }: PageActions): void {
+export function startMigration(
+  draft: FormDraft,
+  moves: readonly SlotMove[],
+  { ask, redraw }: PageActions,
+): void {
   draft.starting = true;
   draft.refused = undefined;
   redraw();
@@ -181,7 +197,7 @@ export function start(draft: FormDraft, moves: readonly Move[], { ask, redraw }:
   ask({ name: 'startMigration', moves, ...(method && { method }) }).then((result) => {
     draft.starting = false;
     if (result.ok) {
-      begun = { before: latest };
+      pendingStart = { previousEnd: latestEnd };
       closeForm(redraw);
       return;
     }
@@ -191,8 +207,8 @@ export function start(draft: FormDraft, moves: readonly Move[], { ask, redraw }:
 }
 
 /** Whether a migration has started but has not reported any status yet. */
-export function isBeginning({ progress, ended }: MigrationStatus): boolean {
-  latest = ended;
-  if (progress || (ended && ended !== begun?.before)) begun = undefined;
-  return begun !== undefined;
+export function isMigrationStarting({ progress, ended }: MigrationStatus): boolean {
+  latestEnd = ended;
+  if (progress || (ended && ended !== pendingStart?.previousEnd)) pendingStart = undefined;
+  return pendingStart !== undefined;
 }

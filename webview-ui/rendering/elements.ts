@@ -19,42 +19,44 @@ export type Child = VNode | string | undefined | false;
 export type Attribute = string | number | boolean | undefined;
 type Listener = (event: never) => void;
 
-interface Special {
+interface SpecialOptions {
   readonly key?: string;
   readonly css?: Readonly<Record<string, string>>;
   readonly on?: Readonly<Record<string, Listener>>;
   readonly after?: (element: Element) => void;
 }
-type Options = Special & { readonly [attribute: string]: Attribute | Special[keyof Special] };
+type ElementOptions = SpecialOptions & {
+  readonly [attribute: string]: Attribute | SpecialOptions[keyof SpecialOptions];
+};
 
-function describe(svg: boolean, tag: string, options: Options, children: readonly Child[]): VNode {
+function createVNode(svg: boolean, tag: string, options: ElementOptions, children: readonly Child[]): VNode {
   const attributes: Record<string, Attribute> = {};
   for (const name in options) {
-    if (SPECIAL.has(name)) continue;
-    if (!allowed.has(name)) allow(name);
+    if (SPECIAL_OPTION_NAMES.has(name)) continue;
+    if (!allowedAttributes.has(name)) assertAllowedAttribute(name);
     attributes[name] = options[name] as Attribute;
   }
-  const { key, css = NONE, on = NONE, after } = options;
+  const { key, css = EMPTY, on = EMPTY, after } = options;
   return { tag, svg, key, attributes, css, on, after, children };
 }
 
-const SPECIAL = new Set(['key', 'css', 'on', 'after']);
-const NONE = {};
+const SPECIAL_OPTION_NAMES = new Set(['key', 'css', 'on', 'after']);
+const EMPTY = {};
 /** Attribute names that have passed the check: there are few names but thousands of elements. */
-const allowed = new Set<string>();
+const allowedAttributes = new Set<string>();
 
-function allow(name: string): void {
+function assertAllowedAttribute(name: string): void {
   if (/^(on|style$|srcdoc$|href$|src$)/i.test(name)) throw new Error(`attribute not allowed: ${name}`);
-  allowed.add(name);
+  allowedAttributes.add(name);
 }
 
 /** An HTML element. Strings among the children become text nodes; nothing is ever parsed as HTML. */
-export const el = (tag: string, options: Options = {}, ...children: Child[]): VNode =>
-  describe(false, tag, options, children);
+export const el = (tag: string, options: ElementOptions = {}, ...children: Child[]): VNode =>
+  createVNode(false, tag, options, children);
 
 /** An SVG element. */
-export const svg = (tag: string, options: Options = {}, ...children: Child[]): VNode =>
-  describe(true, tag, options, children);
+export const svg = (tag: string, options: ElementOptions = {}, ...children: Child[]): VNode =>
+  createVNode(true, tag, options, children);
 
 /** Text for screen readers only. */
-export const screenReaderOnly = (words: string): VNode => el('span', { class: 'unseen' }, words);
+export const screenReaderOnly = (text: string): VNode => el('span', { class: 'unseen' }, text);

@@ -1,4 +1,4 @@
-let marked = false;
+let isMarked = false;
 performance.mark('script-began');
 
 /**
@@ -7,8 +7,8 @@ performance.mark('script-began');
  * ones after 157 to 215 ms. An empty page takes VS Code 238 to 272 ms and 143 to 175 ms.
  */
 export function onFirstPaint(): void {
-  if (marked) return;
-  marked = true;
+  if (isMarked) return;
+  isMarked = true;
   performance.mark('topology-drawn');
   // The second frame begins after the first has been painted.
   requestAnimationFrame(() => requestAnimationFrame(() => performance.mark('topology-painted')));

@@ -1,20 +1,20 @@
 /** Widths of elements whose content is laid out by code; when one changes, the page is rendered again. */
 const widths = new WeakMap<Element, number>();
-let changed: () => void = () => {};
+let onResize: () => void = () => {};
 
 const observer = new ResizeObserver((entries) => {
-  let any = false;
+  let hasChanged = false;
   for (const { target, contentRect } of entries) {
     const width = Math.floor(contentRect.width);
     if (widths.get(target) === width) continue;
     widths.set(target, width);
-    any = true;
+    hasChanged = true;
   }
-  if (any) changed();
+  if (hasChanged) onResize();
 });
 
-export function onMeasured(render: () => void): void {
-  changed = render;
+export function renderOnResize(render: () => void): void {
+  onResize = render;
   window.addEventListener('resize', render);
 }
 
@@ -32,7 +32,7 @@ const heights = new WeakMap<Element, number | undefined>();
 
 const heightObserver = new ResizeObserver((entries) => {
   for (const { target, contentRect } of entries) heights.set(target, Math.ceil(contentRect.height));
-  changed();
+  onResize();
 });
 
 /** The height of an element, observed from now on; undefined until it has been laid out. */

@@ -2,13 +2,15 @@
  * Caches the last result until an argument changes, compared by identity. patch.ts skips a description that is the same
  * object. The arguments must include everything that the result depends on.
  */
-export function memo<Of extends readonly unknown[], Made>(make: (...of: Of) => Made): (...of: Of) => Made {
-  let last: { readonly of: Of; readonly made: Made } | undefined;
-  return (...of) => {
-    if (!last || last.of.length !== of.length || of.some((part, i) => part !== last?.of[i])) {
-      last = { of, made: make(...of) };
+export function memo<Args extends readonly unknown[], Result>(
+  compute: (...args: Args) => Result,
+): (...args: Args) => Result {
+  let last: { readonly args: Args; readonly result: Result } | undefined;
+  return (...args) => {
+    if (!last || last.args.length !== args.length || args.some((part, i) => part !== last?.args[i])) {
+      last = { args, result: compute(...args) };
     }
-    return last.made;
+    return last.result;
   };
 }
 
@@ -16,17 +18,17 @@ export function memo<Of extends readonly unknown[], Made>(make: (...of: Of) => M
 const MAX_ENTRIES = 4096;
 
 /** Like {@link memo}, with one cached result per key. */
-export function memoEach<Of extends readonly unknown[], Made>(
-  make: (...of: Of) => Made,
-): (key: string, ...of: Of) => Made {
-  const made = new Map<string, (...of: Of) => Made>();
-  return (key, ...of) => {
-    let its = made.get(key);
-    if (!its) {
-      if (made.size >= MAX_ENTRIES) made.clear();
-      its = memo(make);
-      made.set(key, its);
+export function memoEach<Args extends readonly unknown[], Result>(
+  compute: (...args: Args) => Result,
+): (key: string, ...args: Args) => Result {
+  const memosByKey = new Map<string, (...args: Args) => Result>();
+  return (key, ...args) => {
+    let memoized = memosByKey.get(key);
+    if (!memoized) {
+      if (memosByKey.size >= MAX_ENTRIES) memosByKey.clear();
+      memoized = memo(compute);
+      memosByKey.set(key, memoized);
     }
-    return its(...of);
+    return memoized(...args);
   };
 }

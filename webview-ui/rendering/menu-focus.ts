@@ -5,9 +5,10 @@
 export function returnFocusAfterMenus(): void {
   let owner: HTMLElement | null = null;
   addEventListener('contextmenu', ({ target }) => {
-    const on = target as Element;
+    const element = target as Element;
     // The buttons of a node are hidden while it does not have the focus.
-    owner = on.closest('[data-vscode-context]')?.querySelector('[data-node]') ?? on.closest('button');
+    owner =
+      element.closest('[data-vscode-context]')?.querySelector('[data-node]') ?? element.closest('button');
     owner?.focus({ preventScroll: true });
   });
   addEventListener('focus', () => {

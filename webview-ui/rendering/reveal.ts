@@ -1,9 +1,9 @@
 /** The least height that shows a heading together with the first lines beneath it, px. */
-const MIN_VISIBLE = 120;
+const MIN_VISIBLE_HEIGHT = 120;
 
 /** Scrolls to a part of the side panel if it is out of sight, as it is below the diagram in a narrow window. */
 export function reveal(element: Element | null): void {
   if (!element) return;
   const { top } = element.getBoundingClientRect();
-  if (top < 0 || top + MIN_VISIBLE > innerHeight) element.scrollIntoView({ block: 'center' });
+  if (top < 0 || top + MIN_VISIBLE_HEIGHT > innerHeight) element.scrollIntoView({ block: 'center' });
 }

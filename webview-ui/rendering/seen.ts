@@ -1,20 +1,20 @@
 /** Drawings that are scrolled out of view are not updated until they are visible again. */
-const latest = new WeakMap<Element, () => void>();
-const seen = new WeakSet<Element>();
+const latestDraws = new WeakMap<Element, () => void>();
+const visibleElements = new WeakSet<Element>();
 
 const observer = new IntersectionObserver((entries) => {
   for (const { target, isIntersecting } of entries) {
-    if (!isIntersecting) seen.delete(target);
-    else if (!seen.has(target)) {
-      seen.add(target);
-      latest.get(target)?.();
+    if (!isIntersecting) visibleElements.delete(target);
+    else if (!visibleElements.has(target)) {
+      visibleElements.add(target);
+      latestDraws.get(target)?.();
     }
   }
 });
 
 /** Draws an element now if it is visible, or else as soon as it is. Only the latest request for an element is kept. */
-export function drawWhenSeen(element: Element, draw: () => void): void {
-  if (!latest.has(element)) observer.observe(element);
-  latest.set(element, draw);
-  if (seen.has(element)) draw();
+export function drawWhenVisible(element: Element, draw: () => void): void {
+  if (!latestDraws.has(element)) observer.observe(element);
+  latestDraws.set(element, draw);
+  if (visibleElements.has(element)) draw();
 }

@@ -1,32 +1,32 @@
 import {
-  filedAt,
-  type Severity,
-  type TimelineEntry,
-  type TimelineKind,
-  type TimelineStep,
+  type ActivityEntry,
+  type ActivityKind,
+  type ActivitySeverity,
+  type ActivityStep,
+  sortTimeOf,
 } from '../../src/core/activity/entry';
 import { mainSteps } from '../../src/core/activity/main-steps';
-import { type FailoverCourse, failoverCourses } from '../../src/core/model/health/failover-progress';
+import { type FailoverProgress, failoversInProgress } from '../../src/core/model/health/failover-progress';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { reverseMoves } from '../../src/topologies/slots/plans/move-back';
-import { localize, number, t } from '../l10n';
-import { runningMigration } from '../migration/progress';
+import { formatNumber, localize, t } from '../l10n';
+import { runningMigrationItem } from '../migration/progress';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
 import { memo } from '../rendering/memo';
 import { recentTakeover } from '../state/events';
-import type { PageActions, Scene } from '../state/scene';
+import type { PageActions, PageScene } from '../state/scene';
 import { heading, iconButton } from '../widgets/controls';
 import { copyButton, copyState } from '../widgets/copy';
 import { entryIcon } from '../widgets/entry-icon';
 import { icon } from '../widgets/icons';
 import { lossActions } from '../widgets/loss-actions';
-import { withWholeNames } from '../widgets/whole-names';
-import { below, hasRoomBelow } from './below';
+import { withUnbreakableNames } from '../widgets/whole-names';
+import { belowDiagram, hasRoomBelow } from './below';
 
 const FILTERS = ['all', 'failovers', 'engine', 'sentinels', 'roles', 'mine'] as const;
-type Filter = (typeof FILTERS)[number];
+type ActivityFilter = (typeof FILTERS)[number];
 
-const KINDS: Readonly<Record<Filter, readonly TimelineKind[]>> = {
+const KINDS_BY_FILTER: Readonly<Record<ActivityFilter, readonly ActivityKind[]>> = {
   all: [],
   failovers: ['failover'],
   engine: ['engine'],
@@ -36,99 +36,101 @@ const KINDS: Readonly<Record<Filter, readonly TimelineKind[]>> = {
 };
 
 /** The most entries shown: more would slow the page down, and nobody reads that far. */
-const MAX_SHOWN = 100;
-let filter: Filter = 'all';
-let isChoosing = false;
-let unfolded: ReadonlySet<string> = new Set();
+const MAX_SHOWN_ENTRIES = 100;
+let filter: ActivityFilter = 'all';
+let isFilterBarOpen = false;
+let expandedIds: ReadonlySet<string> = new Set();
 /** The failover that was expanded without a click. That happens once, so that it can be collapsed. */
-let presented: string | undefined;
+let autoExpandedId: string | undefined;
 
 /** Expands an entry, and resets the filter so that it is visible. */
-export function unfold(id: string): void {
+export function expandEntry(id: string): void {
   filter = 'all';
-  unfolded = new Set([...unfolded, id]);
+  expandedIds = new Set([...expandedIds, id]);
 }
 
 /** Expands a recent failover once. */
-export function presentTakeover({ events, asOf }: Scene): void {
+export function expandRecentTakeover({ events, asOf }: PageScene): void {
   const takeover = recentTakeover(events, asOf);
-  if (!takeover || takeover.id === presented) return;
-  unfolded = new Set([...unfolded].filter((id) => id !== presented)).add(takeover.id);
-  presented = takeover.id;
+  if (!takeover || takeover.id === autoExpandedId) return;
+  expandedIds = new Set([...expandedIds].filter((id) => id !== autoExpandedId)).add(takeover.id);
+  autoExpandedId = takeover.id;
 }
 
 /**
  * The timeline, newest first, after any failovers and migration in progress.
- * @param isRoomy whether the steps of the current or latest failover go below the diagram
+ * @param hasSpaceBelow whether the steps of the current or latest failover go below the diagram
  */
-export function activity(scene: Scene, isRoomy: boolean): readonly Child[] {
-  const { events, asOf, snapshot, act } = scene;
-  const courses = failoverCourses(snapshot);
-  const now = (courses.length > 0 || scene.migration.progress) && running(courses, runningMigration(scene));
-  const isNowBelow = isRoomy && courses.length > 0;
-  const spread = isRoomy && !isNowBelow ? latestUnfolded(events) : undefined;
+export function activityPanel(scene: PageScene, hasSpaceBelow: boolean): readonly Child[] {
+  const { events, asOf, snapshot, pageActions } = scene;
+  const failovers = failoversInProgress(snapshot);
+  const runningPart =
+    (failovers.length > 0 || scene.migration.progress) &&
+    runningSection(failovers, runningMigrationItem(scene));
+  const isRunningPartBelow = hasSpaceBelow && failovers.length > 0;
+  const entryBelow = hasSpaceBelow && !isRunningPartBelow ? latestExpandedFailover(events) : undefined;
   return [
-    isNowBelow ? below(now) : now,
-    spread && stepsBelow(spread),
-    log(
+    isRunningPartBelow ? belowDiagram(runningPart) : runningPart,
+    entryBelow && stepsBelow(entryBelow),
+    activitySection(
       events,
       dayOf(asOf),
       snapshot.shape,
       filter,
-      isChoosing,
-      unfolded,
-      spread?.id,
-      reversible(scene).join('\n'),
+      isFilterBarOpen,
+      expandedIds,
+      entryBelow?.id,
+      reversibleEntryIds(scene).join('\n'),
       copyState(),
-      act,
+      pageActions,
     ),
   ];
 }
 
-const latestUnfolded = (events: readonly TimelineEntry[]): TimelineEntry | undefined =>
+const latestExpandedFailover = (events: readonly ActivityEntry[]): ActivityEntry | undefined =>
   events.find(
     (entry) =>
       entry.kind === 'failover' &&
-      unfolded.has(entry.id) &&
-      passes(entry, filter) &&
+      expandedIds.has(entry.id) &&
+      matchesFilter(entry, filter) &&
       mainSteps(entry).length > 0,
   );
 
 /** The current or recent failover below the diagram, while the side panel shows a node instead of the activity. */
-export function failoverBelow({ snapshot, events }: Scene): Child {
-  const courses = failoverCourses(snapshot);
-  if (courses.length > 0) return below(running(courses, undefined));
-  const spread = latestUnfolded(events);
-  return spread && stepsBelow(spread);
+export function failoverBelow({ snapshot, events }: PageScene): Child {
+  const failovers = failoversInProgress(snapshot);
+  if (failovers.length > 0) return belowDiagram(runningSection(failovers, undefined));
+  const entryBelow = latestExpandedFailover(events);
+  return entryBelow && stepsBelow(entryBelow);
 }
 
-const stepsBelow = (entry: TimelineEntry): VNode =>
-  below(heading('steps-title', localize(entry.what), undefined), stepList(entry));
+const stepsBelow = (entry: ActivityEntry): VNode =>
+  belowDiagram(heading('steps-title', localize(entry.what), undefined), stepList(entry));
 
 /** The ids of the entries whose slots can still be moved back. */
-const reversible = ({ events, structure }: Scene): string[] =>
+const reversibleEntryIds = ({ events, structure }: PageScene): string[] =>
   events
     .filter(({ moves }) => moves && Array.isArray(reverseMoves(structure.shards, moves)))
     .map(({ id }) => id);
 
 /** The newest entries about one node. */
-export function activityOf(node: NodeSnapshot, scene: Scene): Child {
-  const { events, asOf, act } = scene;
-  const its = events
+export function nodeActivitySection(node: NodeSnapshot, scene: PageScene): Child {
+  const { events, asOf, pageActions } = scene;
+  const nodeEntries = events
     .filter((entry) => [entry, ...(entry.steps ?? [])].some(({ nodes }) => nodes.includes(node.id)))
     .slice(0, 8);
-  if (its.length === 0) return undefined;
-  const isOver = failoverCourses(scene.snapshot).length === 0;
-  const spread = isOver && hasRoomBelow(scene) ? latestUnfolded(events) : undefined;
+  if (nodeEntries.length === 0) return undefined;
+  const isFailoverOver = failoversInProgress(scene.snapshot).length === 0;
+  const entryBelow = isFailoverOver && hasRoomBelow(scene) ? latestExpandedFailover(events) : undefined;
   return el(
     'section',
     { key: 'its activity', 'aria-labelledby': 'its-activity' },
     heading('its-activity', t('Activity of {0}', node.name), undefined),
-    entryList(its, dayOf(asOf), unfolded, spread?.id, reversible(scene), act),
+    entryList(nodeEntries, dayOf(asOf), expandedIds, entryBelow?.id, reversibleEntryIds(scene), pageActions),
   );
 }
 
-const running = (courses: readonly FailoverCourse[], migration: Child): VNode =>
+const runningSection = (failovers: readonly FailoverProgress[], migration: Child): VNode =>
   el(
     'section',
     { key: 'now', 'aria-labelledby': 'now-title' },
@@ -137,12 +139,12 @@ const running = (courses: readonly FailoverCourse[], migration: Child): VNode =>
       'ol',
       { class: 'log' },
       migration,
-      ...courses.map(({ of, stages }) =>
+      ...failovers.map(({ masterName, stages }) =>
         el(
           'li',
-          { key: of, class: 'entry bad' },
+          { key: masterName, class: 'entry bad' },
           icon('arrow-swap'),
-          el('p', {}, t('Failover of {0}', of)),
+          el('p', {}, t('Failover of {0}', masterName)),
           el(
             'ol',
             { class: 'steps' },
@@ -164,25 +166,25 @@ const running = (courses: readonly FailoverCourse[], migration: Child): VNode =>
     ),
   );
 
-const log = memo(
+const activitySection = memo(
   (
-    events: readonly TimelineEntry[],
+    events: readonly ActivityEntry[],
     today: string,
     shape: string,
-    wanted: Filter,
-    choosing: boolean,
-    open: ReadonlySet<string>,
-    spreadId: string | undefined,
+    activeFilter: ActivityFilter,
+    showsFilterBar: boolean,
+    openIds: ReadonlySet<string>,
+    entryBelowId: string | undefined,
     // One string, because arguments are compared by identity.
     reversibleIds: string,
     _copied: unknown,
-    act: PageActions,
+    pageActions: PageActions,
   ): VNode => {
-    const { redraw } = act;
-    const passing = events.filter((entry) => passes(entry, wanted));
-    const shown = passing.slice(0, MAX_SHOWN);
-    const choose = () => {
-      isChoosing = !choosing;
+    const { redraw } = pageActions;
+    const matching = events.filter((entry) => matchesFilter(entry, activeFilter));
+    const visibleEntries = matching.slice(0, MAX_SHOWN_ENTRIES);
+    const toggleFilterBar = () => {
+      isFilterBarOpen = !showsFilterBar;
       redraw();
     };
     return el(
@@ -191,25 +193,26 @@ const log = memo(
       heading(
         'activity-title',
         t('Activity'),
-        wanted !== 'all' && el('span', { key: 'aside', class: 'dim plain' }, filterWord(wanted)),
-        iconButton('filter', t('Filter'), choose, { kind: 'small', pressed: choosing }),
-        passing.length > 0 && copyButton('activity', t('Copy as Text'), () => asText(passing), redraw, true),
+        activeFilter !== 'all' && el('span', { key: 'aside', class: 'dim plain' }, filterLabel(activeFilter)),
+        iconButton('filter', t('Filter'), toggleFilterBar, { kind: 'small', pressed: showsFilterBar }),
+        matching.length > 0 &&
+          copyButton('activity', t('Copy as Text'), () => asText(matching), redraw, true),
       ),
-      choosing && filters(shape, wanted, redraw),
-      shown.length > 0
-        ? entryList(shown, today, open, spreadId, reversibleIds.split('\n'), act)
+      showsFilterBar && filterBar(shape, activeFilter, redraw),
+      visibleEntries.length > 0
+        ? entryList(visibleEntries, today, openIds, entryBelowId, reversibleIds.split('\n'), pageActions)
         : el(
             'p',
             { class: 'dim', key: 'none' },
-            wanted === 'all' ? t('No events since monitoring started.') : t('No events of this kind.'),
+            activeFilter === 'all' ? t('No events since monitoring started.') : t('No events of this kind.'),
           ),
-      passing.length > shown.length &&
+      matching.length > visibleEntries.length &&
         el(
           'p',
           { class: 'dim', key: 'older' },
           t(
             '{0} older entries are hidden; the copied text includes them.',
-            number(passing.length - shown.length),
+            formatNumber(matching.length - visibleEntries.length),
           ),
         ),
     );
@@ -219,38 +222,38 @@ const log = memo(
 /**
  * An entry also passes if one of its steps does, because events that belong to a failover have no entry of their own.
  */
-function passes({ kind, steps = [] }: TimelineEntry, wanted: Filter): boolean {
-  const kinds = KINDS[wanted];
-  return wanted === 'all' || kinds.includes(kind) || steps.some((step) => kinds.includes(step.kind));
+function matchesFilter({ kind, steps = [] }: ActivityEntry, activeFilter: ActivityFilter): boolean {
+  const kinds = KINDS_BY_FILTER[activeFilter];
+  return activeFilter === 'all' || kinds.includes(kind) || steps.some((step) => kinds.includes(step.kind));
 }
 
 /** Omits the filter for sentinels if the topology has none. */
-const filters = (shape: string, wanted: Filter, redraw: () => void): VNode =>
+const filterBar = (shape: string, activeFilter: ActivityFilter, redraw: () => void): VNode =>
   el(
     'div',
     { key: 'filters', class: 'filters', role: 'group', 'aria-label': t('Activity filter') },
-    ...FILTERS.filter((one) => one !== 'sentinels' || shape === 'sentinel').map((one) =>
+    ...FILTERS.filter((option) => option !== 'sentinels' || shape === 'sentinel').map((option) =>
       el(
         'button',
         {
-          key: one,
+          key: option,
           class: 'btn small',
           type: 'button',
-          'aria-pressed': one === wanted ? 'true' : 'false',
+          'aria-pressed': option === activeFilter ? 'true' : 'false',
           on: {
             click: () => {
-              filter = one;
+              filter = option;
               redraw();
             },
           },
         },
-        filterWord(one),
+        filterLabel(option),
       ),
     ),
   );
 
-function filterWord(one: Filter): string {
-  switch (one) {
+function filterLabel(option: ActivityFilter): string {
+  switch (option) {
     case 'all':
       return t('All');
     case 'failovers':
@@ -266,49 +269,50 @@ function filterWord(one: Filter): string {
   }
 }
 
-/** Entries grouped by day. @param spreadId the entry whose steps are below the diagram */
+/** Entries grouped by day. @param entryBelowId the entry whose steps are below the diagram */
 function entryList(
-  entries: readonly TimelineEntry[],
+  entries: readonly ActivityEntry[],
   today: string,
-  open: ReadonlySet<string>,
-  spreadId: string | undefined,
+  openIds: ReadonlySet<string>,
+  entryBelowId: string | undefined,
   reversibleIds: readonly string[],
-  act: PageActions,
+  pageActions: PageActions,
 ): VNode {
   let day = '';
   const items: VNode[] = [];
   for (const entry of entries) {
-    const its = dayOf(filedAt(entry));
-    if (its !== day) items.push(el('li', { key: its, class: 'day' }, its === today ? t('Today') : its));
-    day = its;
+    const entryDay = dayOf(sortTimeOf(entry));
+    if (entryDay !== day)
+      items.push(el('li', { key: entryDay, class: 'day' }, entryDay === today ? t('Today') : entryDay));
+    day = entryDay;
     const toggle = () => {
-      const next = new Set(unfolded);
+      const next = new Set(expandedIds);
       if (!next.delete(entry.id)) next.add(entry.id);
-      unfolded = next;
-      act.redraw();
+      expandedIds = next;
+      pageActions.redraw();
     };
     items.push(
       entryItem(
         entry,
-        open.has(entry.id),
-        entry.id === spreadId,
+        openIds.has(entry.id),
+        entry.id === entryBelowId,
         reversibleIds.includes(entry.id),
         toggle,
-        act,
+        pageActions,
       ),
     );
   }
   return el('ol', { key: 'log', class: 'log' }, ...items);
 }
 
-const SEVERITIES: Readonly<Record<Severity, string>> = {
+const SEVERITY_CLASSES: Readonly<Record<ActivitySeverity, string>> = {
   info: '',
   good: '',
   warning: 'warned',
   error: 'bad',
 };
 
-function severityWord(severity: Severity): string {
+function severityPrefix(severity: ActivitySeverity): string {
   switch (severity) {
     case 'info':
     case 'good':
@@ -321,39 +325,44 @@ function severityWord(severity: Severity): string {
 }
 
 /** About three lines of the side panel, in Latin letters. */
-const FOLDED = 110;
+const MAX_COLLAPSED_LENGTH = 110;
 
 /** The sentences of a long text that fit, or else its beginning. A drill's verdict is its second. */
-function folded(words: string): string {
-  const most = /\p{sc=Han}/u.test(words) ? Math.round(FOLDED * 0.7) : FOLDED;
-  if (words.length <= most * 1.3) return words;
-  const start = words.slice(0, most);
+function collapseText(fullText: string): string {
+  const maxLength = /\p{sc=Han}/u.test(fullText)
+    ? Math.round(MAX_COLLAPSED_LENGTH * 0.7)
+    : MAX_COLLAPSED_LENGTH;
+  if (fullText.length <= maxLength * 1.3) return fullText;
+  const start = fullText.slice(0, maxLength);
   return `${/^.{20,}(?=[.;] |[。；])/.exec(start)?.[0] ?? start.replace(/ \S{0,20}$/, '')}…`;
 }
 
 /** An entry. It expands to show the rest of a long text, its details, and its steps with times relative to their cause. */
 function entryItem(
-  entry: TimelineEntry,
+  entry: ActivityEntry,
   isOpen: boolean,
-  isSpread: boolean,
+  hasStepsBelow: boolean,
   canMoveBack: boolean,
   toggle: () => void,
-  act: PageActions,
+  pageActions: PageActions,
 ): VNode {
-  const { showDrill, ask } = act;
+  const { showDrill, ask } = pageActions;
   const { id, severity, what, details, drill, programs, moves } = entry;
-  const at = filedAt(entry);
+  const at = sortTimeOf(entry);
   const steps = mainSteps(entry);
   const report = drill ?? programs;
-  const whole = localize(what);
-  const short = folded(whole);
-  const said = [screenReaderOnly(severityWord(severity)), ...withWholeNames(isOpen ? whole : short)];
+  const fullText = localize(what);
+  const shortText = collapseText(fullText);
+  const content = [
+    screenReaderOnly(severityPrefix(severity)),
+    ...withUnbreakableNames(isOpen ? fullText : shortText),
+  ];
   return el(
     'li',
-    { key: id, class: `entry ${SEVERITIES[severity]}`, 'data-entry': id },
+    { key: id, class: `entry ${SEVERITY_CLASSES[severity]}`, 'data-entry': id },
     icon(entryIcon(entry)),
-    steps.length === 0 && !details && short === whole
-      ? el('p', { class: 'what' }, ...said)
+    steps.length === 0 && !details && shortText === fullText
+      ? el('p', { class: 'what' }, ...content)
       : el(
           'button',
           {
@@ -363,10 +372,14 @@ function entryItem(
             'aria-controls': isOpen && steps.length > 0 ? stepsId(entry) : undefined,
             on: { click: toggle },
           },
-          ...said,
+          ...content,
           icon(isOpen ? 'chevron-down' : 'chevron-right', 'sign'),
         ),
-    el('time', { datetime: new Date(at).toISOString(), title: fullTime(at) }, fullTime(at).slice(11, 16)),
+    el(
+      'time',
+      { datetime: new Date(at).toISOString(), title: formatFullTime(at) },
+      formatFullTime(at).slice(11, 16),
+    ),
     ...(isOpen ? detailLines(entry) : []),
     report &&
       el(
@@ -380,7 +393,7 @@ function entryItem(
         },
         t('Open Report'),
       ),
-    ...lossActions(entry, act).map(({ label, run }) =>
+    ...lossActions(entry, pageActions).map(({ label, run }) =>
       el('button', { key: label, class: 'link', type: 'button', on: { click: run } }, label),
     ),
     moves &&
@@ -395,62 +408,62 @@ function entryItem(
         },
         t('Move Back…'),
       ),
-    isOpen && steps.length > 0 && !isSpread && stepList(entry),
+    isOpen && steps.length > 0 && !hasStepsBelow && stepList(entry),
   );
 }
 
-const stepsId = ({ id }: TimelineEntry): string => `steps ${id}`.replace(/\s/g, '-');
+const stepsId = ({ id }: ActivityEntry): string => `steps ${id}`.replace(/\s/g, '-');
 
-const stepList = (entry: TimelineEntry): VNode =>
+const stepList = (entry: ActivityEntry): VNode =>
   el('ol', { key: 'steps', class: 'steps', id: stepsId(entry) }, ...mainSteps(entry).map(stepItem));
 
-const detailLines = ({ details = [] }: Pick<TimelineEntry, 'details'>): VNode[] =>
+const detailLines = ({ details = [] }: Pick<ActivityEntry, 'details'>): VNode[] =>
   details.map((detail, i) =>
-    el('p', { key: `detail ${i}`, class: 'below' }, ...withWholeNames(localize(detail))),
+    el('p', { key: `detail ${i}`, class: 'below' }, ...withUnbreakableNames(localize(detail))),
   );
 
-const stepItem = ({ id, offsetMs, severity, what, details }: TimelineStep): VNode =>
+const stepItem = ({ id, offsetMs, severity, what, details }: ActivityStep): VNode =>
   el(
     'li',
-    { key: id, class: SEVERITIES[severity] },
+    { key: id, class: SEVERITY_CLASSES[severity] },
     el('i', { class: 'b' }),
-    el('span', {}, ...withWholeNames(localize(what))),
-    el('span', { class: 'n' }, afterCause(offsetMs)),
+    el('span', {}, ...withUnbreakableNames(localize(what))),
+    el('span', { class: 'n' }, formatOffset(offsetMs)),
     ...detailLines({ details }),
   );
 
 /** Entries as plain text in the order shown, each followed by its details and steps. */
-function asText(entries: readonly TimelineEntry[]): string {
-  const indented = (by: number, { details = [] }: Pick<TimelineEntry, 'details'>): string[] =>
-    details.map((detail) => `${' '.repeat(by)}${localize(detail)}`);
+function asText(entries: readonly ActivityEntry[]): string {
+  const indented = (indent: number, { details = [] }: Pick<ActivityEntry, 'details'>): string[] =>
+    details.map((detail) => `${' '.repeat(indent)}${localize(detail)}`);
   const lines = entries.flatMap((entry) => [
-    `${fullTime(filedAt(entry))}  ${localize(entry.what)}`,
+    `${formatFullTime(sortTimeOf(entry))}  ${localize(entry.what)}`,
     ...indented(4, entry),
     ...(entry.steps ?? []).flatMap((step) => [
-      `    ${afterCause(step.offsetMs).padStart(12)}  ${localize(step.what)}`,
+      `    ${formatOffset(step.offsetMs).padStart(12)}  ${localize(step.what)}`,
       ...indented(20, step),
     ]),
   ]);
   return `${lines.join('\n')}\n`;
 }
 
-const two = (n: number, digits = 2) => `${n}`.padStart(digits, '0');
+const padZeros = (n: number, digits = 2) => `${n}`.padStart(digits, '0');
 
 /** The local date, for example 2026-11-22. */
 export function dayOf(at: number): string {
-  const d = new Date(at);
-  return `${d.getFullYear()}-${two(d.getMonth() + 1)}-${two(d.getDate())}`;
+  const date = new Date(at);
+  return `${date.getFullYear()}-${padZeros(date.getMonth() + 1)}-${padZeros(date.getDate())}`;
 }
 
 /** Local date and time to the millisecond, the same in every language. */
-export function fullTime(at: number): string {
-  const d = new Date(at);
-  const time = `${two(d.getHours())}:${two(d.getMinutes())}:${two(d.getSeconds())}`;
-  return `${dayOf(at)} ${time}.${two(d.getMilliseconds(), 3)}`;
+export function formatFullTime(at: number): string {
+  const date = new Date(at);
+  const time = `${padZeros(date.getHours())}:${padZeros(date.getMinutes())}:${padZeros(date.getSeconds())}`;
+  return `${dayOf(at)} ${time}.${padZeros(date.getMilliseconds(), 3)}`;
 }
 
 /** "+4 ms", "+5.04 s", "+2 min 5 s" */
-export function afterCause(ms: number): string {
+export function formatOffset(ms: number): string {
   if (ms < 1000) return `+${t('{0} ms', Math.round(ms))}`;
   if (ms < 60_000) return `+${t('{0} s', (ms / 1000).toFixed(2))}`;
   const seconds = Math.round(ms / 1000);

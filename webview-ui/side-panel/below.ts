@@ -1,26 +1,26 @@
 import { type Child, el, type VNode } from '../rendering/elements';
 import { heightOf } from '../rendering/measure';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 
 /** In a narrower page, there is hardly more room below the diagram than beside it, px. */
 const MIN_PAGE_WIDTH = 920;
 
 /** The usual height of bar and header, and the least room that is of use below the diagram, px. */
-const ABOVE = 160;
-const MIN_ROOM = 220;
+const HEADER_HEIGHT = 160;
+const MIN_FREE_HEIGHT = 220;
 
 const stageHeight = (): number | undefined => heightOf(document.querySelector('.stage'));
 
 /** Whether the window has room left below the diagram, where long texts need not wrap as they do in the side panel. */
-export function hasRoomBelow({ consoleNode, asTable, snapshot }: Scene): boolean {
+export function hasRoomBelow({ consoleNode, asTable, snapshot }: PageScene): boolean {
   if (consoleNode || asTable || snapshot.exercise || innerWidth < MIN_PAGE_WIDTH) return false;
   const height = stageHeight();
-  return height !== undefined && ABOVE + height + MIN_ROOM <= innerHeight;
+  return height !== undefined && HEADER_HEIGHT + height + MIN_FREE_HEIGHT <= innerHeight;
 }
 
 /**
  * A part of the side panel that is drawn below the diagram; there is room for one. For the keyboard and for screen
  * readers, it keeps its place.
  */
-export const below = (...children: Child[]): VNode =>
+export const belowDiagram = (...children: Child[]): VNode =>
   el('div', { key: 'below', class: 'below-stage', css: { top: `${stageHeight() ?? 0}px` } }, ...children);

@@ -1,32 +1,37 @@
 import type { ExerciseStep } from '../../src/core/model/exercise-plan';
 import type { ExerciseProgress } from '../../src/core/model/exercise-progress';
-import { builtInSteps, currentStep, isBeingWired, openStep } from '../../src/core/model/exercise-steps';
-import { awaitedOf, planOf } from '../../src/learn/exercises/plan-of';
+import {
+  builtInSteps,
+  currentBuiltInStep,
+  currentStepIndex,
+  isBeingWired,
+} from '../../src/core/model/exercise-steps';
+import { awaitedPhaseOf, exercisePlanOf } from '../../src/learn/exercises/plan-of';
 import { t } from '../l10n';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { heading, iconButton, textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { planStep, stepResult } from './plan-step';
-import { actionButton, isBusy, stepHelp } from './step-help';
-import { said, wordsOf } from './step-words';
-import { openFindings, wiringStep } from './wiring-step';
+import { planStepContent, stepResult } from './plan-step';
+import { exerciseActionButton, isTopologyBusy, stepHelp } from './step-help';
+import { localizePlanText, planParagraph } from './step-words';
+import { findingNotices, wiringStep } from './wiring-step';
 
 /** How many steps were done when the panel was last drawn, and the steps whose results are open. */
-let shown = { done: -1, unfolded: new Set<number>() };
+let panelState = { done: -1, expanded: new Set<number>() };
 
 /** The steps of an exercise; nothing for other topologies. */
-export function exercisePanel(scene: Scene): readonly VNode[] {
-  const { snapshot, act } = scene;
+export function exercisePanel(scene: PageScene): readonly VNode[] {
+  const { snapshot, pageActions } = scene;
   const { exercise: progress } = snapshot;
   if (!progress || snapshot.state !== 'complete') return [];
-  const { title, topology, steps } = planOf(progress);
+  const { title, topology, steps } = exercisePlanOf(progress);
   const { done } = progress;
   const isBuiltIn = builtInSteps(progress).length > 0;
-  if (done !== shown.done && !isBuiltIn) presentResult(done);
-  const end = () => act.call({ name: 'topology', action: 'endExercise' });
-  const again = () => void act.ask({ name: 'step', action: 'beginAgain', step: done });
+  if (done !== panelState.done && !isBuiltIn) revealStepResult(done);
+  const endExercise = () => pageActions.call({ name: 'topology', action: 'endExercise' });
+  const beginAgain = () => void pageActions.ask({ name: 'step', action: 'beginAgain', step: done });
   return [
     el(
       'section',
@@ -37,34 +42,34 @@ export function exercisePanel(scene: Scene): readonly VNode[] {
       },
       heading(
         'exercise-title',
-        t('Exercise: {0}', wordsOf(scene, title)),
+        t('Exercise: {0}', localizePlanText(scene, title)),
         undefined,
-        iconButton('close', actionLabel('endExercise'), end, { kind: 'small' }),
+        iconButton('close', actionLabel('endExercise'), endExercise, { kind: 'small' }),
       ),
-      awaitedOf(progress) === 'preparation'
+      awaitedPhaseOf(progress) === 'preparation'
         ? el(
             'p',
             { key: 'preparing', role: 'status' },
             t('The exercise is being prepared. If that was interrupted, begin it again.'),
           )
         : el('ol', { key: 'steps' }, ...steps.map((step, i) => stepItem(scene, progress, step, i))),
-      ...(openStep(snapshot) === undefined ? conclusion(scene, isBuiltIn) : []),
+      ...(currentStepIndex(snapshot) === undefined ? conclusion(scene, isBuiltIn) : []),
       el(
         'div',
         { key: 'always', class: 'strip always' },
-        (topology.auth ?? 'none') !== 'none' && actionButton(scene, 'copyPassword', 'small'),
-        textButton(t('Begin Again'), again, { kind: 'small', disabled: isBusy(scene) }),
+        (topology.auth ?? 'none') !== 'none' && exerciseActionButton(scene, 'copyPassword', 'small'),
+        textButton(t('Begin Again'), beginAgain, { kind: 'small', disabled: isTopologyBusy(scene) }),
       ),
     ),
   ];
 }
 
 /** Opens the step that has just been done, and brings it into sight once it is drawn. */
-function presentResult(done: number): void {
+function revealStepResult(done: number): void {
   const hadFocus = document.querySelector('.exercise:focus-within') !== null;
-  const isNews = shown.done >= 0;
-  shown = { done, unfolded: new Set([done - 1]) };
-  if (!isNews) return;
+  const wasDrawnBefore = panelState.done >= 0;
+  panelState = { done, expanded: new Set([done - 1]) };
+  if (!wasDrawnBefore) return;
   queueMicrotask(() => {
     const item = document.querySelectorAll('.exercise > ol > li')[done - 1];
     item?.scrollIntoView({ block: 'nearest' });
@@ -73,42 +78,45 @@ function presentResult(done: number): void {
 }
 
 /** Steps stay ticked, so what has gone wrong with the wiring since is said beside them. An experiment breaks things on purpose. */
-function conclusion(scene: Scene, isBuiltIn: boolean): Child[] {
-  const problems = isBuiltIn ? openFindings(scene) : [];
-  const words =
+function conclusion(scene: PageScene, isBuiltIn: boolean): Child[] {
+  const problems = isBuiltIn ? findingNotices(scene) : [];
+  const message =
     problems.length > 0
       ? t('You have completed all steps, but the topology now has a problem:')
       : t('All steps are done. Your work is kept for the report when you go on.');
   return [
-    el('p', { key: 'finished' }, words),
+    el('p', { key: 'finished' }, message),
     ...problems,
     el(
       'div',
       { key: 'then', class: 'then' },
-      actionButton(scene, 'saveTopologyReport', 'second'),
-      actionButton(scene, 'nextExercise', 'second'),
+      exerciseActionButton(scene, 'saveTopologyReport', 'second'),
+      exerciseActionButton(scene, 'nextExercise', 'second'),
     ),
   ];
 }
 
-function stepItem(scene: Scene, progress: ExerciseProgress, step: ExerciseStep, index: number): VNode {
-  const ahead = index - progress.done;
+function stepItem(scene: PageScene, progress: ExerciseProgress, step: ExerciseStep, index: number): VNode {
+  const stepsAhead = index - progress.done;
   const isBuiltIn = builtInSteps(progress).length > 0;
-  const title = [ahead < 0 && screenReaderOnly(t('{0}: ', t('Done'))), wordsOf(scene, step.title)];
-  const result = ahead < 0 && !isBuiltIn ? stepResult(scene, progress, step, index).filter(Boolean) : [];
-  const isUnfolded = shown.unfolded.has(index);
+  const title = [
+    stepsAhead < 0 && screenReaderOnly(t('{0}: ', t('Done'))),
+    localizePlanText(scene, step.title),
+  ];
+  const result = stepsAhead < 0 && !isBuiltIn ? stepResult(scene, progress, step, index).filter(Boolean) : [];
+  const isExpanded = panelState.expanded.has(index);
   const click = (): void => {
-    if (!shown.unfolded.delete(index)) shown.unfolded.add(index);
-    scene.act.redraw();
+    if (!panelState.expanded.delete(index)) panelState.expanded.add(index);
+    scene.pageActions.redraw();
   };
   return el(
     'li',
     {
       key: `${index}`,
-      class: ahead < 0 ? 'done' : undefined,
-      'aria-current': ahead === 0 ? 'step' : undefined,
+      class: stepsAhead < 0 ? 'done' : undefined,
+      'aria-current': stepsAhead === 0 ? 'step' : undefined,
     },
-    icon(ahead < 0 ? 'pass-filled' : 'circle-large'),
+    icon(stepsAhead < 0 ? 'pass-filled' : 'circle-large'),
     result.length > 0
       ? el(
           'button',
@@ -116,28 +124,28 @@ function stepItem(scene: Scene, progress: ExerciseProgress, step: ExerciseStep, 
             key: 'title',
             class: 'goal unfold',
             type: 'button',
-            'aria-expanded': String(isUnfolded),
+            'aria-expanded': String(isExpanded),
             on: { click },
           },
           ...title,
-          icon(isUnfolded ? 'chevron-down' : 'chevron-right', 'sign'),
+          icon(isExpanded ? 'chevron-down' : 'chevron-right', 'sign'),
         )
       : el('p', { key: 'title', class: 'goal' }, ...title),
-    ...(isUnfolded ? result : []),
-    isBuiltIn && ahead === -1 && said(scene, 'verify', step.explanation ?? '', 'dim'),
-    ...(ahead === 0 ? instructions(scene, progress, step) : []),
+    ...(isExpanded ? result : []),
+    isBuiltIn && stepsAhead === -1 && planParagraph(scene, 'verify', step.explanation ?? '', 'dim'),
+    ...(stepsAhead === 0 ? instructions(scene, progress, step) : []),
   );
 }
 
-function instructions(scene: Scene, progress: ExerciseProgress, step: ExerciseStep): Child[] {
+function instructions(scene: PageScene, progress: ExerciseProgress, step: ExerciseStep): Child[] {
   const { snapshot, stepStatus } = scene;
-  const builtIn = currentStep(snapshot);
-  const { kind, help } = planOf(progress);
+  const builtIn = currentBuiltInStep(snapshot);
+  const { kind, help } = exercisePlanOf(progress);
   const failure = stepStatus?.step === progress.done && stepStatus.failure;
   return [
-    ...(builtIn ? wiringStep(scene, step, builtIn) : planStep(scene, progress, step)),
-    ...(kind === 'repair' ? openFindings(scene) : []),
+    ...(builtIn ? wiringStep(scene, step, builtIn) : planStepContent(scene, progress, step)),
+    ...(kind === 'repair' ? findingNotices(scene) : []),
     failure ? el('p', { key: 'failure', class: 'mistake error', role: 'alert' }, failure) : undefined,
-    ...(help === false ? [] : stepHelp(scene, step, progress.done, awaitedOf(progress) !== 'answer')),
+    ...(help === false ? [] : stepHelp(scene, step, progress.done, awaitedPhaseOf(progress) !== 'answer')),
   ];
 }

@@ -1,5 +1,8 @@
 import type { FailoverCondition } from '../../src/core/model/rules/rule';
-import { failoverOutlook, outcomeWords } from '../../src/diagnosis/findings/outlook/failover-outlook';
+import {
+  describeConditionOutcome,
+  failoverOutlook,
+} from '../../src/diagnosis/findings/outlook/failover-outlook';
 import { localize, t } from '../l10n';
 import { type Child, el, screenReaderOnly } from '../rendering/elements';
 import { type IconName, icon } from '../widgets/icons';
@@ -22,13 +25,13 @@ export function failoverDetails(conditions: readonly FailoverCondition[]): Child
       {},
       ...conditions.map((condition) => {
         const { id, what, outcome, reason } = condition;
-        const words = localize(outcomeWords(condition));
+        const outcomeLabel = localize(describeConditionOutcome(condition));
         return el(
           'li',
           { key: id },
           icon(ICONS[outcome]),
-          el('span', {}, !reason && screenReaderOnly(t('{0}: ', words)), localize(what)),
-          reason && el('span', { class: 'reason dim' }, t('{0}: {1}', words, localize(reason))),
+          el('span', {}, !reason && screenReaderOnly(t('{0}: ', outcomeLabel)), localize(what)),
+          reason && el('span', { class: 'reason dim' }, t('{0}: {1}', outcomeLabel, localize(reason))),
         );
       }),
     ),

@@ -1,18 +1,23 @@
 import { hidesFindings } from '../../src/core/model/exercise-steps';
-import { seriousIn } from '../../src/core/model/health/topology-health';
-import { repairText } from '../../src/core/model/rules/repair-text';
-import { causesIn, type Finding, type FindingSeverity, symptomsOf } from '../../src/core/model/rules/rule';
+import { seriousFindings } from '../../src/core/model/health/topology-health';
+import { describeRepair } from '../../src/core/model/rules/repair-text';
+import {
+  type Finding,
+  type FindingSeverity,
+  rootCausesIn,
+  symptomsOf,
+} from '../../src/core/model/rules/rule';
 import { isReadOnly } from '../../src/core/model/sources';
 import { getOrCreate, groupBy } from '../../src/core/model/util/collections';
-import { localize, number, t } from '../l10n';
-import { notYetTold } from '../migration/open-slots';
+import { formatNumber, localize, t } from '../l10n';
+import { withoutMigrationFindings } from '../migration/open-slots';
 import { type Child, el, screenReaderOnly, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
-import { ACTIVITY } from '../state/view-state';
+import type { PageScene } from '../state/scene';
+import { ACTIVITY_VIEW } from '../state/view-state';
 import { heading, iconButton, textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
 import { type IconName, icon } from '../widgets/icons';
-import { placeButtons } from './next-start';
+import { sourceLineButtons } from './next-start';
 
 const ICONS: Readonly<Record<FindingSeverity, IconName>> = {
   error: 'error',
@@ -21,24 +26,24 @@ const ICONS: Readonly<Record<FindingSeverity, IconName>> = {
 };
 
 /** Whether each listed finding is expanded, by id: its initial state, or the user's choice. */
-const open = new Map<string, boolean>();
+const isExpandedById = new Map<string, boolean>();
 
 /** A button with the number of findings that opens the list; omitted if there are none. */
-export function findingsButton({ findings, snapshot, sidePanel, act }: Scene): Child {
-  const found = causesIn(notYetTold(findings, snapshot));
-  if (found.length === 0) return undefined;
+export function findingsButton({ findings, snapshot, sidePanel, pageActions }: PageScene): Child {
+  const causes = rootCausesIn(withoutMigrationFindings(findings, snapshot));
+  if (causes.length === 0) return undefined;
   const isOpen = sidePanel.kind === 'findings';
-  const worst = found[0]?.severity ?? 'info';
+  const worst = causes[0]?.severity ?? 'info';
   // As in the tree, suggestions do not count as findings.
-  const serious = seriousIn(found).length;
-  const words =
-    serious === 0
-      ? found.length === 1
+  const seriousCount = seriousFindings(causes).length;
+  const label =
+    seriousCount === 0
+      ? causes.length === 1
         ? t('1 suggestion')
-        : t('{0} suggestions', number(found.length))
-      : serious === 1
+        : t('{0} suggestions', formatNumber(causes.length))
+      : seriousCount === 1
         ? t('1 finding')
-        : t('{0} findings', number(serious));
+        : t('{0} findings', formatNumber(seriousCount));
   return el(
     'button',
     {
@@ -46,20 +51,20 @@ export function findingsButton({ findings, snapshot, sidePanel, act }: Scene): C
       class: `btn small ${worst}${isOpen ? ' on' : ''}`,
       type: 'button',
       'aria-pressed': isOpen ? 'true' : 'false',
-      on: { click: () => act.show(isOpen ? ACTIVITY : { kind: 'findings' }) },
+      on: { click: () => pageActions.showInSidePanel(isOpen ? ACTIVITY_VIEW : { kind: 'findings' }) },
     },
     icon(ICONS[worst]),
-    el('span', {}, words),
+    el('span', {}, label),
   );
 }
 
 /** The findings, worst first. */
-export function findingsPanel(scene: Scene): readonly VNode[] {
-  const { act } = scene;
-  const found = causesIn(notYetTold(scene.findings, scene.snapshot));
-  const ids = new Set(found.flatMap((finding) => [finding.id, groupOf(finding)]));
+export function findingsPanel(scene: PageScene): readonly VNode[] {
+  const { pageActions } = scene;
+  const causes = rootCausesIn(withoutMigrationFindings(scene.findings, scene.snapshot));
+  const ids = new Set(causes.flatMap((finding) => [finding.id, groupKeyOf(finding)]));
   // A finding that disappears and comes back starts in its initial state.
-  for (const id of open.keys()) if (!ids.has(id)) open.delete(id);
+  for (const id of isExpandedById.keys()) if (!ids.has(id)) isExpandedById.delete(id);
   return [
     heading(
       'findings-title',
@@ -68,12 +73,14 @@ export function findingsPanel(scene: Scene): readonly VNode[] {
       iconButton(
         'copy',
         t('Copy Diagnostics'),
-        () => act.call({ name: 'topology', action: 'copyDiagnosis' }),
+        () => pageActions.call({ name: 'topology', action: 'copyDiagnosis' }),
         { kind: 'small' },
       ),
-      iconButton('close', t('Back to activity'), () => act.show(ACTIVITY), { kind: 'small' }),
+      iconButton('close', t('Back to activity'), () => pageActions.showInSidePanel(ACTIVITY_VIEW), {
+        kind: 'small',
+      }),
     ),
-    found.length === 0
+    causes.length === 0
       ? el(
           'p',
           { key: 'none', class: 'dim' },
@@ -86,52 +93,52 @@ export function findingsPanel(scene: Scene): readonly VNode[] {
       : el(
           'ul',
           { key: 'list', class: 'findings' },
-          ...groupBy(found, groupOf).flatMap((alike, i) =>
-            alike.length < MANY
-              ? alike.map((finding, j) => findingItem(scene, finding, i + j))
-              : [groupItem(scene, alike)],
+          ...groupBy(causes, groupKeyOf).flatMap((similar, i) =>
+            similar.length < MIN_GROUP_SIZE
+              ? similar.map((finding, j) => findingItem(scene, finding, i + j))
+              : [groupItem(scene, similar)],
           ),
         ),
   ];
 }
 
 /** From this number on, findings of the same kind share a row. */
-const MANY = 3;
+const MIN_GROUP_SIZE = 3;
 
-const groupOf = ({ severity, rule }: Finding): string => `all ${severity} ${rule}`;
+const groupKeyOf = ({ severity, rule }: Finding): string => `all ${severity} ${rule}`;
 
 /** Many findings of the same kind: one row that expands to list them, each with its own repair. */
-function groupItem(scene: Scene, alike: readonly Finding[]): VNode | undefined {
-  const [first] = alike;
+function groupItem(scene: PageScene, similar: readonly Finding[]): VNode | undefined {
+  const [first] = similar;
   if (!first) return undefined;
-  return row(scene, {
-    id: groupOf(first),
+  return findingRow(scene, {
+    id: groupKeyOf(first),
     severity: first.severity,
-    words: t('{0} (and {1} more)', localize(first.what), number(alike.length - 1)),
+    words: t('{0} (and {1} more)', localize(first.what), formatNumber(similar.length - 1)),
     // The user may be reading one of them while others appear.
-    startsOpen: alike.some(({ id }) => open.get(id)),
+    startsOpen: similar.some(({ id }) => isExpandedById.get(id)),
     body: (id) =>
       el(
         'ul',
         { key: 'body', class: 'alike', id },
-        ...alike.map((finding, i) => findingItem(scene, finding, i)),
+        ...similar.map((finding, i) => findingItem(scene, finding, i)),
       ),
   });
 }
 
 /** A finding: one sentence that expands to show why it matters, the evidence, and what to do. */
-const findingItem = (scene: Scene, finding: Finding, place: number): VNode =>
-  row(scene, {
+const findingItem = (scene: PageScene, finding: Finding, index: number): VNode =>
+  findingRow(scene, {
     id: finding.id,
     severity: finding.severity,
     words: localize(finding.what),
     // It stays expanded if a worse one appears above it, because the user may be reading it.
-    startsOpen: place === 0,
-    body: (id) => body(scene, finding, id),
+    startsOpen: index === 0,
+    body: (id) => findingBody(scene, finding, id),
     symptoms: symptomsOf(finding, scene.findings),
   });
 
-interface Row {
+interface FindingRow {
   readonly id: string;
   readonly severity: FindingSeverity;
   readonly words: string;
@@ -141,8 +148,11 @@ interface Row {
   readonly symptoms?: readonly Finding[];
 }
 
-function row({ act }: Scene, { id, severity, words, startsOpen, body, symptoms = [] }: Row): VNode {
-  const isOpen = getOrCreate(open, id, () => startsOpen);
+function findingRow(
+  { pageActions }: PageScene,
+  { id, severity, words, startsOpen, body, symptoms = [] }: FindingRow,
+): VNode {
+  const isOpen = getOrCreate(isExpandedById, id, () => startsOpen);
   const bodyId = `finding ${id}`.replace(/[^\w-]/g, '-');
   return el(
     'li',
@@ -156,13 +166,13 @@ function row({ act }: Scene, { id, severity, words, startsOpen, body, symptoms =
         'aria-controls': isOpen ? bodyId : undefined,
         on: {
           click: () => {
-            open.set(id, !isOpen);
-            act.redraw();
+            isExpandedById.set(id, !isOpen);
+            pageActions.redraw();
           },
         },
       },
       icon(ICONS[severity]),
-      screenReaderOnly(t('{0}: ', severityWord(severity))),
+      screenReaderOnly(t('{0}: ', severityLabel(severity))),
       el('span', {}, words),
     ),
     isOpen && body(bodyId),
@@ -178,7 +188,7 @@ function row({ act }: Scene, { id, severity, words, startsOpen, body, symptoms =
   );
 }
 
-function severityWord(severity: FindingSeverity): string {
+function severityLabel(severity: FindingSeverity): string {
   switch (severity) {
     case 'error':
       return t('error');
@@ -189,13 +199,17 @@ function severityWord(severity: FindingSeverity): string {
   }
 }
 
-function body(scene: Scene, { id, why, evidence, remedy, commands = [] }: Finding, bodyId: string): VNode {
-  const { snapshot, act, runningAction, nextStart } = scene;
-  const links = placeButtons(
+function findingBody(
+  scene: PageScene,
+  { id, why, evidence, remedy, commands = [] }: Finding,
+  bodyId: string,
+): VNode {
+  const { snapshot, pageActions, runningAction, nextStart } = scene;
+  const links = sourceLineButtons(
     scene,
     nextStart?.problems.filter(({ findingIds }) => findingIds.includes(id)) ?? [],
   );
-  const advice = remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, snapshot.nodes);
+  const advice = remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, snapshot.nodes);
   return el(
     'div',
     { key: 'body', class: 'body', id: bodyId },
@@ -221,11 +235,11 @@ function body(scene: Scene, { id, why, evidence, remedy, commands = [] }: Findin
         'div',
         { key: 'commands', class: 'typed' },
         el('code', {}, commands.join('\n')),
-        copyButton(id, t('Copy Command'), () => commands.join('\n'), act.redraw, true),
+        copyButton(id, t('Copy Command'), () => commands.join('\n'), pageActions.redraw, true),
       ),
     remedy.kind === 'action' &&
       !isReadOnly(snapshot) &&
-      textButton(t('Repair…'), () => act.call({ name: 'topology', action: 'fix', finding: id }), {
+      textButton(t('Repair…'), () => pageActions.call({ name: 'topology', action: 'fix', finding: id }), {
         key: 'fix',
         kind: 'second',
         title: t('Shows every command before it is sent'),

@@ -1,16 +1,16 @@
-import { startGaps, startObstacle } from '../../src/compose/describe-start';
+import { describeStartGaps, describeStartObstacle } from '../../src/compose/describe-start';
 import type { StartProblem } from '../../src/core/model/observed/next-start';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
 
 /** What “docker compose down” and “up” would do. It is open while that would go wrong. */
-export function nextStartDetails(scene: Scene): Child {
-  const { nextStart: next, act } = scene;
+export function nextStartDetails(scene: PageScene): Child {
+  const { nextStart: next, pageActions } = scene;
   if (!next) return undefined;
-  const notes = [...next.outlook, startGaps(next) ?? [], startObstacle(next) ?? []].flat();
+  const notes = [...next.outlook, describeStartGaps(next) ?? [], describeStartObstacle(next) ?? []].flat();
   const losesData = next.problems.some((problem) => problem.losesData);
   const summary = losesData
     ? t('The next start would lose data')
@@ -34,14 +34,14 @@ export function nextStartDetails(scene: Scene): Child {
             {},
             localize(problem.what),
             ' ',
-            ...placeButtons(scene, [problem]),
+            ...sourceLineButtons(scene, [problem]),
             ...problem.byHand.map((edit) => el('p', { class: 'dim' }, localize(edit))),
           ),
         ),
       ),
     ),
     next.hasPatch &&
-      textButton(t('Show Patch'), () => act.call({ name: 'topology', action: 'fixFiles' }), {
+      textButton(t('Show Patch'), () => pageActions.call({ name: 'topology', action: 'fixFiles' }), {
         key: 'patch',
         kind: 'second',
       }),
@@ -50,7 +50,7 @@ export function nextStartDetails(scene: Scene): Child {
 }
 
 /** Links to the lines that cause these problems. */
-export const placeButtons = ({ act }: Scene, problems: readonly StartProblem[]): VNode[] =>
+export const sourceLineButtons = ({ pageActions }: PageScene, problems: readonly StartProblem[]): VNode[] =>
   problems
     .flatMap(({ places }) => places)
     .map(({ file, name, line }, i) =>
@@ -61,7 +61,9 @@ export const placeButtons = ({ act }: Scene, problems: readonly StartProblem[]):
           class: 'link place',
           type: 'button',
           title: file,
-          on: { click: () => act.call({ name: 'topology', action: 'fixFiles', place: { file, line } }) },
+          on: {
+            click: () => pageActions.call({ name: 'topology', action: 'fixFiles', place: { file, line } }),
+          },
         },
         `${name}:${line}`,
       ),

@@ -2,32 +2,32 @@ import type { CallResult, NodeDetails } from '../../src/protocol';
 import { t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
 import type { PageActions } from '../state/scene';
-import type { Fact } from './sentinel-views';
+import type { NodeFact } from './sentinel-views';
 
 /** The reply for the node whose details were unfolded last; without one while it is on its way. */
-let asked: { readonly node: string; result?: CallResult } | undefined;
+let latestRequest: { readonly node: string; result?: CallResult } | undefined;
 
 /** Facts that are rarely needed, and what only a query of the server and its container tells. Unfolding reads that anew. */
-export function moreDetails(node: string, seldom: readonly Fact[], act: PageActions): VNode {
+export function moreDetails(nodeId: string, rareFacts: readonly NodeFact[], pageActions: PageActions): VNode {
   const toggle = async ({ target }: Event): Promise<void> => {
     if (!(target as HTMLDetailsElement).open) return;
-    const question: typeof asked = { node };
-    asked = question;
-    act.redraw();
-    question.result = await act.ask({ name: 'nodeDetails', node });
-    act.redraw();
+    const request: typeof latestRequest = { node: nodeId };
+    latestRequest = request;
+    pageActions.redraw();
+    request.result = await pageActions.ask({ name: 'nodeDetails', node: nodeId });
+    pageActions.redraw();
   };
   return el(
     'details',
-    { key: `more ${node}`, class: 'more-details', on: { toggle } },
+    { key: `more ${nodeId}`, class: 'more-details', on: { toggle } },
     el('summary', {}, t('More details')),
-    factList('seldom', seldom),
-    ...(asked?.node === node ? queried(asked.result) : []),
+    factList('seldom', rareFacts),
+    ...(latestRequest?.node === nodeId ? detailsContent(latestRequest.result) : []),
   );
 }
 
-function queried(result: CallResult | undefined): Child[] {
-  const note = (words: string): VNode => el('p', { class: 'dim' }, words);
+function detailsContent(result: CallResult | undefined): Child[] {
+  const note = (message: string): VNode => el('p', { class: 'dim' }, message);
   if (!result?.ok) return [note(result?.message ?? t('Loading…'))];
   const { notes = [], sections = [] } = (result.value ?? {}) as Partial<NodeDetails>;
   return [
@@ -52,7 +52,7 @@ function queried(result: CallResult | undefined): Child[] {
   ];
 }
 
-export const factList = (key: string, facts: readonly Fact[]): VNode =>
+export const factList = (key: string, facts: readonly NodeFact[]): VNode =>
   el(
     'dl',
     { key, class: 'facts-list' },

@@ -1,28 +1,28 @@
 import type { ExerciseStep } from '../../src/core/model/exercise-plan';
-import { type ExerciseProgress, notesOf, type Seen } from '../../src/core/model/exercise-progress';
-import { awaitedOf, evidenceOf } from '../../src/learn/exercises/plan-of';
+import { type ExerciseProgress, notesOf, type RecordedReply } from '../../src/core/model/exercise-progress';
+import { awaitedPhaseOf, stepRepliesOf } from '../../src/learn/exercises/plan-of';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { textButton } from '../widgets/controls';
 import { icon } from '../widgets/icons';
-import { withWholeNames } from '../widgets/whole-names';
-import { isBusy } from './step-help';
-import { actionItem, said, wordsOf } from './step-words';
+import { withUnbreakableNames } from '../widgets/whole-names';
+import { isTopologyBusy } from './step-help';
+import { actionItem, localizePlanText, planParagraph } from './step-words';
 
-type Question = NonNullable<ExerciseStep['question']>;
+type StepQuestion = NonNullable<ExerciseStep['question']>;
 
 /** The open step of a plan, as far as the learner has got with it. */
-export function planStep(
-  scene: Scene,
+export function planStepContent(
+  scene: PageScene,
   progress: ExerciseProgress,
   { text, question, actions }: ExerciseStep,
 ): Child[] {
-  const awaited = awaitedOf(progress);
+  const awaited = awaitedPhaseOf(progress);
   const { missing, doing } = scene.stepStatus?.step === progress.done ? scene.stepStatus : {};
   return [
-    said(scene, 'task', text),
-    question && choices(scene, progress, question),
+    planParagraph(scene, 'task', text),
+    question && questionChoices(scene, progress, question),
     ...(actions && awaited !== 'answer'
       ? [
           el('ol', { key: 'actions', class: 'planned' }, ...actions.map((one) => actionItem(scene, one))),
@@ -32,7 +32,7 @@ export function planStep(
     el(
       'p',
       { key: 'state', class: 'dim state', role: 'status' },
-      ...withWholeNames(
+      ...withUnbreakableNames(
         doing
           ? localize(doing)
           : awaited !== 'checks'
@@ -46,55 +46,60 @@ export function planStep(
 }
 
 /** Buttons, because the arrow keys would choose among radio buttons, and the first answer stands. */
-function choices(scene: Scene, progress: ExerciseProgress, { text, choices }: Question): VNode {
+function questionChoices(
+  scene: PageScene,
+  progress: ExerciseProgress,
+  { text, choices }: StepQuestion,
+): VNode {
   const step = progress.done;
-  const chosen = notesOf(progress, 'answer', step)[0]?.choice;
+  const chosenAnswer = notesOf(progress, 'answer', step)[0]?.choice;
   return el(
     'fieldset',
     { key: 'question', class: 'question' },
-    el('legend', { class: 'said' }, ...withWholeNames(wordsOf(scene, text))),
-    ...choices.map((words, i) => {
+    el('legend', { class: 'said' }, ...withUnbreakableNames(localizePlanText(scene, text))),
+    ...choices.map((choiceText, i) => {
       const click = (): void => {
-        if (!chosen) void scene.act.ask({ name: 'step', action: 'answer', step, choice: i + 1 });
+        if (!chosenAnswer)
+          void scene.pageActions.ask({ name: 'step', action: 'answer', step, choice: i + 1 });
       };
       return el(
         'button',
         {
           class: 'choice said',
           type: 'button',
-          'aria-pressed': String(chosen === i + 1),
-          'aria-disabled': chosen ? 'true' : undefined,
+          'aria-pressed': String(chosenAnswer === i + 1),
+          'aria-disabled': chosenAnswer ? 'true' : undefined,
           on: { click },
         },
-        ...withWholeNames(wordsOf(scene, words)),
+        ...withUnbreakableNames(localizePlanText(scene, choiceText)),
       );
     }),
   );
 }
 
-const appeared = new WeakSet<Element>();
+const revealedElements = new WeakSet<Element>();
 
 /** An answer adds the actions below the question, which may be at the window's edge. */
-function showOnce(buttons: Element): void {
-  if (appeared.has(buttons)) return;
-  appeared.add(buttons);
+function scrollIntoViewOnce(buttons: Element): void {
+  if (revealedElements.has(buttons)) return;
+  revealedElements.add(buttons);
   if (document.querySelector('.choice:focus'))
     queueMicrotask(() => buttons.scrollIntoView({ block: 'nearest' }));
 }
 
-function runButtons(scene: Scene, step: number, hasRun: boolean, isRunning: boolean): VNode {
+function runButtons(scene: PageScene, step: number, hasRun: boolean, isRunning: boolean): VNode {
   const call = (action: 'run' | 'cancel') => (): void => {
     document.querySelector<HTMLElement>('.step-buttons .btn')?.focus();
-    void scene.act.ask({ name: 'step', action, step });
+    void scene.pageActions.ask({ name: 'step', action, step });
   };
   return el(
     'div',
-    { key: 'run', class: 'then step-buttons', after: showOnce },
+    { key: 'run', class: 'then step-buttons', after: scrollIntoViewOnce },
     textButton(hasRun ? t('Run Once More') : t('Run'), call('run'), {
       key: 'run',
       icon: 'debug-start',
       kind: hasRun ? 'second' : 'primary',
-      disabled: isBusy(scene),
+      disabled: isTopologyBusy(scene),
     }),
     isRunning && textButton(t('Cancel'), call('cancel'), { kind: 'second' }),
   );
@@ -102,46 +107,50 @@ function runButtons(scene: Scene, step: number, hasRun: boolean, isRunning: bool
 
 /** A step that is done: what the learner expected, what the servers replied, and why. */
 export function stepResult(
-  scene: Scene,
+  scene: PageScene,
   progress: ExerciseProgress,
   { question, explanation }: ExerciseStep,
   step: number,
 ): Child[] {
-  const evidence = evidenceOf(progress, step);
+  const evidence = stepRepliesOf(progress, step);
   return [
-    question && verdict(scene, question, notesOf(progress, 'answer', step)[0]?.choice ?? 0),
+    question && answerVerdict(scene, question, notesOf(progress, 'answer', step)[0]?.choice ?? 0),
     evidence.length > 0 &&
       el(
         'ol',
         { key: 'evidence', class: 'evidence', 'aria-label': t('Commands and replies') },
-        ...evidence.map(seenItem),
+        ...evidence.map(evidenceItem),
       ),
-    explanation !== undefined && said(scene, 'explanation', explanation),
+    explanation !== undefined && planParagraph(scene, 'explanation', explanation),
   ];
 }
 
-function verdict(scene: Scene, { text, choices, answer }: Question, chosen: number): VNode {
-  const choice = (n: number): string => wordsOf(scene, choices[n - 1] ?? '');
-  const line = (kind: string, words: string, sign?: VNode): VNode =>
-    el('p', { class: `said ${kind}` }, sign, ...withWholeNames(words));
+function answerVerdict(
+  scene: PageScene,
+  { text, choices, answer }: StepQuestion,
+  chosenAnswer: number,
+): VNode {
+  const choiceText = (n: number): string => localizePlanText(scene, choices[n - 1] ?? '');
+  const line = (kind: string, sentence: string, sign?: VNode): VNode =>
+    el('p', { class: `said ${kind}` }, sign, ...withUnbreakableNames(sentence));
   return el(
     'div',
     { key: 'verdict', class: 'prediction' },
-    said(scene, 'asked', text, 'dim'),
-    chosen !== answer &&
-      line('other', t('Your answer: {0}', choice(chosen)), answer ? icon('close') : undefined),
+    planParagraph(scene, 'asked', text, 'dim'),
+    chosenAnswer !== answer &&
+      line('other', t('Your answer: {0}', choiceText(chosenAnswer)), answer ? icon('close') : undefined),
     answer !== undefined &&
       line(
         'correct',
-        chosen === answer
-          ? t('You were right: {0}', choice(answer))
-          : t('The right answer: {0}', choice(answer)),
+        chosenAnswer === answer
+          ? t('You were right: {0}', choiceText(answer))
+          : t('The right answer: {0}', choiceText(answer)),
         icon('pass-filled'),
       ),
   );
 }
 
-const seenItem = ({ node, line, reply, isCut, what }: Seen): VNode =>
+const evidenceItem = ({ node, line, reply, isCut, what }: RecordedReply): VNode =>
   what
     ? el('li', {}, localize(what))
     : el(

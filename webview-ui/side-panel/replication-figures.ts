@@ -1,69 +1,70 @@
 import type { MasterFacts, NodeSnapshot, ReplicaFacts } from '../../src/core/model/snapshot';
 import {
-  backlogReach,
+  backlogCoverageSeconds,
   behindBytes,
-  type Resumption,
-  resumption,
-  silentSeconds,
+  predictResync,
+  type ResyncKind,
+  secondsSinceContact,
 } from '../../src/core/monitor/history/replication-history';
-import type { Ring } from '../../src/core/monitor/history/ring-buffer';
-import type { Scene } from '../state/scene';
+import type { RingBuffer } from '../../src/core/monitor/history/ring-buffer';
+import type { PageScene } from '../state/scene';
 
 /** Rates are averaged over this time, because writes come in bursts, ms. */
-const STEADY_MS = 10_000;
+const RATE_WINDOW_MS = 10_000;
 
 export interface MasterFigures {
-  readonly facts: MasterFacts;
+  readonly replication: MasterFacts;
   /** Bytes written to its replication stream per second; undefined if unknown. */
   readonly rate: number | undefined;
   /**
    * How long a replica may be offline and still resume, s. Infinity if nothing is being written; undefined if unknown.
    */
-  readonly reach: number | undefined;
+  readonly maxOfflineSeconds: number | undefined;
 }
 
 export interface ReplicaFigures {
-  readonly behind: number | undefined;
+  readonly lagBytes: number | undefined;
   /** The lag in seconds of its master's writes. */
-  readonly seconds: number | undefined;
+  readonly lagSeconds: number | undefined;
   /** The highest lag of the last five minutes, bytes. */
-  readonly highest: number | undefined;
+  readonly maxLagBytes: number | undefined;
   /** Seconds since it was last heard from. */
-  readonly silent: number | undefined;
+  readonly silentSeconds: number | undefined;
   /** What it would receive if it reconnected now. */
-  readonly resumes: Resumption | undefined;
+  readonly resumption: ResyncKind | undefined;
 }
 
-const factsOf = (node: NodeSnapshot | undefined): MasterFacts | ReplicaFacts | undefined =>
+const replicationOf = (node: NodeSnapshot | undefined): MasterFacts | ReplicaFacts | undefined =>
   node?.answer.kind === 'data' ? node.answer.replication : undefined;
-const known = (n: number): number | undefined => (Number.isNaN(n) ? undefined : n);
+const undefinedIfNaN = (n: number): number | undefined => (Number.isNaN(n) ? undefined : n);
 
 export function masterFigures(
   master: NodeSnapshot | undefined,
-  { history }: Scene,
+  { history }: PageScene,
 ): MasterFigures | undefined {
-  const facts = factsOf(master);
-  if (!master || facts?.role !== 'master') return undefined;
+  const replication = replicationOf(master);
+  if (!master || replication?.role !== 'master') return undefined;
   const rate = meanRate(history.of(master.id, 'bytesPerSecond'));
-  return { facts, rate, reach: backlogReach(facts, rate ?? Number.NaN) };
+  return { replication, rate, maxOfflineSeconds: backlogCoverageSeconds(replication, rate ?? Number.NaN) };
 }
 
 export function replicaFigures(
   replica: NodeSnapshot,
   master: MasterFigures | undefined,
-  { snapshot, history }: Scene,
+  { snapshot, history }: PageScene,
 ): ReplicaFigures {
-  const facts = factsOf(replica);
+  const replication = replicationOf(replica);
   // During a full copy, offsets do not tell how much is missing.
-  const copies = facts?.role === 'replica' && facts.syncInProgress;
-  const behind = copies ? undefined : known(behindBytes(replica, snapshot));
+  const isSyncing = replication?.role === 'replica' && replication.syncInProgress;
+  const lag = isSyncing ? undefined : undefinedIfNaN(behindBytes(replica, snapshot));
   const rate = master?.rate;
   return {
-    behind,
-    seconds: behind === undefined || !rate ? undefined : behind / rate,
-    highest: history.of(replica.id, 'lagBytes')?.highest(),
-    silent: known(silentSeconds(replica, snapshot)),
-    resumes: facts?.role === 'replica' && master ? resumptionNow(facts, master.facts) : undefined,
+    lagBytes: lag,
+    lagSeconds: lag === undefined || !rate ? undefined : lag / rate,
+    maxLagBytes: history.of(replica.id, 'lagBytes')?.highest(),
+    silentSeconds: undefinedIfNaN(secondsSinceContact(replica, snapshot)),
+    resumption:
+      replication?.role === 'replica' && master ? resumptionNow(replication, master.replication) : undefined,
   };
 }
 
@@ -71,14 +72,14 @@ export function replicaFigures(
  * Master and replica are queried one after the other, so under writes a connected replica's offset may appear to be
  * ahead of its master's. It is not, so it is capped.
  */
-function resumptionNow(replica: ReplicaFacts, master: MasterFacts): Resumption {
+function resumptionNow(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
   const offset = replica.link === 'up' ? Math.min(replica.offset, master.offset) : replica.offset;
-  return resumption({ ...replica, offset }, master);
+  return predictResync({ ...replica, offset }, master);
 }
 
-function meanRate(ring: Ring | undefined): number | undefined {
+function meanRate(ring: RingBuffer | undefined): number | undefined {
   const newest = ring?.last;
   if (!ring || !newest) return undefined;
-  const rates = ring.lastOf(newest.at - STEADY_MS).filter((p) => !Number.isNaN(p.value));
+  const rates = ring.pointsAfter(newest.at - RATE_WINDOW_MS).filter((p) => !Number.isNaN(p.value));
   return rates.length === 0 ? undefined : rates.reduce((sum, p) => sum + p.value, 0) / rates.length;
 }

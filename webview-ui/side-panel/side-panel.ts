@@ -1,15 +1,15 @@
 import { isBeingWired } from '../../src/core/model/exercise-steps';
 import { localize, t } from '../l10n';
-import { openDraft } from '../migration/draft';
-import { form } from '../migration/form';
+import { currentDraft } from '../migration/draft';
+import { migrationForm } from '../migration/form';
 import { el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import type { RunningAction } from '../state/work';
 import { actionLabel } from '../widgets/action-labels';
 import { iconButton, textButton } from '../widgets/controls';
 import { statusIcon } from '../widgets/marks';
-import { activity, failoverBelow, presentTakeover } from './activity';
-import { below, hasRoomBelow } from './below';
+import { activityPanel, expandRecentTakeover, failoverBelow } from './activity';
+import { belowDiagram, hasRoomBelow } from './below';
 import { accessDetails } from './client-access';
 import { exercisePanel } from './exercise';
 import { failoverDetails } from './failover-conditions';
@@ -18,21 +18,21 @@ import { nextStartDetails } from './next-start';
 import { nodePanel } from './node';
 
 /** Details beside the diagram: the open form, a node, the findings or the activity. */
-export function sidePanel(scene: Scene): VNode {
+export function sidePanel(scene: PageScene): VNode {
   const { selected, snapshot } = scene;
-  const draft = snapshot.shape === 'cluster' ? openDraft() : undefined;
+  const draft = snapshot.shape === 'cluster' ? currentDraft() : undefined;
   const showsFindings = !draft && !selected && scene.sidePanel.kind === 'findings';
-  presentTakeover(scene);
-  const isRoomy = hasRoomBelow(scene);
+  expandRecentTakeover(scene);
+  const hasSpaceBelow = hasRoomBelow(scene);
   const children = draft
-    ? [form(draft, scene)]
+    ? [migrationForm(draft, scene)]
     : selected
-      ? [...exercisePanel(scene), ...nodePanel(selected, scene), isRoomy && failoverBelow(scene)]
+      ? [...exercisePanel(scene), ...nodePanel(selected, scene), hasSpaceBelow && failoverBelow(scene)]
       : showsFindings
-        ? isRoomy
-          ? [below(...findingsPanel(scene), nextStartDetails(scene)), ...activity(scene, false)]
+        ? hasSpaceBelow
+          ? [belowDiagram(...findingsPanel(scene), nextStartDetails(scene)), ...activityPanel(scene, false)]
           : [...findingsPanel(scene), nextStartDetails(scene)]
-        : [...exercisePanel(scene), ...activity(scene, isRoomy)];
+        : [...exercisePanel(scene), ...activityPanel(scene, hasSpaceBelow)];
   return el(
     'aside',
     {
@@ -40,7 +40,7 @@ export function sidePanel(scene: Scene): VNode {
       class: showsFindings ? 'side-panel of-findings' : 'side-panel',
       'aria-label': t('Details'),
     },
-    runningNote(scene.runningAction() ?? (selected && scene.runningAction(selected.id))),
+    runningActionNote(scene.runningAction() ?? (selected && scene.runningAction(selected.id))),
     !draft &&
       !selected &&
       !isBeingWired(snapshot) &&
@@ -54,7 +54,7 @@ export function sidePanel(scene: Scene): VNode {
 }
 
 /** An action started here that is still running or has failed, in a live region for screen readers. */
-export function runningNote(running: RunningAction | undefined): VNode {
+export function runningActionNote(running: RunningAction | undefined): VNode {
   const label = running && actionLabel(running.action).replace('…', '');
   // Such an action begins with a question, and shows its own progress once that is answered.
   const asksFirst = running && actionLabel(running.action).endsWith('…');

@@ -1,48 +1,50 @@
 import type { ExerciseAction, ExerciseStep } from '../../src/core/model/exercise-plan';
-import { currentStep, hidesFindings, offersSolution } from '../../src/core/model/exercise-steps';
+import { currentBuiltInStep, hidesFindings, offersSolution } from '../../src/core/model/exercise-steps';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { groupBy } from '../../src/core/model/util/collections';
-import { joinWords } from '../../src/learn/console/command-line';
-import { planStep, type StepAction } from '../../src/learn/console/exercise-step';
-import { filledIn, nodesCalled } from '../../src/learn/exercises/runner/plan-nodes';
+import { joinCommandLine } from '../../src/learn/console/command-line';
+import { planExerciseStep, type StepAction } from '../../src/learn/console/exercise-step';
+import { fillPlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
 import type { TopologyAction } from '../../src/protocol';
 import { t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
+import type { PageScene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { textButton } from '../widgets/controls';
 import { copyButton } from '../widgets/copy';
-import { actionItem, said } from './step-words';
+import { actionItem, planParagraph } from './step-words';
 
 /** The hints and commands that the learner has asked for. Each step begins without them. */
 const revealed = new Set<string>();
 
 /** The help of one exercise must not show, unrecorded, in the next. */
-const keyOf = ({ snapshot }: Scene, step: number, help: string): string => `${snapshot.id} ${step} ${help}`;
+const keyOf = ({ snapshot }: PageScene, step: number, help: string): string =>
+  `${snapshot.id} ${step} ${help}`;
 
 /** The help that the open step has. @param isAnswered the solution would give the answer to a question away */
 export function stepHelp(
-  scene: Scene,
+  scene: PageScene,
   { hint, solution = [] }: ExerciseStep,
   step: number,
   isAnswered: boolean,
 ): Child[] {
-  const { snapshot, act } = scene;
-  const builtIn = currentStep(snapshot);
+  const { snapshot, pageActions } = scene;
+  const builtIn = currentBuiltInStep(snapshot);
   const isSolvable = isAnswered && offersSolution(snapshot);
-  const showFindings = (): void => void act.ask({ name: 'step', action: 'help', step, help: 'findings' });
+  const showFindings = (): void =>
+    void pageActions.ask({ name: 'step', action: 'help', step, help: 'findings' });
   const buttons = [
     hint !== undefined && revealButton(scene, step, 'hint', t('Hint')),
     hidesFindings(snapshot) && textButton(t('Show Findings'), showFindings, { kind: 'small' }),
     isSolvable && revealButton(scene, step, 'solution', t('Show Commands')),
-    isSolvable && actionButton(scene, 'doExerciseStep', 'small'),
+    isSolvable && exerciseActionButton(scene, 'doExerciseStep', 'small'),
   ];
   return [
     buttons.some(Boolean) && el('div', { key: 'help', class: 'strip' }, ...buttons),
-    revealed.has(keyOf(scene, step, 'hint')) && said(scene, 'hint', hint ?? '', 'clue'),
+    revealed.has(keyOf(scene, step, 'hint')) && planParagraph(scene, 'hint', hint ?? '', 'clue'),
     revealed.has(keyOf(scene, step, 'solution')) &&
       (builtIn
-        ? commands(scene, planStep(builtIn, snapshot))
+        ? commandList(scene, planExerciseStep(builtIn, snapshot))
         : el(
             'ul',
             { key: 'commands', class: 'commands' },
@@ -51,70 +53,79 @@ export function stepHelp(
   ];
 }
 
-function revealButton(scene: Scene, step: number, help: 'hint' | 'solution', label: string): VNode {
-  const { act } = scene;
+function revealButton(scene: PageScene, step: number, help: 'hint' | 'solution', label: string): VNode {
+  const { pageActions } = scene;
   const key = keyOf(scene, step, help);
   const click = async (): Promise<void> => {
-    if (!revealed.delete(key) && (await act.ask({ name: 'step', action: 'help', step, help })).ok)
+    if (!revealed.delete(key) && (await pageActions.ask({ name: 'step', action: 'help', step, help })).ok)
       revealed.add(key);
-    act.redraw();
+    pageActions.redraw();
     document.querySelector(help === 'hint' ? '.clue' : '.commands')?.scrollIntoView({ block: 'nearest' });
   };
   return textButton(label, () => void click(), { key, kind: 'small', expanded: revealed.has(key) });
 }
 
 /** Whether the topology takes no operation now. */
-export const isBusy = ({ runningAction, trouble, stepStatus }: Scene): boolean =>
-  trouble !== undefined || runningAction()?.kind === 'running' || stepStatus?.doing !== undefined;
+export const isTopologyBusy = ({ runningAction, engineProblem, stepStatus }: PageScene): boolean =>
+  engineProblem !== undefined || runningAction()?.kind === 'running' || stepStatus?.doing !== undefined;
 
-export const actionButton = (scene: Scene, action: TopologyAction, kind: 'second' | 'small'): VNode =>
-  textButton(actionLabel(action), () => scene.act.call({ name: 'topology', action }), {
+export const exerciseActionButton = (
+  scene: PageScene,
+  action: TopologyAction,
+  kind: 'second' | 'small',
+): VNode =>
+  textButton(actionLabel(action), () => scene.pageActions.call({ name: 'topology', action }), {
     kind,
-    disabled: isBusy(scene) && action !== 'copyPassword',
+    disabled: isTopologyBusy(scene) && action !== 'copyPassword',
   });
 
-function solutionItems(scene: Scene, action: ExerciseAction): Child[] {
+function solutionItems(scene: PageScene, action: ExerciseAction): Child[] {
   if (!('run' in action)) return [actionItem(scene, action)];
   const { snapshot } = scene;
-  const nodes = [action.on].flat().flatMap((name) => nodesCalled(name, snapshot));
+  const nodes = [action.on].flat().flatMap((name) => findNodesByPlanName(name, snapshot));
   if (nodes.length === 0) return [actionItem(scene, action)];
   return nodes.map((node) =>
     el(
       'li',
       {},
       el('p', { class: 'dim' }, t('On {0}:', node.name)),
-      ...[action.run].flat().map((line) => typedLine(scene, node, filledIn(line, snapshot))),
+      ...[action.run].flat().map((line) => commandLineButton(scene, node, fillPlaceholders(line, snapshot))),
     ),
   );
 }
 
-function commands(scene: Scene, actions: readonly StepAction[]): VNode {
+function commandList(scene: PageScene, actions: readonly StepAction[]): VNode {
   if (actions.length === 0)
     return el('p', { key: 'no commands', class: 'dim' }, t('This step needs no command right now.'));
   return el(
     'ul',
     { key: 'commands', class: 'commands' },
-    ...groupBy(actions, ({ node }) => node.id).map((own) =>
+    ...groupBy(actions, ({ node }) => node.id).map((nodeActions) =>
       el(
         'li',
-        { key: own[0].node.id },
-        own[0].kind === 'command' && el('p', { class: 'dim' }, t('On {0}:', own[0].node.name)),
-        ...own.map((action) => actionLine(scene, action)),
+        { key: nodeActions[0].node.id },
+        nodeActions[0].kind === 'command' &&
+          el('p', { class: 'dim' }, t('On {0}:', nodeActions[0].node.name)),
+        ...nodeActions.map((action) => actionLine(scene, action)),
       ),
     ),
   );
 }
 
-function actionLine(scene: Scene, action: StepAction): VNode {
-  if (action.kind !== 'start') return typedLine(scene, action.node, joinWords(action.command));
+function actionLine(scene: PageScene, action: StepAction): VNode {
+  if (action.kind !== 'start') return commandLineButton(scene, action.node, joinCommandLine(action.command));
   const { id, name } = action.node;
-  return textButton(t('Start {0}', name), () => scene.act.call({ name: 'node', node: id, action: 'start' }), {
-    icon: 'debug-start',
-    kind: 'small',
-  });
+  return textButton(
+    t('Start {0}', name),
+    () => scene.pageActions.call({ name: 'node', node: id, action: 'start' }),
+    {
+      icon: 'debug-start',
+      kind: 'small',
+    },
+  );
 }
 
-function typedLine({ act }: Scene, { id, name }: NodeSnapshot, line: string): VNode {
+function commandLineButton({ pageActions }: PageScene, { id, name }: NodeSnapshot, line: string): VNode {
   return el(
     'div',
     { class: 'typed' },
@@ -124,10 +135,10 @@ function typedLine({ act }: Scene, { id, name }: NodeSnapshot, line: string): VN
         class: 'unfold',
         type: 'button',
         title: t('Type on {0}: {1}', name, line),
-        on: { click: () => act.prepare(name, line) },
+        on: { click: () => pageActions.proposeCommand(name, line) },
       },
       el('code', {}, line),
     ),
-    copyButton(`${id} ${line}`, t('Copy Command'), () => line, act.redraw, true),
+    copyButton(`${id} ${line}`, t('Copy Command'), () => line, pageActions.redraw, true),
   );
 }

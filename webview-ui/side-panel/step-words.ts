@@ -1,34 +1,44 @@
-import { type ExerciseAction, type Nodes, type Words, wordsText } from '../../src/core/model/exercise-plan';
+import {
+  type ExerciseAction,
+  type LocalizedString,
+  localizedStringToText,
+  type NodeSelector,
+} from '../../src/core/model/exercise-plan';
 import { notesOf } from '../../src/core/model/exercise-progress';
-import { filledIn, nodesCalled } from '../../src/learn/exercises/runner/plan-nodes';
+import { fillPlaceholders, findNodesByPlanName } from '../../src/learn/exercises/runner/plan-nodes';
 import { joinNames, localize, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
-import { withWholeNames } from '../widgets/whole-names';
+import type { PageScene } from '../state/scene';
+import { withUnbreakableNames } from '../widgets/whole-names';
 
 /** A text of the plan, in the user's language and with the names of the nodes. */
-export const wordsOf = ({ snapshot }: Scene, words: Words): string =>
-  localize(wordsText(words, notesOf(snapshot.exercise ?? {}, 'start')[0]?.names));
+export const localizePlanText = ({ snapshot }: PageScene, planText: LocalizedString): string =>
+  localize(localizedStringToText(planText, notesOf(snapshot.exercise ?? {}, 'start')[0]?.names));
 
 /** The same as a paragraph, which keeps its line breaks. */
-export const said = (scene: Scene, key: string, words: Words, kind = ''): VNode =>
-  el('p', { key, class: `said ${kind}` }, ...withWholeNames(wordsOf(scene, words)));
+export const planParagraph = (
+  scene: PageScene,
+  key: string,
+  planText: LocalizedString,
+  className = '',
+): VNode =>
+  el('p', { key, class: `said ${className}` }, ...withUnbreakableNames(localizePlanText(scene, planText)));
 
 /** Roles are not named, because they may have changed by the time that an action runs. */
-const namesOf = ({ snapshot }: Scene, on: Nodes): string =>
+const describeNodes = ({ snapshot }: PageScene, targets: NodeSelector): string =>
   joinNames(
-    [on].flat().flatMap((name) => {
+    [targets].flat().flatMap((name) => {
       if (name === 'current-master') return t('the current master');
       if (name === 'current-replicas') return t('the current replicas');
-      return nodesCalled(name, snapshot).map((node) => node.name);
+      return findNodesByPlanName(name, snapshot).map((node) => node.name);
     }),
   );
 
 /** What an action will do; nothing for one that only waits. */
-export function actionItem(scene: Scene, action: ExerciseAction): VNode | undefined {
+export function actionItem(scene: PageScene, action: ExerciseAction): VNode | undefined {
   if ('wait' in action) return undefined;
   if (!('on' in action)) return el('li', {}, t('Heal the partition'));
-  const names = namesOf(scene, action.on);
+  const names = describeNodes(scene, action.on);
   if ('do' in action) {
     const sentences = {
       start: t('Start {0}', names),
@@ -39,16 +49,16 @@ export function actionItem(scene: Scene, action: ExerciseAction): VNode | undefi
       unpause: t('Unpause {0}', names),
       partition: t('Cut {0} off from the other nodes', names),
     };
-    return el('li', {}, ...withWholeNames(sentences[action.do]));
+    return el('li', {}, ...withUnbreakableNames(sentences[action.do]));
   }
   const lines =
     'run' in action
-      ? [action.run].flat().map((line) => filledIn(line, scene.snapshot))
+      ? [action.run].flat().map((line) => fillPlaceholders(line, scene.snapshot))
       : [[...new Set([1, action.traffic])].map((n) => `SET ${action.prefix ?? 'key:'}${n}`).join(' … ')];
   return el(
     'li',
     {},
-    ...withWholeNames(t('On {0}:', names)),
+    ...withUnbreakableNames(t('On {0}:', names)),
     ...lines.map((line) => el('code', { 'data-verbatim': '' }, line)),
   );
 }

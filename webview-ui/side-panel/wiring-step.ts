@@ -1,40 +1,43 @@
 import type { ExerciseStep } from '../../src/core/model/exercise-plan';
-import { STEPS, type StepId } from '../../src/core/model/exercise-steps';
-import { seriousIn } from '../../src/core/model/health/topology-health';
+import { BUILT_IN_STEPS, type BuiltInStepId } from '../../src/core/model/exercise-steps';
+import { seriousFindings } from '../../src/core/model/health/topology-health';
 import type { Text } from '../../src/core/model/text';
-import { futileMeetings } from '../../src/learn/console/addresses';
-import { shortcomings } from '../../src/learn/exercises/goals/progress';
-import { mistake, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';
+import { findFailedMeets } from '../../src/learn/console/addresses';
+import { findShortcomings } from '../../src/learn/exercises/goals/progress';
+import { mistakeShortcoming, type Shortcoming } from '../../src/learn/exercises/goals/shortcoming';
 import { taskInHeader } from '../header/exercise';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import type { Scene } from '../state/scene';
-import { withWholeNames } from '../widgets/whole-names';
-import { said } from './step-words';
+import type { PageScene } from '../state/scene';
+import { withUnbreakableNames } from '../widgets/whole-names';
+import { planParagraph } from './step-words';
 
 /** An open step whose checks are code. */
 export function wiringStep(
-  scene: Scene,
+  scene: PageScene,
   { text: task, explanation = '' }: ExerciseStep,
-  step: StepId,
+  step: BuiltInStepId,
 ): Child[] {
   const { snapshot } = scene;
   return [
-    !taskInHeader(scene) && said(scene, 'task', task),
+    !taskInHeader(scene) && planParagraph(scene, 'task', task),
     // The last step is about verifying, and a write already ticks it.
-    step === STEPS[snapshot.shape].at(-1) && said(scene, 'verify', explanation),
+    step === BUILT_IN_STEPS[snapshot.shape].at(-1) && planParagraph(scene, 'verify', explanation),
     ...feedback(scene, step),
-    ...openFindings(
+    ...findingNotices(
       scene,
-      shortcomings(step, snapshot).flatMap(({ nodes = [] }) => nodes),
+      findShortcomings(step, snapshot).flatMap(({ nodes = [] }) => nodes),
     ),
   ];
 }
 
-/** @param explained the ids of nodes whose mistake the step has explained already */
-export const openFindings = ({ findings, act }: Scene, explained: readonly string[] = []): VNode[] =>
-  seriousIn(findings)
-    .filter(({ nodes }) => nodes.length === 0 || !nodes.every((id) => explained.includes(id)))
+/** @param explainedIds the ids of nodes whose mistake the step has explained already */
+export const findingNotices = (
+  { findings, pageActions }: PageScene,
+  explainedIds: readonly string[] = [],
+): VNode[] =>
+  seriousFindings(findings)
+    .filter(({ nodes }) => nodes.length === 0 || !nodes.every((id) => explainedIds.includes(id)))
     .slice(0, 2)
     .map(({ id, severity, what, why }) =>
       el(
@@ -44,15 +47,19 @@ export const openFindings = ({ findings, act }: Scene, explained: readonly strin
         el('p', {}, localize(why)),
         el(
           'button',
-          { class: 'link', type: 'button', on: { click: () => act.show({ kind: 'findings' }) } },
+          {
+            class: 'link',
+            type: 'button',
+            on: { click: () => pageActions.showInSidePanel({ kind: 'findings' }) },
+          },
           t('Details'),
         ),
       ),
     );
 
 /** What keeps the step from being ticked, and what to try. */
-function feedback(scene: Scene, step: StepId): VNode[] {
-  const missing = [...futileMeeting(scene, step), ...shortcomings(step, scene.snapshot)];
+function feedback(scene: PageScene, step: BuiltInStepId): VNode[] {
+  const missing = [...futileMeetShortcomings(scene, step), ...findShortcomings(step, scene.snapshot)];
   if (missing.length === 0)
     return [
       el(
@@ -67,21 +74,24 @@ function feedback(scene: Scene, step: StepId): VNode[] {
       el(
         'p',
         { key: `missing ${i}`, class: isMistake ? 'mistake warning' : 'dim' },
-        ...withWholeNames(isMistake ? localize(what) : t('Not done yet: {0}', localize(what))),
+        ...withUnbreakableNames(isMistake ? localize(what) : t('Not done yet: {0}', localize(what))),
       ),
     );
 }
 
 /** The last CLUSTER MEET that led nowhere. Its node forgets it too soon for anybody to read about it. */
-let futile: { readonly address: string; readonly what: Text; readonly seenAt: number } | undefined;
+let lastFutileMeet: { readonly address: string; readonly what: Text; readonly seenAt: number } | undefined;
 
-const FUTILE_MS = 30_000;
+const FUTILE_MEET_DURATION_MS = 30_000;
 
-function futileMeeting({ snapshot, asOf, console: model, consoleNode }: Scene, step: StepId): Shortcoming[] {
-  const [meeting] = futileMeetings(snapshot);
-  if (meeting) futile = { ...meeting, seenAt: asOf };
-  if (step !== 'meet' || !futile || asOf - futile.seenAt > FUTILE_MS) return [];
-  const { address, what } = futile;
+function futileMeetShortcomings(
+  { snapshot, asOf, console: model, consoleNode }: PageScene,
+  step: BuiltInStepId,
+): Shortcoming[] {
+  const [meeting] = findFailedMeets(snapshot);
+  if (meeting) lastFutileMeet = { ...meeting, seenAt: asOf };
+  if (step !== 'meet' || !lastFutileMeet || asOf - lastFutileMeet.seenAt > FUTILE_MEET_DURATION_MS) return [];
+  const { address, what } = lastFutileMeet;
   const isInConsole = consoleNode && model.entries.some(({ line }) => line.includes(address));
-  return isInConsole ? [] : mistake(what);
+  return isInConsole ? [] : mistakeShortcoming(what);
 }

@@ -1,14 +1,14 @@
-import { slotsElsewhere } from '../../src/core/model/cluster-facts';
+import { slotsReportedByPeer } from '../../src/core/model/cluster-facts';
 import { hidesFindings, isBeingWired } from '../../src/core/model/exercise-steps';
 import type { SlotRange } from '../../src/core/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/core/model/snapshot';
-import { leaderOf } from '../../src/core/model/topology';
-import type { Scene } from '../state/scene';
+import { shardMasterOf } from '../../src/core/model/topology';
+import type { PageScene } from '../state/scene';
 
 /** `unassigned`: not served, but no error, because assigning them is a step of an exercise or an operation. */
-export type StretchState = 'unassigned' | 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';
+export type SlotRunState = 'unassigned' | 'served' | 'migrating' | 'importing' | 'unserved' | 'disputed';
 
 /** Consecutive slots with the same owner and state. */
 export interface SlotRun {
@@ -16,72 +16,79 @@ export interface SlotRun {
   readonly owner: NodeSnapshot | undefined;
   /** Index of the owner's shard, which decides the color; -1 if there is none. */
   readonly tint: number;
-  readonly state: StretchState;
+  readonly state: SlotRunState;
   /** The name of the node to which the slots are moving, if they are. */
   readonly to: string | undefined;
 }
 
 /** Where an open slot is moving. `importing` means that only the target reports the move, not the owner. */
-interface Move {
+interface OpenSlotMove {
   readonly state: 'migrating' | 'importing';
   readonly to: string;
 }
 
-let last: { readonly said: readonly unknown[]; readonly stretches: readonly SlotRun[] } | undefined;
+let cache: { readonly inputs: readonly unknown[]; readonly runs: readonly SlotRun[] } | undefined;
 
 /** Divides the 16,384 slots into runs. Only computed again if what a node reports about slots has changed. */
-export function stretches({ snapshot, structure, health, isInTransition }: Scene): readonly SlotRun[] {
-  const ownerless = (isBeingWired(snapshot) ? health.level === 'pending' : isInTransition)
+export function slotRunsOf({ snapshot, structure, health, isInTransition }: PageScene): readonly SlotRun[] {
+  const ownerlessState = (isBeingWired(snapshot) ? health.level === 'pending' : isInTransition)
     ? 'unassigned'
     : 'unserved';
   // An unchanged view of the cluster stays the same object (state.ts), so comparing identities is enough.
-  const said = snapshot.nodes.flatMap(({ id, name, answer }) =>
+  const inputs = snapshot.nodes.flatMap(({ id, name, answer }) =>
     answer.kind === 'data' ? [id, name, answer.replication.role, answer.cluster] : [id],
   );
-  said.push(ownerless, `${isInTransition} ${hidesFindings(snapshot)}`);
-  const before = last?.said;
-  if (last && before?.length === said.length && said.every((part, i) => part === before[i])) {
-    return last.stretches;
+  inputs.push(ownerlessState, `${isInTransition} ${hidesFindings(snapshot)}`);
+  const previousInputs = cache?.inputs;
+  if (
+    cache &&
+    previousInputs?.length === inputs.length &&
+    inputs.every((part, i) => part === previousInputs[i])
+  ) {
+    return cache.runs;
   }
-  last = {
-    said,
-    stretches: find(
+  cache = {
+    inputs,
+    runs: computeSlotRuns(
       snapshot,
-      structure.shards.map((s) => leaderOf(s, snapshot)),
-      ownerless,
+      structure.shards.map((s) => shardMasterOf(s, snapshot)),
+      ownerlessState,
       isInTransition,
     ),
   };
-  return last.stretches;
+  return cache.runs;
 }
 
-function find(
+function computeSlotRuns(
   snapshot: TopologySnapshot,
   masters: readonly (NodeSnapshot | undefined)[],
-  ownerless: StretchState,
+  ownerlessState: SlotRunState,
   isInTransition: boolean,
 ): SlotRun[] {
-  const { owner: answering, disputed } = slotOwners(snapshot);
-  const owner = [...answering];
+  const { owner: reportedOwners, disputed } = slotOwners(snapshot);
+  const ownerBySlot = [...reportedOwners];
   for (const node of snapshot.nodes) {
-    for (const [from, to] of slotsElsewhere(node, snapshot) ?? []) owner.fill(node.id, from, to + 1);
+    for (const [from, to] of slotsReportedByPeer(node, snapshot) ?? [])
+      ownerBySlot.fill(node.id, from, to + 1);
   }
-  const contested = new Uint8Array(SLOT_COUNT);
-  if (!isInTransition) for (const [from, to] of disputed) contested.fill(1, from, to + 1);
-  const moves = hidesFindings(snapshot) ? new Map<number, Move>() : openSlots(snapshot);
-  const found: SlotRun[] = [];
+  const isDisputedBySlot = new Uint8Array(SLOT_COUNT);
+  if (!isInTransition) for (const [from, to] of disputed) isDisputedBySlot.fill(1, from, to + 1);
+  const moves = hidesFindings(snapshot) ? new Map<number, OpenSlotMove>() : openSlotMoves(snapshot);
+  const runs: SlotRun[] = [];
   let first = 0;
   for (let slot = 1; slot <= SLOT_COUNT; slot++) {
-    const same =
+    const continuesRun =
       slot < SLOT_COUNT &&
-      owner[slot] === owner[first] &&
-      contested[slot] === contested[first] &&
-      sameMove(moves.get(slot), moves.get(first));
-    if (same) continue;
-    const tint = owner[first] === undefined ? -1 : masters.findIndex((m) => m?.id === owner[first]);
+      ownerBySlot[slot] === ownerBySlot[first] &&
+      isDisputedBySlot[slot] === isDisputedBySlot[first] &&
+      isSameMove(moves.get(slot), moves.get(first));
+    if (continuesRun) continue;
+    const tint =
+      ownerBySlot[first] === undefined ? -1 : masters.findIndex((m) => m?.id === ownerBySlot[first]);
     const move = moves.get(first);
-    const state = owner[first] === undefined ? ownerless : contested[first] ? 'disputed' : 'served';
-    found.push({
+    const state =
+      ownerBySlot[first] === undefined ? ownerlessState : isDisputedBySlot[first] ? 'disputed' : 'served';
+    runs.push({
       range: [first, slot - 1],
       owner: masters[tint],
       tint,
@@ -91,13 +98,14 @@ function find(
     });
     first = slot;
   }
-  return found;
+  return runs;
 }
 
-const sameMove = (a: Move | undefined, b: Move | undefined) => a?.state === b?.state && a?.to === b?.to;
+const isSameMove = (a: OpenSlotMove | undefined, b: OpenSlotMove | undefined) =>
+  a?.state === b?.state && a?.to === b?.to;
 
 /** Open slots by number. Source and target both report a move; the source's report takes precedence. */
-function openSlots({ nodes }: TopologySnapshot): ReadonlyMap<number, Move> {
+function openSlotMoves({ nodes }: TopologySnapshot): ReadonlyMap<number, OpenSlotMove> {
   const names = new Map<string, string>();
   const open: (OpenSlot & { readonly name: string })[] = [];
   for (const { name, answer } of nodes) {
@@ -105,7 +113,7 @@ function openSlots({ nodes }: TopologySnapshot): ReadonlyMap<number, Move> {
     names.set(answer.cluster.myId, name);
     open.push(...answer.cluster.open.map((slot) => ({ ...slot, name })));
   }
-  const moves = new Map<number, Move>();
+  const moves = new Map<number, OpenSlotMove>();
   for (const { slot, kind, peerId, name } of open) {
     if (kind === 'migrating') moves.set(slot, { state: kind, to: names.get(peerId) ?? peerId.slice(0, 8) });
     else if (!moves.has(slot)) moves.set(slot, { state: kind, to: name });

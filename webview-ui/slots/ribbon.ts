@@ -1,20 +1,20 @@
-import { nameWithin } from '../../src/core/model/node-names';
+import { shortNodeName } from '../../src/core/model/node-names';
 import { SLOT_COUNT, type SlotRange } from '../../src/core/model/slot-ranges';
-import { UNTOLD } from '../../src/core/model/slots/slot-stats';
+import { UNKNOWN_SLOT_VALUE } from '../../src/core/model/slots/slot-stats';
 import { t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import { widthOf } from '../rendering/measure';
-import type { Scene } from '../state/scene';
-import { onDrag, onPress, onRelease, slotUnder } from './drag';
+import type { PageScene } from '../state/scene';
+import { onRibbonDrag, onRibbonPress, onRibbonRelease, slotUnder } from './drag';
 import { drawRibbon } from './draw-ribbon';
 import { paintBars } from './heat/bars';
 import type { HeatView } from './heat/heat';
-import { scaleOf, valueWords } from './heat/metric';
+import { formatMetricValue, heatScaleOf } from './heat/metric';
 import type { SlotRun } from './owners';
-import { speak } from './spoken';
-import { onKey, onWheel } from './steer';
-import { view } from './view';
-import { ownerWords, slotLabel, stretchAt } from './words';
+import { announceSlot } from './spoken';
+import { onRibbonKey, onRibbonWheel } from './steer';
+import { ribbonView } from './view';
+import { describeSlotOwner, findRunAt, slotLabel } from './words';
 
 /**
  * The ribbon of all slots: owners by position and name, unusual states hatched. For the keyboard and screen readers it
@@ -23,15 +23,18 @@ import { ownerWords, slotLabel, stretchAt } from './words';
  * @param planned the slots that the open form would move
  */
 export function ribbon(
-  stretches: readonly SlotRun[],
+  runs: readonly SlotRun[],
   planned: readonly SlotRange[],
-  looked: HeatView['looked'],
-  { snapshot, act: { redraw } }: Scene,
+  metricView: HeatView['metricView'],
+  { snapshot, pageActions: { redraw } }: PageScene,
 ): VNode {
-  const cursor = view.cursor ?? view.window.first;
-  const moved = () => {
-    if (view.cursor !== undefined)
-      speak(`${ownerWords(stretches, view.cursor)}${heatAt(looked, view.cursor)}`, redraw);
+  const cursor = ribbonView.cursor ?? ribbonView.window.first;
+  const onCursorMoved = () => {
+    if (ribbonView.cursor !== undefined)
+      announceSlot(
+        `${describeSlotOwner(runs, ribbonView.cursor)}${heatSuffixAt(metricView, ribbonView.cursor)}`,
+        redraw,
+      );
     redraw();
   };
   return el(
@@ -50,71 +53,74 @@ export function ribbon(
       after: (frame) => void widthOf(frame),
       on: {
         keydown: (event: KeyboardEvent) => {
-          if (event.ctrlKey || event.metaKey || event.altKey || !onKey(event, stretches)) return;
+          if (event.ctrlKey || event.metaKey || event.altKey || !onRibbonKey(event, runs)) return;
           event.preventDefault();
-          moved();
+          onCursorMoved();
         },
         wheel: (event: WheelEvent) => {
-          if (!onWheel(event, slotUnder(event))) return;
+          if (!onRibbonWheel(event, slotUnder(event))) return;
           event.preventDefault();
           redraw();
         },
-        pointerdown: onPress,
+        pointerdown: onRibbonPress,
         pointermove: (event: PointerEvent) => {
-          if (onDrag(event)) redraw();
-          tell(event.currentTarget as Element, readout(stretches, looked, snapshot));
+          if (onRibbonDrag(event)) redraw();
+          updateReadout(event.currentTarget as Element, slotReadout(runs, metricView, snapshot));
         },
-        pointerup: (event: PointerEvent) => onRelease(event) && moved(),
+        pointerup: (event: PointerEvent) => onRibbonRelease(event) && onCursorMoved(),
         pointerleave: (event: PointerEvent) => {
-          view.hovered = undefined;
-          tell(event.currentTarget as Element, readout(stretches, looked, snapshot));
+          ribbonView.hovered = undefined;
+          updateReadout(event.currentTarget as Element, slotReadout(runs, metricView, snapshot));
         },
       },
     },
-    looked &&
+    metricView &&
       el(
         'p',
         { key: 'scale', class: 'heat-scale' },
-        looked.heat && t('Scale: 0 to {0} per slot', valueWords(looked.metric, scaleOf(looked.heat))),
+        metricView.heat &&
+          t('Scale: 0 to {0} per slot', formatMetricValue(metricView.metric, heatScaleOf(metricView.heat))),
       ),
-    looked &&
+    metricView &&
       el('canvas', {
         key: 'heat',
         class: 'heat-bars',
         'aria-hidden': 'true',
-        after: (canvas) => paintBars(canvas as HTMLCanvasElement, looked.heat, stretches),
+        after: (canvas) => paintBars(canvas as HTMLCanvasElement, metricView.heat, runs),
       }),
     el('canvas', {
       key: 'owners',
       'aria-hidden': 'true',
-      after: (canvas) => drawRibbon(canvas as HTMLCanvasElement, stretches, planned),
+      after: (canvas) => drawRibbon(canvas as HTMLCanvasElement, runs, planned),
     }),
   );
 }
 
 /** Describes the slot under the pointer or, if there is none, at the cursor. */
-export function readout(
-  stretches: readonly SlotRun[],
-  looked: HeatView['looked'],
-  topology: Scene['snapshot'],
+export function slotReadout(
+  runs: readonly SlotRun[],
+  metricView: HeatView['metricView'],
+  topology: PageScene['snapshot'],
 ): string {
-  const slot = view.hovered ?? view.cursor;
-  if (slot === undefined && looked?.round.kind === 'refused')
-    return t('Slot statistics could not be read: {0}', looked.round.why);
+  const slot = ribbonView.hovered ?? ribbonView.cursor;
+  if (slot === undefined && metricView?.stats.kind === 'refused')
+    return t('Slot statistics could not be read: {0}', metricView.stats.why);
   if (slot === undefined) return t('Hover over a slot, or press an arrow key');
-  const label = slotLabel(stretches, slot);
-  const owner = stretchAt(stretches, slot)?.owner;
-  return `${owner ? label.replace(owner.name, nameWithin(owner, topology)) : label}${heatAt(looked, slot)}`;
+  const label = slotLabel(runs, slot);
+  const owner = findRunAt(runs, slot)?.owner;
+  return `${owner ? label.replace(owner.name, shortNodeName(owner, topology)) : label}${heatSuffixAt(metricView, slot)}`;
 }
 
 /** " · 12 keys" */
-function heatAt(looked: HeatView['looked'], slot: number): string {
-  const { heat, isOutdated } = looked ?? {};
-  return heat && !isOutdated ? ` · ${valueWords(heat.metric, heat.numbers[slot] ?? UNTOLD)}` : '';
+function heatSuffixAt(metricView: HeatView['metricView'], slot: number): string {
+  const { heat, isOutdated } = metricView ?? {};
+  return heat && !isOutdated
+    ? ` · ${formatMetricValue(heat.metric, heat.valuesBySlot[slot] ?? UNKNOWN_SLOT_VALUE)}`
+    : '';
 }
 
 /** Updates only the text below the ribbon: the pointer moves too often for a full render. */
-function tell(ribbon: Element, words: string): void {
+function updateReadout(ribbon: Element, text: string): void {
   const line = ribbon.closest('section')?.querySelector('.readout')?.firstChild;
-  if (line) line.nodeValue = words;
+  if (line) line.nodeValue = text;
 }

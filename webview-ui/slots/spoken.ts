@@ -1,16 +1,16 @@
 /** Delay before an announcement, ms: while an arrow key is held, only the final position is worth announcing. */
-const PAUSE_MS = 400;
+const ANNOUNCE_DELAY_MS = 400;
 let timer: ReturnType<typeof setTimeout> | undefined;
-let words = '';
+let announcement = '';
 
 /** The latest announcement about slots. */
-export const spoken = (): string => words;
+export const slotAnnouncement = (): string => announcement;
 
 /** Announces something to screen readers, unless another announcement follows within the delay. */
-export function speak(next: string, redraw: () => void): void {
+export function announceSlot(message: string, redraw: () => void): void {
   clearTimeout(timer);
   timer = setTimeout(() => {
-    words = next;
+    announcement = message;
     redraw();
-  }, PAUSE_MS);
+  }, ANNOUNCE_DELAY_MS);
 }

@@ -1,38 +1,40 @@
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import type { SlotRun } from './owners';
-import { moveTo, view } from './view';
-import { ALL, panned, zoomed } from './window';
-import { stretchAt } from './words';
+import { moveCursorTo, ribbonView } from './view';
+import { ALL_SLOTS, panWindow, zoomWindow } from './window';
+import { findRunAt } from './words';
 
-export const CLOSER = 0.5;
-const WHEEL = 0.8;
+export const ZOOM_IN_FACTOR = 0.5;
+const WHEEL_ZOOM_FACTOR = 0.8;
 
 /** The slot to zoom around: the cursor if it is visible, or else the center of the visible range. */
-export function middle(): number {
-  const { window, cursor } = view;
-  const seen = cursor !== undefined && cursor >= window.first && cursor < window.first + window.count;
-  return seen ? cursor : window.first + window.count / 2;
+export function zoomCenter(): number {
+  const { window, cursor } = ribbonView;
+  const isCursorVisible =
+    cursor !== undefined && cursor >= window.first && cursor < window.first + window.count;
+  return isCursorVisible ? cursor : window.first + window.count / 2;
 }
 
 /** Handles a key. @returns false if the ribbon does not use it */
-export function onKey({ key }: KeyboardEvent, stretches: readonly SlotRun[]): boolean {
-  const at = view.cursor ?? view.window.first;
-  const here = stretchAt(stretches, at)?.range ?? [at, at];
-  const moves: Readonly<Record<string, number>> = {
-    ArrowLeft: at - 1,
-    ArrowRight: view.cursor === undefined ? at : at + 1,
-    ArrowUp: at > here[0] ? here[0] : (stretchAt(stretches, at - 1)?.range[0] ?? 0),
-    ArrowDown: here[1] + 1,
-    PageUp: at - Math.round(view.window.count / 10),
-    PageDown: at + Math.round(view.window.count / 10),
+export function onRibbonKey({ key }: KeyboardEvent, runs: readonly SlotRun[]): boolean {
+  const slot = ribbonView.cursor ?? ribbonView.window.first;
+  const currentRange = findRunAt(runs, slot)?.range ?? [slot, slot];
+  const targetsByKey: Readonly<Record<string, number>> = {
+    ArrowLeft: slot - 1,
+    ArrowRight: ribbonView.cursor === undefined ? slot : slot + 1,
+    ArrowUp: slot > currentRange[0] ? currentRange[0] : (findRunAt(runs, slot - 1)?.range[0] ?? 0),
+    ArrowDown: currentRange[1] + 1,
+    PageUp: slot - Math.round(ribbonView.window.count / 10),
+    PageDown: slot + Math.round(ribbonView.window.count / 10),
     Home: 0,
     End: SLOT_COUNT - 1,
   };
-  const to = moves[key];
-  if (to !== undefined) moveTo(to);
-  else if (key === '+' || key === '=') view.window = zoomed(view.window, CLOSER, middle());
-  else if (key === '-') view.window = zoomed(view.window, 1 / CLOSER, middle());
-  else if (key === '0') view.window = ALL;
+  const target = targetsByKey[key];
+  if (target !== undefined) moveCursorTo(target);
+  else if (key === '+' || key === '=')
+    ribbonView.window = zoomWindow(ribbonView.window, ZOOM_IN_FACTOR, zoomCenter());
+  else if (key === '-') ribbonView.window = zoomWindow(ribbonView.window, 1 / ZOOM_IN_FACTOR, zoomCenter());
+  else if (key === '0') ribbonView.window = ALL_SLOTS;
   else return false;
   return true;
 }
@@ -41,17 +43,17 @@ export function onKey({ key }: KeyboardEvent, stretches: readonly SlotRun[]): bo
  * Zooms with Ctrl+wheel, which is also what a pinch sends, or with the wheel alone while the ribbon has the focus. Pans
  * when scrolling sideways. @returns false if the page should scroll as usual
  */
-export function onWheel(event: WheelEvent, slot: number): boolean {
+export function onRibbonWheel(event: WheelEvent, slot: number): boolean {
   const { deltaX, deltaY, ctrlKey, metaKey, shiftKey } = event;
-  const { window } = view;
+  const { window } = ribbonView;
   const sideways = shiftKey ? deltaX || deltaY : Math.abs(deltaX) > Math.abs(deltaY) ? deltaX : 0;
   if (sideways !== 0) {
     if (window.count === SLOT_COUNT) return false;
-    view.window = panned(window, (Math.sign(sideways) * window.count) / 12);
+    ribbonView.window = panWindow(window, (Math.sign(sideways) * window.count) / 12);
     return true;
   }
   const focused = event.currentTarget === document.activeElement;
   if (!(ctrlKey || metaKey || focused) || deltaY === 0) return false;
-  view.window = zoomed(window, deltaY < 0 ? WHEEL : 1 / WHEEL, slot);
+  ribbonView.window = zoomWindow(window, deltaY < 0 ? WHEEL_ZOOM_FACTOR : 1 / WHEEL_ZOOM_FACTOR, slot);
   return true;
 }

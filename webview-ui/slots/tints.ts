@@ -1,19 +1,26 @@
-import type { Split } from '../../src/core/model/health/sides';
+import type { ObservedPartition } from '../../src/core/model/health/sides';
 import type { Shard } from '../../src/core/model/topology';
 
 /** Colors of slot owners. None is green, yellow or red, which indicate a state. */
-export const OWNERS = ['var(--o0)', 'var(--o1)', 'var(--o2)', 'var(--o3)', 'var(--o4)', 'var(--o5)'] as const;
+export const OWNER_COLORS = [
+  'var(--o0)',
+  'var(--o1)',
+  'var(--o2)',
+  'var(--o3)',
+  'var(--o4)',
+  'var(--o5)',
+] as const;
 
 /** The class that sets `--o` to a shard's color. A shard keeps its color when its master changes. */
-export const tintClass = (shard: number): string => `o${shard % OWNERS.length}`;
+export const tintClass = (shard: number): string => `o${shard % OWNER_COLORS.length}`;
 
 /** The number of each shard's color. The two halves of a shard with two masters share one, so that the later shards keep theirs. */
-export function shardTints(shards: readonly Shard[], split: Split | undefined): number[] {
+export function shardTints(shards: readonly Shard[], split: ObservedPartition | undefined): number[] {
   const rivalsOf = (shard: Shard): object =>
     split?.rivals.find(({ masters }) => masters.some(({ id }) => id === shard.master?.id)) ?? shard;
-  const wholes = shards.map(rivalsOf);
-  const distinct = [...new Set(wholes)];
-  return wholes.map((whole) => distinct.indexOf(whole));
+  const groups = shards.map(rivalsOf);
+  const distinct = [...new Set(groups)];
+  return groups.map((group) => distinct.indexOf(group));
 }
 
 export interface Palette {
@@ -23,7 +30,7 @@ export interface Palette {
   readonly background: string;
   readonly error: string;
   readonly warning: string;
-  readonly family: string;
+  readonly fontFamily: string;
   /** In high contrast themes, outlines replace colors. */
   readonly outline: string | undefined;
 }
@@ -40,18 +47,18 @@ export function readPalette(element: Element): Palette {
     background: read('--bg'),
     error: read('--err'),
     warning: read('--warn'),
-    family: style.fontFamily,
+    fontFamily: style.fontFamily,
     outline,
   };
 }
 
-let changes = 0;
+let revision = 0;
 /** Increases when the theme changes, so that canvases are drawn again. */
-export const themeRevision = (): number => changes;
+export const themeRevision = (): number => revision;
 
 export function onThemeChange(render: () => void): void {
   new MutationObserver(() => {
-    changes++;
+    revision++;
     render();
   }).observe(document.body, { attributeFilter: ['class'] });
 }

@@ -1,9 +1,9 @@
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
-import { ALL, around, scrolledTo, type Window } from './window';
+import { ALL_SLOTS, type SlotWindow, scrollWindowTo, windowAround } from './window';
 
 /** The ribbon's view state. It is not saved. */
-interface View {
-  window: Window;
+interface RibbonView {
+  window: SlotWindow;
   /** The slot from which arrow keys move; also set by a search. */
   cursor: number | undefined;
   /** The slot under the pointer. */
@@ -12,15 +12,15 @@ interface View {
   key: string;
 }
 
-export const view: View = { window: ALL, cursor: undefined, hovered: undefined, key: '' };
+export const ribbonView: RibbonView = { window: ALL_SLOTS, cursor: undefined, hovered: undefined, key: '' };
 
-export function moveTo(slot: number): void {
-  view.cursor = Math.min(Math.max(slot, 0), SLOT_COUNT - 1);
-  view.window = scrolledTo(view.window, view.cursor);
+export function moveCursorTo(slot: number): void {
+  ribbonView.cursor = Math.min(Math.max(slot, 0), SLOT_COUNT - 1);
+  ribbonView.window = scrollWindowTo(ribbonView.window, ribbonView.cursor);
 }
 
 /** Moves to a range and zooms in on it. */
 export function showSlots(from: number, to = from): void {
-  view.window = around(from, to);
-  view.cursor = from;
+  ribbonView.window = windowAround(from, to);
+  ribbonView.cursor = from;
 }

@@ -1,37 +1,38 @@
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 
 /** The visible range of slots. */
-export interface Window {
+export interface SlotWindow {
   readonly first: number;
   readonly count: number;
 }
 
-export const ALL: Window = { first: 0, count: SLOT_COUNT };
+export const ALL_SLOTS: SlotWindow = { first: 0, count: SLOT_COUNT };
 const MIN_SLOTS = 32;
 
-const clamp = (n: number, least: number, most: number) => Math.min(Math.max(n, least), most);
+const clamp = (n: number, min: number, max: number) => Math.min(Math.max(n, min), max);
 
-function fitted(first: number, count: number): Window {
-  const wide = clamp(Math.round(count), MIN_SLOTS, SLOT_COUNT);
-  return { first: clamp(Math.round(first), 0, SLOT_COUNT - wide), count: wide };
+function clampWindow(first: number, count: number): SlotWindow {
+  const slotCount = clamp(Math.round(count), MIN_SLOTS, SLOT_COUNT);
+  return { first: clamp(Math.round(first), 0, SLOT_COUNT - slotCount), count: slotCount };
 }
 
 /** Zooms in (factor below 1) or out while keeping one slot in place. */
-export function zoomed({ first, count }: Window, factor: number, around: number): Window {
-  const wide = clamp(count * factor, MIN_SLOTS, SLOT_COUNT);
-  return fitted(around - ((around - first) * wide) / count, wide);
+export function zoomWindow({ first, count }: SlotWindow, factor: number, anchorSlot: number): SlotWindow {
+  const slotCount = clamp(count * factor, MIN_SLOTS, SLOT_COUNT);
+  return clampWindow(anchorSlot - ((anchorSlot - first) * slotCount) / count, slotCount);
 }
 
-export const panned = ({ first, count }: Window, by: number): Window => fitted(first + by, count);
+export const panWindow = ({ first, count }: SlotWindow, slots: number): SlotWindow =>
+  clampWindow(first + slots, count);
 
 /** Pans just far enough to make a slot visible. */
-export function scrolledTo({ first, count }: Window, slot: number): Window {
-  if (slot < first) return fitted(slot, count);
-  return slot >= first + count ? fitted(slot - count + 1, count) : { first, count };
+export function scrollWindowTo({ first, count }: SlotWindow, slot: number): SlotWindow {
+  if (slot < first) return clampWindow(slot, count);
+  return slot >= first + count ? clampWindow(slot - count + 1, count) : { first, count };
 }
 
 /** Centers on a range, including some of its neighbors. */
-export const around = (from: number, to: number): Window => {
+export const windowAround = (from: number, to: number): SlotWindow => {
   const count = Math.max((to - from + 1) * 2, MIN_SLOTS * 8);
-  return fitted((from + to + 1 - count) / 2, count);
+  return clampWindow((from + to + 1 - count) / 2, count);
 };

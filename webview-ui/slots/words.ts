@@ -2,7 +2,7 @@ import { t } from '../l10n';
 import type { SlotRun } from './owners';
 
 /** The state of slots in words. */
-export function stretchWord({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>): string {
+export function runStateLabel({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>): string {
   switch (state) {
     case 'served':
       return t('served');
@@ -19,7 +19,7 @@ export function stretchWord({ state, to = '?' }: Pick<SlotRun, 'state' | 'to'>):
 }
 
 /** The text on the ribbon itself. Symbols mark unusual states, so that they do not depend on color alone. */
-export function stretchLabel({ state, owner, to }: SlotRun): string {
+export function runLabel({ state, owner, to }: SlotRun): string {
   if (state === 'unassigned') return t('unassigned');
   if (state === 'unserved') return `✖ ${t('not served')}`;
   if (state === 'disputed') return `▲ ${t('disputed')}`;
@@ -27,15 +27,15 @@ export function stretchLabel({ state, owner, to }: SlotRun): string {
   return `${owner?.name ?? ''} → ${to ?? '?'}`;
 }
 
-export const stretchAt = (stretches: readonly SlotRun[], slot: number): SlotRun | undefined =>
-  stretches.find(({ range }) => range[0] <= slot && slot <= range[1]);
+export const findRunAt = (runs: readonly SlotRun[], slot: number): SlotRun | undefined =>
+  runs.find(({ range }) => range[0] <= slot && slot <= range[1]);
 
 /** "orders-7002 · served" */
-export function ownerWords(stretches: readonly SlotRun[], slot: number): string {
-  const found = stretchAt(stretches, slot);
-  return found ? `${found.owner?.name ?? t('unassigned')} · ${stretchWord(found)}` : '';
+export function describeSlotOwner(runs: readonly SlotRun[], slot: number): string {
+  const run = findRunAt(runs, slot);
+  return run ? `${run.owner?.name ?? t('unassigned')} · ${runStateLabel(run)}` : '';
 }
 
 /** "slot 5461 · orders-7002 · served" */
-export const slotLabel = (stretches: readonly SlotRun[], slot: number): string =>
-  `${t('slot {0}', slot)} · ${ownerWords(stretches, slot)}`;
+export const slotLabel = (runs: readonly SlotRun[], slot: number): string =>
+  `${t('slot {0}', slot)} · ${describeSlotOwner(runs, slot)}`;

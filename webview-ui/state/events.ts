@@ -1,35 +1,40 @@
-import { filedAt, type TimelineChange, type TimelineEntry } from '../../src/core/activity/entry';
+import { type ActivityChange, type ActivityEntry, sortTimeOf } from '../../src/core/activity/entry';
 import type { Text } from '../../src/core/model/text';
-import { oncePer } from '../../src/core/model/util/collections';
-import { eventWords, tellsEvent } from '../../src/core/stored/event-texts';
+import { memoizeByObject } from '../../src/core/model/util/collections';
+import { isEventText, storedEventText } from '../../src/core/stored/event-texts';
 
 /** The most entries kept, in case the extension ever sends more than it keeps itself. */
 const MAX_ENTRIES = 2000;
 
 /** Timeline entries, newest first. */
-export type Events = readonly TimelineEntry[];
+export type ActivityEntries = readonly ActivityEntry[];
 
-export function eventsFrom(entries: Events): Events {
-  return [...entries].sort((a, b) => filedAt(b) - filedAt(a)).slice(0, MAX_ENTRIES);
+export function sortEntries(entries: ActivityEntries): ActivityEntries {
+  return [...entries].sort((a, b) => sortTimeOf(b) - sortTimeOf(a)).slice(0, MAX_ENTRIES);
 }
 
-export function withChange(events: Events, { changed, removed }: TimelineChange): Events {
+export function applyActivityChange(
+  events: ActivityEntries,
+  { changed, removed }: ActivityChange,
+): ActivityEntries {
   const stale = new Set([...changed.map((e) => e.id), ...removed]);
-  return eventsFrom([...changed, ...events.filter((e) => !stale.has(e.id))]);
+  return sortEntries([...changed, ...events.filter((e) => !stale.has(e.id))]);
 }
 
 /** A failover is news for as long as the chart shows it, ms. */
-const RECENT_MS = 300_000;
+const MAX_TAKEOVER_AGE_MS = 300_000;
 
 /** The latest failover, if it is recent and replaced a master that had failed. */
-export function recentTakeover(events: Events, now: number): TimelineEntry | undefined {
+export function recentTakeover(events: ActivityEntries, now: number): ActivityEntry | undefined {
   const latest = events.find(({ kind }) => kind === 'failover');
-  return latest?.takeover && now - latest.at <= RECENT_MS ? latest : undefined;
+  return latest?.takeover && now - latest.at <= MAX_TAKEOVER_AGE_MS ? latest : undefined;
 }
 
 /** Whether a change reports that an operation, started anywhere, has gone well and is the latest. */
-export const reportsSuccess = (events: Events, { changed }: TimelineChange): boolean => {
-  const latest = withChange(events, { changed, removed: [] }).find(({ kind }) => kind === 'operation');
+export const reportsSuccess = (events: ActivityEntries, { changed }: ActivityChange): boolean => {
+  const latest = applyActivityChange(events, { changed, removed: [] }).find(
+    ({ kind }) => kind === 'operation',
+  );
   if (!latest || !changed.includes(latest) || latest.severity === 'error' || latest.severity === 'warning')
     return false;
   // Steps are also added to entries long after they have ended.
@@ -37,11 +42,11 @@ export const reportsSuccess = (events: Events, { changed }: TimelineChange): boo
 };
 
 const withoutReason = (what: Text): Text =>
-  tellsEvent(what, ['aborts']) ? eventWords('failoverAborted', what.args[0] ?? '') : what;
+  isEventText(what, ['aborts']) ? storedEventText('failoverAborted', what.args[0] ?? '') : what;
 
 /** What happened, without the reasons that a learner is meant to find. */
-export const withoutCauses = oncePer(
-  (events: Events): Events =>
+export const withoutCauses = memoizeByObject(
+  (events: ActivityEntries): ActivityEntries =>
     events.map(({ details: _, ...entry }) => ({
       ...entry,
       what: withoutReason(entry.what),

@@ -1,22 +1,22 @@
 import { getOrCreate } from '../../src/core/model/util/collections';
 import {
   type HistoryData,
-  SERIES,
+  SERIES_NAMES,
   type SeriesName,
 } from '../../src/core/monitor/history/replication-history';
-import { Ring } from '../../src/core/monitor/history/ring-buffer';
+import { RingBuffer } from '../../src/core/monitor/history/ring-buffer';
 
 /** The last five minutes of every node. Modified in place, because copying it every second would be wasteful. */
-export class LagHistory {
-  readonly #rings = new Map<string, Partial<Record<SeriesName, Ring>>>();
+export class NodeHistory {
+  readonly #rings = new Map<string, Partial<Record<SeriesName, RingBuffer>>>();
   /**
    * Commands per second of each node while it was a master. Replicas repeat their master's commands, which must not be
    * counted twice.
    */
-  readonly #commands = new Map<string, Ring>();
+  readonly #commands = new Map<string, RingBuffer>();
 
-  static from(data: HistoryData): LagHistory {
-    const history = new LagHistory();
+  static from(data: HistoryData): NodeHistory {
+    const history = new NodeHistory();
     history.append(data);
     return history;
   }
@@ -24,10 +24,10 @@ export class LagHistory {
   append(data: HistoryData): void {
     for (const [node, series] of Object.entries(data)) {
       const rings = this.#rings.get(node) ?? {};
-      for (const name of SERIES) {
+      for (const name of SERIES_NAMES) {
         const points = series[name];
         if (!points) continue;
-        const ring = rings[name] ?? new Ring();
+        const ring = rings[name] ?? new RingBuffer();
         ring.append(points);
         rings[name] = ring;
       }
@@ -39,7 +39,7 @@ export class LagHistory {
   /** Only masters report a rate for their replication stream, so its samples tell when the node was a master. */
   #appendCommands(node: string, { bytesPerSecond, opsPerSecond }: HistoryData[string]): void {
     if (!bytesPerSecond || !opsPerSecond) return;
-    const ring = getOrCreate(this.#commands, node, () => new Ring());
+    const ring = getOrCreate(this.#commands, node, () => new RingBuffer());
     let i = 0;
     for (const [k, at] of opsPerSecond.at.entries()) {
       while ((bytesPerSecond.at[i] ?? Number.POSITIVE_INFINITY) < at) i++;
@@ -51,19 +51,19 @@ export class LagHistory {
   /** Drops nodes that no longer exist. */
   keepOnly(nodes: readonly string[]): void {
     if (this.#rings.size <= nodes.length) return;
-    const there = new Set(nodes);
+    const existingIds = new Set(nodes);
     for (const id of this.#rings.keys()) {
-      if (there.has(id)) continue;
+      if (existingIds.has(id)) continue;
       this.#rings.delete(id);
       this.#commands.delete(id);
     }
   }
 
-  of(node: string, name: SeriesName): Ring | undefined {
+  of(node: string, name: SeriesName): RingBuffer | undefined {
     return this.#rings.get(node)?.[name];
   }
 
-  commands(node: string): Ring | undefined {
+  commands(node: string): RingBuffer | undefined {
     return this.#commands.get(node);
   }
 }

@@ -1,7 +1,7 @@
 const MAX_KIND_LENGTH = 60;
 
 /** Why a message from the extension was refused, for the extension's log. Short, and without the message's content. */
-export function whyRefused(raw: unknown): string {
+export function describeRefusedMessage(raw: unknown): string {
   const kind = typeof raw === 'object' && raw !== null && 'kind' in raw ? raw.kind : undefined;
   // `kind` can be any value, and converting it to a string could throw.
   if (typeof kind !== 'string') return `${typeof raw} without a kind`;
@@ -9,6 +9,6 @@ export function whyRefused(raw: unknown): string {
 }
 
 /** Why a well-formed message could not be processed. */
-export function whyBroken(kind: string, error: unknown): string {
+export function describeProcessingError(kind: string, error: unknown): string {
   return `"${kind}" could not be processed: ${error instanceof Error ? error.message : String(error)}`;
 }

@@ -1,27 +1,32 @@
 import { hidesFindings, isBeingWired } from '../../src/core/model/exercise-steps';
-import { explainNode } from '../../src/core/model/health/explained';
+import { explainNodeSymptom } from '../../src/core/model/health/explained';
 import { nodeHealth } from '../../src/core/model/health/node-health';
 import type { Outage } from '../../src/core/model/health/outage';
-import { drawnStructure } from '../../src/core/model/health/replica-chains';
+import { displayStructure } from '../../src/core/model/health/replica-chains';
 import {
-  asShown,
   awaitsMaster,
+  displayNodeHealth,
+  displayOutage,
+  displayStateOf,
   isAlarm,
   isInTransition,
-  shownNodeHealth,
-  shownOutage,
-  shownState,
+  toDisplaySnapshot,
 } from '../../src/core/model/health/shown-state';
 import { healthWithFindings } from '../../src/core/model/health/topology-health';
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
 import type { DrillReport } from '../../src/core/model/observed/drill-report';
-import type { ShownStart } from '../../src/core/model/observed/next-start';
+import type { NextStartSummary } from '../../src/core/model/observed/next-start';
 import type { ProgramsReport } from '../../src/core/model/observed/program-impact';
 import type { FailoverCondition, Finding } from '../../src/core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import { isReadOnly } from '../../src/core/model/sources';
 import { type Text, text } from '../../src/core/model/text';
-import { leaderOf, membersOf, type Shard, type TopologyStructure } from '../../src/core/model/topology';
+import {
+  type Shard,
+  shardMasterOf,
+  shardNodesOf,
+  type TopologyStructure,
+} from '../../src/core/model/topology';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
 import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
@@ -38,17 +43,17 @@ import type {
 } from '../../src/protocol';
 import { consoleNodeOf } from '../console/follow';
 import type { ConsoleModel } from '../console/model';
-import { type Events, withoutCauses } from './events';
-import type { LagHistory } from './history';
+import { type ActivityEntries, withoutCauses } from './events';
+import type { NodeHistory } from './history';
 import type { PageState } from './state';
-import { ACTIVITY, type SidePanelView, type ViewState } from './view-state';
+import { ACTIVITY_VIEW, type SidePanelView, type ViewState } from './view-state';
 import type { RunningActions } from './work';
 
 /**
  * Everything the parts of the page need to draw themselves: the snapshot and what is derived from it, computed once per
  * render.
  */
-export interface Scene {
+export interface PageScene {
   readonly snapshot: TopologySnapshot;
   readonly structure: TopologyStructure;
   readonly health: Health;
@@ -70,19 +75,19 @@ export interface Scene {
   readonly tls: boolean;
   readonly asOf: number;
   /** Why the engine is not responding, which means that all of this is stale; undefined if it is. */
-  readonly trouble: Text | undefined;
-  readonly history: LagHistory;
-  readonly events: Events;
+  readonly engineProblem: Text | undefined;
+  readonly history: NodeHistory;
+  readonly events: ActivityEntries;
   readonly migration: MigrationStatus;
   /** Worst first. */
   readonly findings: readonly Finding[];
   readonly notChecked?: Text | undefined;
   readonly conditions?: readonly FailoverCondition[];
   readonly access?: ClientAccess | undefined;
-  readonly nextStart?: ShownStart | undefined;
+  readonly nextStart?: NextStartSummary | undefined;
   readonly stepStatus?: StepStatus | undefined;
   /** The user's programs, including those that a failure has driven away. */
-  readonly connected: readonly ConnectedProgram[];
+  readonly connectedPrograms: readonly ConnectedProgram[];
   /** The drill that is under way. */
   readonly runningDrill?: RunningDrill | undefined;
   readonly sidePanel: SidePanelView;
@@ -99,12 +104,12 @@ export interface Scene {
   readonly console: ConsoleModel;
   /** The node that the console sends to; undefined while it is folded away. */
   readonly consoleNode: NodeSnapshot | undefined;
-  readonly act: PageActions;
+  readonly pageActions: PageActions;
 }
 
 /** What the parts of the page can trigger. */
 export interface PageActions {
-  readonly show: (sidePanel: SidePanelView) => void;
+  readonly showInSidePanel: (sidePanel: SidePanelView) => void;
   /** Opens the activity at an entry. */
   readonly showEntry: (id: string) => void;
   readonly showTable: (asTable: boolean) => void;
@@ -112,10 +117,10 @@ export interface PageActions {
   readonly showDrill: (at: number | undefined) => void;
   readonly showConsole: (isOpen: boolean) => void;
   /** Chooses the console's node. */
-  readonly typeOn: (nodeId: string) => void;
+  readonly setConsoleNode: (nodeId: string) => void;
   /** Puts a line into the console without running it. */
-  readonly prepare: (nodeName: string, line: string) => void;
-  readonly toTerminal: (nodeName: string, line?: string) => void;
+  readonly proposeCommand: (nodeName: string, line: string) => void;
+  readonly openInTerminal: (nodeName: string, line?: string) => void;
   readonly call: (call: CommandCall) => void;
   /** Sends a question or a migration action and returns the reply. Never rejects: errors are part of the reply. */
   readonly ask: (
@@ -125,33 +130,33 @@ export interface PageActions {
   readonly redraw: () => void;
 }
 
-type Shown = Extract<PageState, { kind: 'shown' }>;
+type LoadedPageState = Extract<PageState, { kind: 'shown' }>;
 
-const UNKNOWN: Health = { level: 'off', sentence: text('unknown') };
+const UNKNOWN_HEALTH: Health = { level: 'off', sentence: text('unknown') };
 
 /** Without an engine nothing is confirmed, and the errors of the nodes are only that one error again. */
-const withoutVerdicts = (shown: Shown): Shown => ({
-  ...shown,
+const withoutVerdicts = (pageState: LoadedPageState): LoadedPageState => ({
+  ...pageState,
   snapshot: {
-    ...shown.snapshot,
-    nodes: shown.snapshot.nodes.map((node) =>
+    ...pageState.snapshot,
+    nodes: pageState.snapshot.nodes.map((node) =>
       node.answer.kind === 'unreachable' ? { ...node, answer: { kind: 'pending' } } : node,
     ),
   },
   findings: [],
   conditions: [],
   access: undefined,
-  connected: [],
+  connectedPrograms: [],
   notChecked: undefined,
   nextStart: undefined,
 });
 
 /** The connection error of a node that is starting or stopping would only alarm. */
 function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
-  if (!snapshot.activities) return snapshot;
+  if (!snapshot.runningOperations) return snapshot;
   const nodes = snapshot.nodes.map(
     (node): NodeSnapshot =>
-      node.answer.kind === 'unreachable' && explainNode(node, snapshot)
+      node.answer.kind === 'unreachable' && explainNodeSymptom(node, snapshot)
         ? { ...node, answer: { kind: 'pending' } }
         : node,
   );
@@ -160,7 +165,7 @@ function withoutExpectedErrors(snapshot: TopologySnapshot): TopologySnapshot {
 
 /** While a learner connects a cluster, only a node that says so is the replica of another. */
 function structureOf(snapshot: TopologySnapshot): TopologyStructure {
-  const structure = drawnStructure(snapshot);
+  const structure = displayStructure(snapshot);
   const isUnpaired = snapshot.exercise && (snapshot.state === 'creating' || isBeingWired(snapshot));
   if (snapshot.shape !== 'cluster' || !isUnpaired) return structure;
   const shards = structure.shards.flatMap((shard): Shard[] => [
@@ -169,68 +174,70 @@ function structureOf(snapshot: TopologySnapshot): TopologyStructure {
       .filter(({ answer }) => answer.kind !== 'data')
       .map((node) => ({ key: node.id, master: undefined, replicas: [node] })),
   ]);
-  return { ...structure, shards: shards.filter((shard) => membersOf(shard).length > 0) };
+  return { ...structure, shards: shards.filter((shard) => shardNodesOf(shard).length > 0) };
 }
 
-export function makeScene(
-  state: Shown,
+export function createScene(
+  state: LoadedPageState,
   view: ViewState,
   model: ConsoleModel,
-  runningAction: Scene['runningAction'],
-  act: PageActions,
-): Scene {
+  runningAction: PageScene['runningAction'],
+  pageActions: PageActions,
+): PageScene {
   const { sidePanel, asTable, drill, isConsoleOpen } = view;
-  const shown = state.trouble ? withoutVerdicts(state) : state;
-  const { events, trouble, conditions = [] } = shown;
-  const observed = asShown(shown.snapshot);
-  const verdict = shownState(observed, shown.findings);
-  const { findings } = verdict;
+  const pageState = state.engineProblem ? withoutVerdicts(state) : state;
+  const { events, engineProblem, conditions = [] } = pageState;
+  const observed = toDisplaySnapshot(pageState.snapshot);
+  const assessment = displayStateOf(observed, pageState.findings);
+  const { findings } = assessment;
   const snapshot = withoutExpectedErrors(observed);
   const structure = structureOf(snapshot);
   // A failover is held off on purpose during some operations.
-  const isOutlookPassing =
+  const isOutlookTemporary =
     isInTransition(observed) &&
-    !isAlarm(verdict.health.level) &&
+    !isAlarm(assessment.health.level) &&
     conditions.some(({ outcome }) => outcome !== 'confirmed');
-  const outage = trouble ? undefined : shownOutage(observed);
+  const outage = engineProblem ? undefined : displayOutage(observed);
   const healthOf = (node: NodeSnapshot): Health =>
-    trouble ? UNKNOWN : healthWithFindings(node.id, shownNodeHealth(node, observed), findings);
-  const health = new Map(observed.nodes.map((n) => [n.id, healthOf(n)]));
+    engineProblem ? UNKNOWN_HEALTH : healthWithFindings(node.id, displayNodeHealth(node, observed), findings);
+  const healthById = new Map(observed.nodes.map((n) => [n.id, healthOf(n)]));
   const selected = sidePanel.kind === 'node' ? snapshot.nodes.find((n) => n.id === sidePanel.id) : undefined;
-  model.checkMarks(snapshot);
+  model.dropOutdatedKeyMarks(snapshot);
   const hasConsole = !isReadOnly(snapshot) && snapshot.state === 'complete';
   const showsConsole = hasConsole && (isConsoleOpen ?? snapshot.exercise);
   return {
-    ...shown,
+    ...pageState,
     hasConsole,
     console: model,
     consoleNode: showsConsole ? consoleNodeOf(view, snapshot, structure, model) : undefined,
     structure,
     snapshot,
-    ...verdict,
+    ...assessment,
     events: hidesFindings(snapshot) ? withoutCauses(events) : events,
-    conditions: isOutlookPassing ? [] : conditions,
+    conditions: isOutlookTemporary ? [] : conditions,
     // Where a fault leaves the question open, the header says what clients see.
     access:
-      verdict.health.level === 'ok' || shown.access?.host.answer !== 'unknown' ? shown.access : undefined,
+      assessment.health.level === 'ok' || pageState.access?.host.answer !== 'unknown'
+        ? pageState.access
+        : undefined,
     isInTransition:
-      isInTransition(observed) || (!isAlarm(verdict.health.level) && observed !== shown.snapshot),
-    isBroken: (shard) => !leaderOf(shard, snapshot) && !awaitsMaster(shard, observed),
-    healthOf: (node) => health.get(node.id) ?? nodeHealth(node, snapshot),
+      isInTransition(observed) || (!isAlarm(assessment.health.level) && observed !== pageState.snapshot),
+    isBroken: (shard) => !shardMasterOf(shard, snapshot) && !awaitsMaster(shard, observed),
+    healthOf: (node) => healthById.get(node.id) ?? nodeHealth(node, snapshot),
     outage,
     // If the selected node was removed, the side panel shows the activity.
-    sidePanel: sidePanel.kind === 'node' && !selected ? ACTIVITY : sidePanel,
+    sidePanel: sidePanel.kind === 'node' && !selected ? ACTIVITY_VIEW : sidePanel,
     asTable,
     drill: drill === undefined ? undefined : events.find((entry) => entry.drill?.at === drill)?.drill,
     programs: drill === undefined ? undefined : events.find((e) => e.programs?.at === drill)?.programs,
     selected,
     runningAction,
-    act,
+    pageActions,
   };
 }
 
 /** All nodes in display order: each master followed by its replicas, then the sentinels. */
-export const inOrder = ({ shards, sentinels }: TopologyStructure): readonly NodeSnapshot[] => [
-  ...shards.flatMap(membersOf),
+export const nodesInDisplayOrder = ({ shards, sentinels }: TopologyStructure): readonly NodeSnapshot[] => [
+  ...shards.flatMap(shardNodesOf),
   ...sentinels,
 ];

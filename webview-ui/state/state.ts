@@ -1,21 +1,21 @@
 import type { ClientAccess } from '../../src/core/model/observed/client-access';
-import type { ShownStart } from '../../src/core/model/observed/next-start';
+import type { NextStartSummary } from '../../src/core/model/observed/next-start';
 import type { FailoverCondition, Finding } from '../../src/core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import type { Text } from '../../src/core/model/text';
 import type { OutagePeriod } from '../../src/core/monitor/history/outage-log';
 import type { RunningDrill } from '../../src/drills/drill/running-drills';
 import type { ConnectedProgram } from '../../src/drills/programs/program-identity';
-import type { MigrationStatus, PageUpdate, StepStatus, ToPage, UpdatedNode } from '../../src/protocol';
-import { type Events, eventsFrom, withChange } from './events';
-import { LagHistory } from './history';
+import type { MessageToPage, MigrationStatus, PageUpdate, StepStatus, UpdatedNode } from '../../src/protocol';
+import { type ActivityEntries, applyActivityChange, sortEntries } from './events';
+import { NodeHistory } from './history';
 
 /** The page's data. Together with the view state and the running actions, it determines everything shown. */
 export type PageState =
   | {
       readonly kind: 'loading';
       /** Why no data arrives, if the engine is not responding. */
-      readonly trouble: Text | undefined;
+      readonly engineProblem: Text | undefined;
     }
   | {
       readonly kind: 'shown';
@@ -24,29 +24,29 @@ export type PageState =
       readonly tls: boolean;
       /** Time of the data shown, on the extension's clock. */
       readonly asOf: number;
-      readonly trouble: Text | undefined;
-      readonly history: LagHistory;
+      readonly engineProblem: Text | undefined;
+      readonly history: NodeHistory;
       readonly outages: readonly OutagePeriod[];
-      readonly events: Events;
+      readonly events: ActivityEntries;
       readonly migration: MigrationStatus;
       readonly findings: readonly Finding[];
       readonly notChecked?: Text | undefined;
       readonly conditions?: readonly FailoverCondition[];
       readonly access?: ClientAccess | undefined;
-      readonly nextStart?: ShownStart | undefined;
+      readonly nextStart?: NextStartSummary | undefined;
       readonly stepStatus?: StepStatus | undefined;
-      readonly connected: readonly ConnectedProgram[];
+      readonly connectedPrograms: readonly ConnectedProgram[];
       readonly runningDrill?: RunningDrill | undefined;
     }
   | { readonly kind: 'gone'; readonly name: string };
 
-export const LOADING: PageState = { kind: 'loading', trouble: undefined };
+export const LOADING_STATE: PageState = { kind: 'loading', engineProblem: undefined };
 
 /**
  * The state after a message. Undefined if the message does not fit the current data; the page must then request all
  * data again.
  */
-export function receive(state: PageState, message: ToPage): PageState | undefined {
+export function applyMessage(state: PageState, message: MessageToPage): PageState | undefined {
   switch (message.kind) {
     case 'hydrate': {
       const { snapshot, engineName, tls = false, now, history, timeline } = message;
@@ -58,25 +58,27 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
         asOf: now,
         // After a request for all data, the extension reports trouble again; when it sends everything unasked, it does
         // not.
-        trouble: state.kind === 'loading' ? state.trouble : undefined,
-        history: LagHistory.from(history),
-        events: eventsFrom(timeline),
+        engineProblem: state.kind === 'loading' ? state.engineProblem : undefined,
+        history: NodeHistory.from(history),
+        events: sortEntries(timeline),
         // Sent in separate messages after this one, if there are any.
         migration: {},
         findings: [],
-        connected: [],
+        connectedPrograms: [],
         outages: [],
       };
     }
     case 'update': {
       if (state.kind !== 'shown') return undefined;
-      const snapshot = merge(state.snapshot, message.update);
+      const snapshot = applyUpdate(state.snapshot, message.update);
       state.history.append(message.history);
       state.history.keepOnly(message.update.order);
       return snapshot && { ...state, snapshot, asOf: message.now };
     }
     case 'timeline':
-      return state.kind === 'shown' ? { ...state, events: withChange(state.events, message) } : state;
+      return state.kind === 'shown'
+        ? { ...state, events: applyActivityChange(state.events, message) }
+        : state;
     case 'migration': {
       const { progress, ended } = message;
       return state.kind === 'shown' ? { ...state, migration: { progress, ended } } : state;
@@ -94,7 +96,7 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
     case 'notChecked':
       return state.kind === 'shown' ? { ...state, notChecked: message.what } : state;
     case 'programs':
-      return state.kind === 'shown' ? { ...state, connected: message.programs } : state;
+      return state.kind === 'shown' ? { ...state, connectedPrograms: message.programs } : state;
     case 'drill':
       return state.kind === 'shown' ? { ...state, runningDrill: message.drill } : state;
     case 'outages':
@@ -102,7 +104,7 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
     case 'gone':
       return { kind: 'gone', name: state.kind === 'shown' ? state.snapshot.name : '' };
     case 'engine':
-      return state.kind === 'gone' ? state : { ...state, trouble: message.trouble };
+      return state.kind === 'gone' ? state : { ...state, engineProblem: message.trouble };
     case 'console':
     case 'open':
     case 'selected':
@@ -112,39 +114,42 @@ export function receive(state: PageState, message: ToPage): PageState | undefine
   }
 }
 
-function merge(snapshot: TopologySnapshot, update: PageUpdate): TopologySnapshot | undefined {
+function applyUpdate(snapshot: TopologySnapshot, update: PageUpdate): TopologySnapshot | undefined {
   const nodes = new Map(snapshot.nodes.map((n) => [n.id, n]));
-  for (const sent of update.nodes) {
-    const node = completed(sent, nodes.get(sent.id));
+  for (const updatedNode of update.nodes) {
+    const node = withClusterView(updatedNode, nodes.get(updatedNode.id));
     if (!node) return undefined;
     nodes.set(node.id, node);
   }
   const ordered = update.order.map((id) => nodes.get(id));
-  const complete = ordered.filter((n) => n !== undefined);
-  if (complete.length < ordered.length) return undefined;
+  const knownNodes = ordered.filter((n) => n !== undefined);
+  if (knownNodes.length < ordered.length) return undefined;
   return {
     ...snapshot,
     name: update.name,
     shape: update.shape,
     state: update.state,
     revision: update.revision,
-    nodes: complete,
+    nodes: knownNodes,
     joining: update.joining ?? [],
     exercise: update.exercise,
-    activities: update.activities,
+    runningOperations: update.runningOperations,
     partition: update.partition,
   };
 }
 
 /** Fills in the view of the cluster that an update leaves out because it has not changed. */
-function completed(sent: UpdatedNode, before: NodeSnapshot | undefined): NodeSnapshot | undefined {
-  const { answer } = sent;
-  if (answer.kind !== 'data') return { ...sent, answer };
+function withClusterView(
+  updatedNode: UpdatedNode,
+  previous: NodeSnapshot | undefined,
+): NodeSnapshot | undefined {
+  const { answer } = updatedNode;
+  if (answer.kind !== 'data') return { ...updatedNode, answer };
   if (answer.cluster === 'same') {
-    if (before?.answer.kind !== 'data' || !before.answer.cluster) return undefined;
+    if (previous?.answer.kind !== 'data' || !previous.answer.cluster) return undefined;
     // Modifies the message, which nothing else uses: copying a hundred nodes every second would be a quarter of the
     // work.
-    Object.assign(answer, { cluster: before.answer.cluster });
+    Object.assign(answer, { cluster: previous.answer.cluster });
   }
-  return sent as NodeSnapshot;
+  return updatedNode as NodeSnapshot;
 }

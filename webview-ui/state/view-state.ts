@@ -4,7 +4,7 @@ export type SidePanelView =
   | { readonly kind: 'findings' }
   | { readonly kind: 'node'; readonly id: string };
 
-export const ACTIVITY: SidePanelView = { kind: 'activity' };
+export const ACTIVITY_VIEW: SidePanelView = { kind: 'activity' };
 
 /** The user's view of the page. VS Code keeps it when the window is reloaded. */
 export interface ViewState {
@@ -25,15 +25,15 @@ export interface ViewState {
  * Reads the state that VS Code kept. Any field may be missing.
  * @param prefersTable whether to begin with the table if there is none, because the dashboard is new
  */
-export function readView(kept: unknown, prefersTable: boolean): ViewState {
-  if (typeof kept !== 'object' || kept === null)
-    return { sidePanel: ACTIVITY, asTable: prefersTable, drill: undefined };
-  const { selected, asTable, drill, isConsoleOpen, consoleNode, isConsoleNodePicked } = kept as Record<
+export function readViewState(persisted: unknown, prefersTable: boolean): ViewState {
+  if (typeof persisted !== 'object' || persisted === null)
+    return { sidePanel: ACTIVITY_VIEW, asTable: prefersTable, drill: undefined };
+  const { selected, asTable, drill, isConsoleOpen, consoleNode, isConsoleNodePicked } = persisted as Record<
     string,
     unknown
   >;
   return {
-    sidePanel: typeof selected === 'string' ? { kind: 'node', id: selected } : ACTIVITY,
+    sidePanel: typeof selected === 'string' ? { kind: 'node', id: selected } : ACTIVITY_VIEW,
     asTable: asTable === true,
     drill: typeof drill === 'number' ? drill : undefined,
     isConsoleOpen: typeof isConsoleOpen === 'boolean' ? isConsoleOpen : undefined,

@@ -13,7 +13,7 @@ export type RunningAction =
     };
 
 /** Actions that take no lock, so they need not wait for others. */
-const UNLOCKED: ReadonlySet<CommandCall['action']> = new Set([
+const LOCK_FREE_ACTIONS: ReadonlySet<CommandCall['action']> = new Set([
   'copyDiagnosis',
   'copyConnectionCode',
   'copyAddress',
@@ -27,50 +27,50 @@ const UNLOCKED: ReadonlySet<CommandCall['action']> = new Set([
 ]);
 
 /** How long a failure is shown at most, ms. Its notification and the log keep it. */
-const FAILURE_MS = 120_000;
+const FAILURE_DISPLAY_DURATION_MS = 120_000;
 
 /** Tracks one action for each node, one for the topology and one for reports. */
 export class RunningActions {
   private readonly actions = new Map<string, RunningAction>();
 
   constructor(
-    private readonly ask: (call: PageCall, onSilence?: OnSilence) => Promise<CallResult>,
-    private readonly changed: () => void,
+    private readonly callHost: (call: PageCall, onSilence?: OnSilence) => Promise<CallResult>,
+    private readonly onChange: () => void,
   ) {}
 
-  /** @param whose a node's id, 'report' for reports, or empty for the topology */
-  of(whose = ''): RunningAction | undefined {
-    return this.actions.get(whose);
+  /** @param owner a node's id, 'report' for reports, or empty for the topology */
+  of(owner = ''): RunningAction | undefined {
+    return this.actions.get(owner);
   }
 
   async start(call: CommandCall): Promise<void> {
     const key = call.name === 'node' ? call.node : call.name === 'report' ? 'report' : '';
     const isFree = this.actions.get(key)?.kind !== 'running';
-    if (!isFree && !UNLOCKED.has(call.action)) return;
+    if (!isFree && !LOCK_FREE_ACTIONS.has(call.action)) return;
     if (isFree) this.actions.set(key, { kind: 'running', action: call.action });
-    this.changed();
-    const result = await this.ask(call, (isSilent) => {
+    this.onChange();
+    const result = await this.callHost(call, (isSilent) => {
       if (isFree) this.actions.set(key, { kind: 'running', action: call.action, isSilent });
-      this.changed();
+      this.onChange();
     });
     if (!result.ok) {
       const remedies = (result.remedies ?? []).map(({ id, title }) => ({
         title,
-        run: () => this.remedy(key, id),
+        run: () => this.runRemedy(key, id),
       }));
       const message = String(result.message);
       const close = (): void => {
-        if (this.actions.get(key) === failed) this.actions.delete(key);
-        this.changed();
+        if (this.actions.get(key) === failedAction) this.actions.delete(key);
+        this.onChange();
       };
-      const failed: RunningAction = { kind: 'failed', action: call.action, message, remedies, close };
-      this.actions.set(key, failed);
-      setTimeout(close, FAILURE_MS);
+      const failedAction: RunningAction = { kind: 'failed', action: call.action, message, remedies, close };
+      this.actions.set(key, failedAction);
+      setTimeout(close, FAILURE_DISPLAY_DURATION_MS);
     } else {
       if (isFree) this.actions.delete(key);
       this.forgetFailures();
     }
-    this.changed();
+    this.onChange();
   }
 
   /** Call when something has succeeded, here or elsewhere. */
@@ -79,9 +79,9 @@ export class RunningActions {
   }
 
   /** Runs a remedy of a failed action, which is then no longer shown. */
-  private remedy(key: string, id: number): void {
+  private runRemedy(key: string, id: number): void {
     this.actions.delete(key);
-    this.changed();
-    void this.ask({ name: 'remedy', id });
+    this.onChange();
+    void this.callHost({ name: 'remedy', id });
   }
 }

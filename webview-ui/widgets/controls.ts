@@ -19,12 +19,12 @@ interface ButtonOptions {
 /** A button with a label and optionally an icon. */
 export function textButton(
   label: string,
-  click: (event: MouseEvent) => void,
+  onClick: (event: MouseEvent) => void,
   options: ButtonOptions = {},
 ): VNode {
   const {
     key = label,
-    icon: name,
+    icon: iconName,
     kind = '',
     disabled = false,
     title = label,
@@ -41,10 +41,10 @@ export function textButton(
       title,
       'data-shrinks': shrinks,
       'aria-expanded': expanded === undefined ? undefined : String(expanded),
-      ...enabled(disabled, click),
+      ...clickAttributes(disabled, onClick),
       'data-vscode-context': menu,
     },
-    name && icon(name),
+    iconName && icon(iconName),
     el('span', {}, label),
   );
 }
@@ -53,7 +53,7 @@ export function textButton(
 export function iconButton(
   name: IconName,
   label: string,
-  click: (event: MouseEvent) => void,
+  onClick: (event: MouseEvent) => void,
   options: Omit<ButtonOptions, 'icon' | 'title'> & { readonly pressed?: boolean } = {},
 ): VNode {
   const { key = label, kind = '', disabled = false, pressed, menu } = options;
@@ -67,16 +67,16 @@ export function iconButton(
       'aria-label': label,
       'aria-pressed': pressed === undefined ? undefined : String(pressed),
       'data-vscode-context': menu,
-      ...enabled(disabled, click),
+      ...clickAttributes(disabled, onClick),
     },
     icon(name),
   );
 }
 
 /** Disabled through ARIA only: a disabled button would lose the keyboard focus. */
-const enabled = (disabled: boolean, click: (event: MouseEvent) => void) => ({
+const clickAttributes = (disabled: boolean, onClick: (event: MouseEvent) => void) => ({
   'aria-disabled': disabled ? 'true' : undefined,
-  on: { click: (event: MouseEvent) => !disabled && click(event) },
+  on: { click: (event: MouseEvent) => !disabled && onClick(event) },
 });
 
 /**
@@ -93,11 +93,11 @@ export function openMenu(event: MouseEvent): void {
 }
 
 /** A heading with its section's controls at the end of the line. */
-export const heading = (id: string, words: string, aside: Child, ...end: Child[]): VNode =>
+export const heading = (id: string, title: string, aside: Child, ...controls: Child[]): VNode =>
   el(
     'h2',
     { id, key: 'heading' },
-    words,
+    title,
     aside,
-    end.some((child) => child) && el('span', { class: 'end', key: 'end' }, ...end),
+    controls.some((child) => child) && el('span', { class: 'end', key: 'end' }, ...controls),
   );

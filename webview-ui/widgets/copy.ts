@@ -6,63 +6,63 @@ import { iconButton, textButton } from './controls';
  * Outcome of the last copy. `byHand`: the page may not write to the clipboard, so the text is shown for the user to
  * copy.
  */
-type Copied = { readonly of: string } & (
+type CopyOutcome = { readonly buttonId: string } & (
   | { readonly kind: 'done' }
   | { readonly kind: 'byHand'; readonly text: string }
 );
 
-const SAID_MS = 4000;
-let copied: Copied | undefined;
+const CONFIRMATION_DURATION_MS = 4000;
+let lastCopy: CopyOutcome | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /** Changes whenever a copy button looks different; an input for memoized parts of the page that contain one. */
-export const copyState = (): unknown => copied;
+export const copyState = (): unknown => lastCopy;
 
-/** A button that copies a text and confirms it. @param of distinguishes this button from others on the page */
+/** A button that copies a text and confirms it. @param buttonId distinguishes this button from others on the page */
 export function copyButton(
-  of: string,
+  buttonId: string,
   label: string,
-  textNow: () => string,
+  getText: () => string,
   redraw: () => void,
   iconOnly = false,
 ): VNode {
-  const become = (next: Copied | undefined) => {
-    copied = next;
+  const setOutcome = (next: CopyOutcome | undefined) => {
+    lastCopy = next;
     redraw();
   };
   const copy = async () => {
     clearTimeout(timer);
-    const text = textNow();
+    const text = getText();
     try {
       await navigator.clipboard.writeText(text);
-      become({ of, kind: 'done' });
-      timer = setTimeout(() => become(undefined), SAID_MS);
+      setOutcome({ buttonId, kind: 'done' });
+      timer = setTimeout(() => setOutcome(undefined), CONFIRMATION_DURATION_MS);
     } catch {
-      become({ of, kind: 'byHand', text });
+      setOutcome({ buttonId, kind: 'byHand', text });
     }
   };
-  const mine = copied?.of === of ? copied : undefined;
+  const outcome = lastCopy?.buttonId === buttonId ? lastCopy : undefined;
   return el(
     'div',
-    { key: `copy ${of}`, class: 'copy' },
+    { key: `copy ${buttonId}`, class: 'copy' },
     iconOnly
-      ? iconButton(mine?.kind === 'done' ? 'pass-filled' : 'copy', label, () => void copy(), {
+      ? iconButton(outcome?.kind === 'done' ? 'pass-filled' : 'copy', label, () => void copy(), {
           key: 'copy',
           kind: 'small',
         })
-      : textButton(mine?.kind === 'done' ? t('Copied') : label, () => void copy(), {
+      : textButton(outcome?.kind === 'done' ? t('Copied') : label, () => void copy(), {
           key: 'copy',
           kind: 'small',
           icon: 'copy',
         }),
-    el('span', { class: 'unseen', role: 'status' }, mine?.kind === 'done' ? t('Copied') : ''),
-    mine?.kind === 'byHand' && byHand(mine.text, () => become(undefined)),
+    el('span', { class: 'unseen', role: 'status' }, outcome?.kind === 'done' ? t('Copied') : ''),
+    outcome?.kind === 'byHand' && manualCopyBox(outcome.text, () => setOutcome(undefined)),
   );
 }
 
-const shownFor = new WeakSet<Element>();
+const selectedAreas = new WeakSet<Element>();
 
-const byHand = (text: string, close: () => void): Child =>
+const manualCopyBox = (text: string, close: () => void): Child =>
   el(
     'div',
     { key: 'by hand', class: 'by-hand' },
@@ -74,8 +74,8 @@ const byHand = (text: string, close: () => void): Child =>
         rows: 8,
         'aria-label': t('Text to copy'),
         after: (area) => {
-          if (shownFor.has(area)) return;
-          shownFor.add(area);
+          if (selectedAreas.has(area)) return;
+          selectedAreas.add(area);
           // The element is not in the document yet.
           requestAnimationFrame(() => (area as HTMLTextAreaElement).select());
         },

@@ -1,7 +1,7 @@
-import type { TimelineEntry, TimelineKind, Topic } from '../../src/core/activity/entry';
+import type { ActivityEntry, ActivityKind, ActivityTopic } from '../../src/core/activity/entry';
 import type { IconName } from './icons';
 
-const BY_KIND: Readonly<Record<TimelineKind, IconName>> = {
+const ICONS_BY_KIND: Readonly<Record<ActivityKind, IconName>> = {
   failover: 'arrow-swap',
   operation: 'inspect',
   engine: 'output',
@@ -10,7 +10,7 @@ const BY_KIND: Readonly<Record<TimelineKind, IconName>> = {
   cluster: 'sync',
 };
 
-const BY_TOPIC: Readonly<Record<Topic, IconName>> = {
+const ICONS_BY_TOPIC: Readonly<Record<ActivityTopic, IconName>> = {
   add: 'add',
   remove: 'close',
   start: 'debug-start',
@@ -22,12 +22,12 @@ const BY_TOPIC: Readonly<Record<Topic, IconName>> = {
 };
 
 /** The icon of an entry, in the activity and on the chart. */
-export function entryIcon({ kind, severity, topic, drill, moves, programs }: TimelineEntry): IconName {
+export function entryIcon({ kind, severity, topic, drill, moves, programs }: ActivityEntry): IconName {
   if (severity === 'error') return 'error';
   if (drill) return 'beaker';
   if (severity === 'warning' && kind !== 'failover' && topic !== 'stop' && topic !== 'pause')
     return 'warning';
-  if (topic && Object.hasOwn(BY_TOPIC, topic)) return BY_TOPIC[topic];
+  if (topic && Object.hasOwn(ICONS_BY_TOPIC, topic)) return ICONS_BY_TOPIC[topic];
   if (moves) return 'move';
-  return programs ? 'plug' : BY_KIND[kind];
+  return programs ? 'plug' : ICONS_BY_KIND[kind];
 }

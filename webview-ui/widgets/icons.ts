@@ -81,12 +81,12 @@ export type IconName = keyof typeof ICONS;
  * An icon beside text or on a labeled button. Hidden from screen readers, so it must never be the only carrier of a
  * meaning.
  */
-export function icon(name: IconName, kind = ''): VNode {
-  const drawn: string | readonly [string, string] = ICONS[name];
-  const [box, path] = typeof drawn === 'string' ? ['0 0 16 16', drawn] : drawn;
+export function icon(name: IconName, className = ''): VNode {
+  const definition: string | readonly [string, string] = ICONS[name];
+  const [viewBox, path] = typeof definition === 'string' ? ['0 0 16 16', definition] : definition;
   return svg(
     'svg',
-    { class: `i ${kind}`.trim(), viewBox: box, 'aria-hidden': 'true', key: `icon ${name}` },
+    { class: `i ${className}`.trim(), viewBox, 'aria-hidden': 'true', key: `icon ${name}` },
     svg('path', { d: path, 'fill-rule': 'evenodd' }),
   );
 }

@@ -1,5 +1,5 @@
-import type { TimelineEntry } from '../../src/core/activity/entry';
-import { backupOf } from '../../src/core/model/losses/data-loss';
+import type { ActivityEntry } from '../../src/core/activity/entry';
+import { backupNameOf } from '../../src/core/model/losses/data-loss';
 import type { PageActions } from '../state/scene';
 import { actionLabel } from './action-labels';
 
@@ -9,12 +9,12 @@ interface LossAction {
 }
 
 /** What leads from a loss to its writes and its keys. Without a backup, nothing has them any more. */
-export function lossActions({ id: loss, lostData }: TimelineEntry, act: PageActions): LossAction[] {
-  if (!lostData || backupOf(lostData) === undefined) return [];
+export function lossActions({ id: loss, lostData }: ActivityEntry, pageActions: PageActions): LossAction[] {
+  if (!lostData || backupNameOf(lostData) === undefined) return [];
   const isListed = lostData.kind === 'discarded' && lostData.listedAfter !== undefined;
   const actions = isListed ? (['showLostWrites', 'compareBackup'] as const) : (['compareBackup'] as const);
   return actions.map((action) => ({
     label: actionLabel(action),
-    run: () => act.call({ name: 'topology', action, loss }),
+    run: () => pageActions.call({ name: 'topology', action, loss }),
   }));
 }

@@ -1,9 +1,9 @@
-import type { Level } from '../../src/core/model/snapshot';
+import type { HealthLevel } from '../../src/core/model/snapshot';
 import { t } from '../l10n';
 import { el, screenReaderOnly, type VNode } from '../rendering/elements';
 
 /** Each state has its own shape, so that nothing depends on color alone. */
-export const SHAPES: Readonly<Record<Level, string>> = {
+export const LEVEL_SYMBOLS: Readonly<Record<HealthLevel, string>> = {
   ok: '●',
   warning: '▲',
   error: '✖',
@@ -11,7 +11,7 @@ export const SHAPES: Readonly<Record<Level, string>> = {
   pending: '◌',
 };
 
-export function levelWord(level: Level): string {
+export function levelLabel(level: HealthLevel): string {
   switch (level) {
     case 'ok':
       return t('ok');
@@ -27,10 +27,10 @@ export function levelWord(level: Level): string {
 }
 
 /** The symbol of a state, with its name for screen readers. */
-export const statusIcon = (level: Level): VNode =>
+export const statusIcon = (level: HealthLevel): VNode =>
   el(
     'span',
     { class: `mark ${level}` },
-    el('span', { 'aria-hidden': 'true' }, SHAPES[level]),
-    screenReaderOnly(levelWord(level)),
+    el('span', { 'aria-hidden': 'true' }, LEVEL_SYMBOLS[level]),
+    screenReaderOnly(levelLabel(level)),
   );

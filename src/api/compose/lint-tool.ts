@@ -1,17 +1,17 @@
 import { isAbsolute, resolve } from 'node:path';
 import { planFixes } from '../../compose/lint/lint-run';
-import { plainLint } from '../../compose/lint/plain-lint';
-import { unknownRule } from '../../compose/lint/unknown-rule';
+import { lintToJson } from '../../compose/lint/plain-lint';
+import { describeUnknownRule } from '../../compose/lint/unknown-rule';
 import { needsBackup } from '../../compose/projects/keep-data';
 import { isLintRule } from '../../compose/rules';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { type AssistantTool, readingTool } from '../core/tool';
-import { invalidInput } from '../core/unknown-arguments';
+import { type AssistantTool, defineReadingTool } from '../core/tool';
+import { invalidInputFailure } from '../core/unknown-arguments';
 import { maskedPatchNote, withheldPatchNote } from './masked-patch';
 
 /** The problems of Compose files and their patch, as JSON. It starts no process, and writes nothing. */
-export const lintTool: AssistantTool = readingTool(
+export const lintTool: AssistantTool = defineReadingTool(
   'lint',
   ({ path }) => text('Reading {0}', path),
   async (app, { path, files = [], envFiles = [], profiles, ignore = [] }, { operation, translate }) => {
@@ -19,23 +19,23 @@ export const lintTool: AssistantTool = readingTool(
     if (app.isTrusted?.() === false)
       throw new Failure(text('Compose files are read only in a trusted workspace'));
     // An editor's working folder is not the workspace.
-    if (!isAbsolute(path)) throw invalidInput('“path” must be absolute');
-    const unknown = ignore.find((id) => !isLintRule(id));
-    if (unknown !== undefined) throw invalidInput(unknownRule(unknown));
+    if (!isAbsolute(path)) throw invalidInputFailure('“path” must be absolute');
+    const unknownRuleId = ignore.find((id) => !isLintRule(id));
+    if (unknownRuleId !== undefined) throw invalidInputFailure(describeUnknownRule(unknownRuleId));
     const selection = {
       paths: files.length > 0 ? [] : [resolve(path)],
       files: files.map((file) => resolve(path, file)),
       envFiles: envFiles.map((file) => resolve(path, file)),
       profiles: profiles?.length ? profiles : undefined,
     };
-    const run = planFixes(selection, { ignore: ignore.filter(isLintRule), log: app.log });
-    const atStake = run.projects.flatMap(({ outcome }) =>
+    const lintRun = planFixes(selection, { ignore: ignore.filter(isLintRule), log: app.log });
+    const dataAtRisk = lintRun.projects.flatMap(({ outcome }) =>
       outcome?.kind === 'planned' ? outcome.atStake() : [],
     );
     // Each patch builds on those before it, so none can be given without the others.
-    const isWithheld = await needsBackup(app, atStake, operation);
-    const projects = run.projects.map((one) => (isWithheld ? { ...one, outcome: undefined } : one));
-    const plain = plainLint({ ...run, projects }, undefined, translate);
+    const isWithheld = await needsBackup(app, dataAtRisk, operation);
+    const projects = lintRun.projects.map((one) => (isWithheld ? { ...one, outcome: undefined } : one));
+    const result = lintToJson({ ...lintRun, projects }, undefined, translate);
     const options = {
       '--file': selection.files,
       '--env-file': selection.envFiles,
@@ -45,11 +45,11 @@ export const lintTool: AssistantTool = readingTool(
     const args = Object.entries(options).flatMap(([option, values]) =>
       values.flatMap((value) => [option, value]),
     );
-    const diffs = plain.projects.map(({ fix }) => fix?.diff).join();
+    const diffs = result.projects.map(({ fix }) => fix?.diff).join();
     const command = ['lint', ...selection.paths, ...args, '--fix'];
     return JSON.stringify({
       note: isWithheld ? withheldPatchNote(command) : maskedPatchNote(diffs, command),
-      ...plain,
+      ...result,
     });
   },
 );

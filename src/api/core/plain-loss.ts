@@ -1,6 +1,6 @@
-import type { TimelineEntry } from '../../core/activity/entry';
-import { nameOf } from '../../core/activity/timeline-event';
-import { backupOf, isCertain } from '../../core/model/losses/data-loss';
+import type { ActivityEntry } from '../../core/activity/entry';
+import { nodeNameFromId } from '../../core/activity/timeline-event';
+import { backupNameOf, isCertainLoss } from '../../core/model/losses/data-loss';
 import { render, type Translate } from '../../core/model/text';
 
 export interface PlainLoss {
@@ -18,17 +18,17 @@ export interface PlainLoss {
 }
 
 export function plainLoss(
-  { nodes, at, what, severity, loss, lostData }: TimelineEntry,
+  { nodes, at, what, severity, loss, lostData }: ActivityEntry,
   translate?: Translate,
 ): PlainLoss {
   const writes = lostData && 'writes' in lostData ? lostData.writes : undefined;
   return {
-    node: nameOf(nodes[0] ?? ''),
+    node: nodeNameFromId(nodes[0] ?? ''),
     at: new Date(at).toISOString(),
     what: render(what, translate),
-    certain: lostData ? isCertain(lostData) : severity === 'error',
+    certain: lostData ? isCertainLoss(lostData) : severity === 'error',
     count: writes?.least === writes?.most ? writes?.least : undefined,
-    backup: lostData && backupOf(lostData),
+    backup: lostData && backupNameOf(lostData),
     dismissed: loss === 'seen',
   };
 }

@@ -1,18 +1,22 @@
-import { plainNextStart } from '../../compose/projects/plain-next-start';
+import { nextStartToJson } from '../../compose/projects/plain-next-start';
 import { ownSlots } from '../../core/model/cluster-facts';
-import { type Split, splitOf } from '../../core/model/health/sides';
+import { type ObservedPartition, observedPartitionOf } from '../../core/model/health/sides';
 import { topologyHealth } from '../../core/model/health/topology-health';
-import { CLIENT_PLACES, type ClientAccess, type Verdict } from '../../core/model/observed/client-access';
-import { repairText } from '../../core/model/rules/repair-text';
-import { type FailoverCondition, type Finding, type Gap, idsOf } from '../../core/model/rules/rule';
+import {
+  type AccessVerdict,
+  CLIENT_ORIGINS,
+  type ClientAccess,
+} from '../../core/model/observed/client-access';
+import { describeRepair } from '../../core/model/rules/repair-text';
+import { type CheckGap, type FailoverCondition, type Finding, idsOf } from '../../core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { hostOf, lagBytes, masterOf, observedRole } from '../../core/model/topology';
-import { accessStatement } from '../../diagnosis/client-access/client-access';
+import { describeClientAccess } from '../../diagnosis/client-access/client-access';
 import { findingKind, findingName } from '../../diagnosis/repair/plans/finding-name';
-import type { RepairResult } from '../../diagnosis/repair/repair';
+import type { RepairOutcome } from '../../diagnosis/repair/repair';
 import type { FailoverOutcome } from '../../topologies/failover/failover-plan';
-import type { Resharded } from '../../topologies/slots/migration';
+import type { ReshardOutcome } from '../../topologies/slots/migration';
 
 // What other programs get, through the extension's API and the command line's JSON: stable when our own types change.
 
@@ -22,7 +26,7 @@ export function plainTopology(
   { level, sentence }: Health = topologyHealth(topology),
   translate?: Translate,
 ) {
-  const split = splitOf(topology);
+  const partition = observedPartitionOf(topology);
   return {
     id: topology.id,
     name: topology.name,
@@ -31,18 +35,18 @@ export function plainTopology(
     ...plainOrigin(topology),
     health: { level, sentence: render(sentence, translate) },
     nodes: topology.nodes.map((node) => plainNode(node, topology)),
-    ...(split && { partition: plainPartition(split) }),
+    ...(partition && { partition: plainPartition(partition) }),
   };
 }
 
-function plainPartition(split: Split) {
-  const smallerFirst = split.sides.toSorted((a, b) => a.nodes.length - b.nodes.length);
+function plainPartition(partition: ObservedPartition) {
+  const smallerFirst = partition.sides.toSorted((a, b) => a.nodes.length - b.nodes.length);
   const sides = smallerFirst.map(({ nodes, masters, down }) => ({
     nodeIds: idsOf(nodes),
     masterIds: idsOf(masters),
     downIds: idsOf(down),
   }));
-  return { since: new Date(split.since).toISOString(), sides };
+  return { since: new Date(partition.since).toISOString(), sides };
 }
 
 function plainNode(node: NodeSnapshot, topology: TopologySnapshot) {
@@ -78,7 +82,7 @@ export const plainOrigin = ({ origin }: TopologySnapshot) => ({ managed: origin 
 
 export function plainFinding(
   { id, severity, what, why, remedy, evidence, nodes, causedBy, commands }: Finding,
-  all: readonly NodeSnapshot[],
+  allNodes: readonly NodeSnapshot[],
   translate?: Translate,
 ) {
   return {
@@ -88,7 +92,10 @@ export function plainFinding(
     severity,
     what: render(what, translate),
     why: render(why, translate),
-    remedy: render(remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, all), translate),
+    remedy: render(
+      remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, allNodes),
+      translate,
+    ),
     evidence: evidence.map(({ node, words }) => ({ node, text: words })),
     nodeIds: nodes,
     causedBy,
@@ -97,7 +104,7 @@ export function plainFinding(
   };
 }
 
-export const plainGaps = (gaps: readonly Gap[], translate?: Translate) =>
+export const plainGaps = (gaps: readonly CheckGap[], translate?: Translate) =>
   gaps.map(({ input, reason, nodes, rules }) => ({
     input,
     reason: render(reason, translate),
@@ -114,12 +121,12 @@ export const plainConditions = (conditions: readonly FailoverCondition[], transl
     findingIds: findings,
   }));
 
-const plainVerdict = ({ answer, reason, cure }: Verdict, translate: Translate | undefined) => ({
+const plainVerdict = ({ answer, reason, cure }: AccessVerdict, translate: Translate | undefined) => ({
   answer,
   reason: reason && render(reason, translate),
   cure: cure && {
     ...cure,
-    notes: rendered(cure.notes, translate),
+    notes: renderAll(cure.notes, translate),
     alternative: render(cure.alternative, translate),
   },
 });
@@ -128,12 +135,12 @@ export function plainAccess(access: ClientAccess, translate?: Translate) {
   const { machine, host, remote } = access;
   // A yes for this machine has as its limit that others, to which the ports are published, are sent astray.
   const isLimited = host.answer === 'yes' && !host.reason && remote.answer === 'no' && !remote.isIntended;
-  const limit = isLimited && { reason: accessStatement(access, 'remote'), cure: remote.cure };
+  const limit = isLimited && { reason: describeClientAccess(access, 'remote'), cure: remote.cure };
   return {
     machine,
     ...plainVerdict({ ...host, ...limit }, translate),
     places: Object.fromEntries(
-      CLIENT_PLACES.map((place) => [
+      CLIENT_ORIGINS.map((place) => [
         place,
         { ...plainVerdict(access[place], translate), tried: access[place].isTried },
       ]),
@@ -141,33 +148,35 @@ export function plainAccess(access: ClientAccess, translate?: Translate) {
   };
 }
 
-const rendered = (texts: readonly Text[], translate: Translate | undefined): string[] =>
+const renderAll = (texts: readonly Text[], translate: Translate | undefined): string[] =>
   texts.map((one) => render(one, translate));
 
 export function plainFailover(
   { from, to, heldMs, lostBytes, remarks = [] }: FailoverOutcome,
   translate?: Translate,
 ) {
-  return { from, to, pausedMs: heldMs, lostBytes, notes: rendered(remarks, translate) };
+  return { from, to, pausedMs: heldMs, lostBytes, notes: renderAll(remarks, translate) };
 }
 
 export function plainReshard(
-  { outcome, slotsMoved, keysMoved, tookMs, remarks }: Resharded,
+  { outcome, slotsMoved, keysMoved, tookMs, remarks }: ReshardOutcome,
   translate?: Translate,
 ) {
-  return { outcome, slotsMoved, keysMoved, tookMs, notes: rendered(remarks, translate) };
+  return { outcome, slotsMoved, keysMoved, tookMs, notes: renderAll(remarks, translate) };
 }
 
-export function plainRepair(result: RepairResult, translate?: Translate) {
+export function plainRepair(result: RepairOutcome, translate?: Translate) {
   return {
     resolved: result.resolved,
     summary: render(result.summary, translate),
     repaired: result.repaired.map(({ finding }) => render(finding.what, translate)),
-    remaining: result.remaining.map((finding) => plainFinding(finding, result.examined.nodes, translate)),
-    unchecked: rendered(result.unchecked, translate),
-    edits: rendered([...(result.nextStart?.edits ?? []), ...result.edits], translate),
-    notes: rendered(result.remarks, translate),
+    remaining: result.remaining.map((finding) =>
+      plainFinding(finding, result.examinedTopology.nodes, translate),
+    ),
+    unchecked: renderAll(result.unchecked, translate),
+    edits: renderAll([...(result.nextStart?.edits ?? []), ...result.edits], translate),
+    notes: renderAll(result.remarks, translate),
     changedFiles: result.changedFiles,
-    ...(result.nextStart && { nextStart: plainNextStart(result.nextStart, translate) }),
+    ...(result.nextStart && { nextStart: nextStartToJson(result.nextStart, translate) }),
   };
 }

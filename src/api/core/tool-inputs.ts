@@ -1,11 +1,16 @@
 import * as z from 'zod/mini';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
-import { CLIENT_PLACES } from '../../core/model/observed/client-access';
+import { CLIENT_ORIGINS } from '../../core/model/observed/client-access';
 import type { Text } from '../../core/model/text';
-import { FAULT_MEANINGS, FAULT_NAMES, MAX_FAULT_MS, USUAL_FAULT_MS } from '../../drills/faults/fault-options';
-import { normalizeFields, untilProblems } from '../../topologies/topology-file/topology-fields';
-import { SHAPES, topologySchema } from '../../topologies/topology-file/topology-schema';
-import { invalidInput, quoted, readUnknownArguments } from './unknown-arguments';
+import {
+  DEFAULT_HOLD_DURATION_MS,
+  FAULT_DESCRIPTIONS,
+  FAULT_NAMES,
+  MAX_HOLD_DURATION_MS,
+} from '../../drills/faults/fault-options';
+import { normalizeFields, truncateAtMaxProblems } from '../../topologies/topology-file/topology-fields';
+import { SHAPE_NAMES, topologySchema } from '../../topologies/topology-file/topology-schema';
+import { invalidInputFailure, quoteNames, readUnknownArguments } from './unknown-arguments';
 
 const described = <T extends z.ZodMiniType>(type: T, description: string): T =>
   type.check(z.describe(description));
@@ -20,7 +25,7 @@ const acceptLoss = optional(
   'Only if an earlier call was refused because data would be lost, and the user has accepted that loss.',
 );
 
-const pods = {
+const podFields = {
   namespace: optional(
     z.string(),
     'A Kubernetes namespace, to look at its pods instead of Docker. They are only read.',
@@ -35,7 +40,7 @@ const pods = {
 
 /** The input of each tool. The schemas in package.json are generated from these. */
 export const TOOL_INPUTS = {
-  list: z.object(pods),
+  list: z.object(podFields),
   read: z.object({
     topology,
     library: optional(
@@ -43,10 +48,10 @@ export const TOOL_INPUTS = {
       'To also get the environment variables and code with which a program on this machine connects: a client library, such as ioredis, node-redis, redis-py, go-redis, jedis or lettuce. Not for pods.',
     ),
     client: optional(
-      z.enum(CLIENT_PLACES),
+      z.enum(CLIENT_ORIGINS),
       "Where the user's program runs, to get the cure for that place: on this machine (host), in a container beside the servers, or on another machine (remote). Default: the first place that fails.",
     ),
-    ...pods,
+    ...podFields,
   }),
   lint: z.object({
     path: described(z.string(), 'Absolute path of a Compose file, or of a folder to search for them.'),
@@ -75,7 +80,7 @@ export const TOOL_INPUTS = {
     topology,
     ...z.omit(topologySchema, { name: true, firstPort: true, firstSentinelPort: true, seed: true }).shape,
     shape: optional(
-      z.enum(SHAPES),
+      z.enum(SHAPE_NAMES),
       'Only replication can become sentinel in place; other changes need copyTo.',
     ),
     maxmemoryMb: optional(z.int().check(z.gte(0)), 'Memory limit of each data node, in MB; 0 for no limit.'),
@@ -100,10 +105,10 @@ export const TOOL_INPUTS = {
   drill: z.object({
     topology,
     node: optional(z.string(), 'Name of the node; by default the first master.'),
-    fault: optional(z.enum(FAULT_NAMES), FAULT_MEANINGS),
+    fault: optional(z.enum(FAULT_NAMES), FAULT_DESCRIPTIONS),
     holdSeconds: optional(
-      z.number().check(z.gte(0), z.lte(MAX_FAULT_MS / 1000)),
-      `How long the user's connected programs get to move to the new master before the fault is undone; default ${USUAL_FAULT_MS / 1000}.`,
+      z.number().check(z.gte(0), z.lte(MAX_HOLD_DURATION_MS / 1000)),
+      `How long the user's connected programs get to move to the new master before the fault is undone; default ${DEFAULT_HOLD_DURATION_MS / 1000}.`,
     ),
   }),
   reshard: z.object({
@@ -160,28 +165,30 @@ export function inputSchemaOf(name: ToolName): InputSchema {
  * @returns also what became of the arguments that the tool does not know
  * @throws Failure that names every wrong field
  */
-export function readInput<Name extends ToolName>(
+export function readToolInput<Name extends ToolName>(
   name: Name,
-  given: object | undefined,
+  rawInput: object | undefined,
 ): { readonly input: ToolInput<Name>; readonly notes: readonly Text[] } {
   // Some models send null for what they omit.
-  const present = Object.fromEntries(
-    Object.entries(given ?? {})
+  const withoutNulls = Object.fromEntries(
+    Object.entries(rawInput ?? {})
       .filter(([, value]) => value !== null)
-      .map(([field, value]) => [field, Array.isArray(value) ? untilProblems(value) : value]),
+      .map(([field, value]) => [field, Array.isArray(value) ? truncateAtMaxProblems(value) : value]),
   );
   const { input, notes } =
     name === 'create' || name === 'apply'
-      ? { input: normalizeFields(present), notes: [] }
-      : readUnknownArguments(present, Object.keys(TOOL_INPUTS[name].shape));
+      ? { input: normalizeFields(withoutNulls), notes: [] }
+      : readUnknownArguments(withoutNulls, Object.keys(TOOL_INPUTS[name].shape));
   const { data, error } = TOOL_INPUTS[name].safeParse(input, { reportInput: true });
   if (!error) return { input: data as ToolInput<Name>, notes };
-  throw invalidInput(error.issues.map(describeIssue).join('; '));
+  throw invalidInputFailure(error.issues.map(describeIssue).join('; '));
 }
 
-/** Like {@link readInput}, without the notes. */
-export const parseInput = <Name extends ToolName>(name: Name, given: object | undefined): ToolInput<Name> =>
-  readInput(name, given).input;
+/** Like {@link readToolInput}, without the notes. */
+export const parseToolInput = <Name extends ToolName>(
+  name: Name,
+  rawInput: object | undefined,
+): ToolInput<Name> => readToolInput(name, rawInput).input;
 
 /** For the assistant, and so in English. */
 function describeIssue(issue: z.core.$ZodIssue): string {
@@ -189,7 +196,7 @@ function describeIssue(issue: z.core.$ZodIssue): string {
   if (issue.input === undefined) return `${field} is missing`;
   switch (issue.code) {
     case 'unrecognized_keys':
-      return `there is no field ${quoted(issue.keys)}`;
+      return `there is no field ${quoteNames(issue.keys)}`;
     case 'invalid_value':
       return `${field} is not one of ${issue.values.join(', ')}`;
     case 'invalid_type':

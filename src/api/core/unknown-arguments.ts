@@ -1,41 +1,41 @@
 import { distance } from 'fastest-levenshtein';
 import { Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
-import { MAX_PROBLEMS } from '../../topologies/topology-file/topology-fields';
+import { MAX_FIELD_PROBLEMS } from '../../topologies/topology-file/topology-fields';
 
 // Released tools accept arguments that they do not know, so those cannot be refused. But dropping “findingId” would turn
 // the repair of one finding into that of all.
 
 /** Without these, a tool works on more or on something else. `acceptLoss` is not one of them: it is never guessed. */
-const SELECTING = ['finding', 'strategy', 'node', 'fault', 'from'];
+const SELECTING_FIELDS = ['finding', 'strategy', 'node', 'fault', 'from'];
 
 /** The front ends choose the engine by this argument, for every tool. */
-const ENGINE = 'engine';
+const ENGINE_ARGUMENT = 'engine';
 
 /** Whether a name is that of a field in another spelling, such as `finding_ids`, `targetNode` or `fnding`. */
-function standsFor(name: string, field: string): boolean {
+function isSpellingOf(name: string, field: string): boolean {
   const letters = name.toLowerCase().replace(/[^a-z]/g, '');
   const stem = letters.replace(/^(target|only)/, '').replace(/(?<=.)(id|name|type|node|master)?s?$/, '');
   // One letter turns a short name into another word, as “node” into “note”.
-  const typos = field.length > 6 ? 2 : Number(field.length > 4);
-  return stem[0] === field[0] && distance(stem, field) <= typos;
+  const maxTypos = field.length > 6 ? 2 : Number(field.length > 4);
+  return stem[0] === field[0] && distance(stem, field) <= maxTypos;
 }
 
 /** The names in a value; none if it is blank or of another type. */
 const namesIn = (value: unknown): string[] =>
   [value].flat().filter((one): one is string => typeof one === 'string' && one !== '');
 
-export const quoted = (names: readonly string[]): string =>
+export const quoteNames = (names: readonly string[]): string =>
   names
-    .slice(0, MAX_PROBLEMS)
+    .slice(0, MAX_FIELD_PROBLEMS)
     .map((name) => `“${name.slice(0, 60)}”`)
     .join(', ');
 
 /** @param why for the assistant, and so in English */
-export const invalidInput = (why: string): Failure =>
+export const invalidInputFailure = (why: string): Failure =>
   new Failure(text('The input of the tool is not valid'), { why });
 
-interface Reading {
+interface InterpretedInput {
   readonly input: Readonly<Record<string, unknown>>;
   /** What became of each unknown argument. */
   readonly notes: readonly Text[];
@@ -47,28 +47,34 @@ interface Reading {
  * @throws Failure if they give several values for a field that takes one
  */
 export function readUnknownArguments(
-  given: Readonly<Record<string, unknown>>,
+  rawInput: Readonly<Record<string, unknown>>,
   fields: readonly string[],
-): Reading {
-  const input = { ...given };
+): InterpretedInput {
+  const input = { ...rawInput };
   const notes: Text[] = [];
-  let unknown = Object.keys(given).filter((name) => !fields.includes(name) && name !== ENGINE);
-  for (const field of SELECTING.filter((one) => fields.includes(one) && given[one] === undefined)) {
-    const names = unknown.filter((name) => standsFor(name, field) && namesIn(given[name]).length > 0);
-    const values = [...new Set(names.flatMap((name) => namesIn(given[name])))];
+  let unknownNames = Object.keys(rawInput).filter(
+    (name) => !fields.includes(name) && name !== ENGINE_ARGUMENT,
+  );
+  for (const field of SELECTING_FIELDS.filter((one) => fields.includes(one) && rawInput[one] === undefined)) {
+    const names = unknownNames.filter(
+      (name) => isSpellingOf(name, field) && namesIn(rawInput[name]).length > 0,
+    );
+    const values = [...new Set(names.flatMap((name) => namesIn(rawInput[name])))];
     if (values.length === 0) continue;
     const isList = field === 'from';
     if (!isList && values.length > 1)
-      throw invalidInput(`there is no field ${quoted(names)}; use “${field}”, which takes one value`);
+      throw invalidInputFailure(
+        `there is no field ${quoteNames(names)}; use “${field}”, which takes one value`,
+      );
     input[field] = isList ? values : values[0];
-    notes.push(text('The unknown argument {0} was read as {1}.', quoted(names), quoted([field])));
-    unknown = unknown.filter((name) => !names.includes(name));
+    notes.push(text('The unknown argument {0} was read as {1}.', quoteNames(names), quoteNames([field])));
+    unknownNames = unknownNames.filter((name) => !names.includes(name));
   }
-  if (unknown.length > 0)
+  if (unknownNames.length > 0)
     notes.push(
       text(
         'These unknown arguments were ignored: {0}. This tool takes only {1}.',
-        quoted(unknown),
+        quoteNames(unknownNames),
         fields.join(', '),
       ),
     );

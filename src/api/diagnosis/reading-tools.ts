@@ -3,13 +3,13 @@ import { describeShape } from '../../core/model/health/describe';
 import { repairableFindings } from '../../core/model/rules/rule';
 import { render, type Translate, text } from '../../core/model/text';
 import { diagnoseForClients, diagnoseTopology } from '../../diagnosis/findings/diagnose';
-import { surveyTopologies } from '../../diagnosis/findings/survey';
+import { diagnoseAllTopologies } from '../../diagnosis/findings/survey';
 import { type PodQuery, PodTopologies } from '../../diagnosis/kubernetes/watch-pods';
-import { reportOf } from '../../diagnosis/reports/diagnostics-report';
-import { interruptedDrillNotes, readTopology } from '../../topologies/find-topologies';
-import { nextStartLines } from '../compose/masked-patch';
+import { buildDiagnosisReport } from '../../diagnosis/reports/diagnostics-report';
+import { interruptedDrillRemarks, readTopology } from '../../topologies/find-topologies';
+import { nextStartToolLines } from '../compose/masked-patch';
 import { plainOrigin } from '../core/plain-topology';
-import { type AssistantTool, readingTool } from '../core/tool';
+import { type AssistantTool, defineReadingTool } from '../core/tool';
 import type { ToolInput } from '../core/tool-inputs';
 import { connectionLines } from '../topologies/connection-lines';
 
@@ -25,7 +25,7 @@ function podQueryIn({
 }
 
 /** Assistants cannot run the editor's commands, or pass the command line's options. */
-const forAssistants =
+const translateForAssistants =
   (translate: Translate | undefined): Translate =>
   (template, action) =>
     action === 'readSecrets'
@@ -33,15 +33,17 @@ const forAssistants =
       : (translate?.(template, action) ?? template);
 
 /** All topologies, as JSON. */
-export const listTool: AssistantTool = readingTool(
+export const listTool: AssistantTool = defineReadingTool(
   'list',
   () => text('Listing Redis topologies'),
   async (app, input, { operation, translate }) => {
     const query = podQueryIn(input);
-    const all = await (query
-      ? PodTopologies.use(app, query, operation, (found) => found.diagnoseAll(operation.signal))
-      : surveyTopologies(app, operation.signal));
-    const rows = all.map(({ engine, topology, health, notes }) => ({
+    const topologies = await (query
+      ? PodTopologies.use(app, query, operation, (podTopologies) =>
+          podTopologies.diagnoseAll(operation.signal),
+        )
+      : diagnoseAllTopologies(app, operation.signal));
+    const rows = topologies.map(({ engine, topology, health, notes }) => ({
       name: topology.name,
       id: topology.id,
       engine,
@@ -55,19 +57,19 @@ export const listTool: AssistantTool = readingTool(
 );
 
 /** One topology with its findings, as Markdown. */
-export const readTool: AssistantTool = readingTool(
+export const readTopologyTool: AssistantTool = defineReadingTool(
   'read',
   ({ topology }) => text('Reading {0}', topology),
   async (app, input, { operation, translate }) => {
     const { topology } = input;
     const query = podQueryIn(input);
     if (query)
-      return PodTopologies.use(app, query, operation, async (found) => {
-        const { id } = await found.one(topology);
-        return reportOf(
+      return PodTopologies.use(app, query, operation, async (podTopologies) => {
+        const { id } = await podTopologies.select(topology);
+        return buildDiagnosisReport(
           app,
-          await diagnoseTopology(found.app, id, operation.signal),
-          forAssistants(translate),
+          await diagnoseTopology(podTopologies.app, id, operation.signal),
+          translateForAssistants(translate),
         );
       });
     const { id } = await readTopology(app, topology);
@@ -75,12 +77,12 @@ export const readTool: AssistantTool = readingTool(
     const repairable = repairableFindings(diagnosis.findings).map(
       (finding) => `- \`${finding.id}\`: ${render(finding.what, translate)}`,
     );
-    const next = await nextStartOf(app, diagnosis);
+    const nextStart = await nextStartOf(app, diagnosis);
     return [
-      reportOf(app, diagnosis, translate, input.client),
+      buildDiagnosisReport(app, diagnosis, translate, input.client),
       ...(input.library ? await connectionLines(app, diagnosis.topology, input.library, translate) : []),
-      ...(next ? await nextStartLines(app, next, topology, { operation, translate }) : []),
-      ...interruptedDrillNotes(app, id).map((note) => `${render(note, translate)}\n`),
+      ...(nextStart ? await nextStartToolLines(app, nextStart, topology, { operation, translate }) : []),
+      ...interruptedDrillRemarks(app, id).map((note) => `${render(note, translate)}\n`),
       ...(repairable.length > 0
         ? ['## Repairable with redisTopology_repair, by id', '', ...repairable, '']
         : []),

@@ -1,23 +1,23 @@
-import { engineOf, writeAfterBackups } from '../../compose/projects/keep-data';
-import { plainNextStart } from '../../compose/projects/plain-next-start';
-import { assertUnchanged, writePatch } from '../../compose/projects/write-patch';
-import { Cancelled, Failure, failureSentence } from '../../core/model/failure';
-import type { NextStart, Patch } from '../../core/model/observed/next-start';
+import { projectEngineOf, writeAfterBackups } from '../../compose/projects/keep-data';
+import { nextStartToJson } from '../../compose/projects/plain-next-start';
+import { assertFilesUnchanged, writePatch } from '../../compose/projects/write-patch';
+import { Cancelled, Failure, formatFailure } from '../../core/model/failure';
+import type { ComposePatch, NextStart } from '../../core/model/observed/next-start';
 import { render, type Text, text } from '../../core/model/text';
-import type { RepairResult } from '../../diagnosis/repair/repair';
-import { inCommands } from '../core/advice';
-import type { Invocation } from '../core/invocation';
-import type { StopOptions } from './stop-option';
+import type { RepairOutcome } from '../../diagnosis/repair/repair';
+import { translateForCli } from '../core/advice';
+import type { CliInvocation } from '../core/invocation';
+import type { StopServersOptions } from './stop-option';
 
 /** The part of a repair's result that is about the user's files. */
-export interface FileOutcome {
+export interface RepairFileOutcome {
   readonly data: object;
   /** Whether they were to be changed. */
-  readonly writes: boolean;
+  readonly shouldWrite: boolean;
   /** From the files as they were. Undefined unless Compose has started the topology. */
-  readonly next: NextStart | undefined;
+  readonly nextStart: NextStart | undefined;
   /** The patch, if it has been applied. */
-  readonly written?: Patch;
+  readonly writtenPatch?: ComposePatch;
   /** Why it could not be. */
   readonly failure?: Failure;
   /** False if they were to be changed, and a problem is left in them. */
@@ -25,42 +25,55 @@ export interface FileOutcome {
 }
 
 /** Applies the patch for a Compose project if asked to, after a backup of the data that it could cost. */
-export async function fileOutcome(
-  { app, command, operation }: Invocation,
-  next: NextStart | undefined,
-  writes: boolean,
-): Promise<FileOutcome> {
-  if (!next) return { data: {}, writes, next, isDone: true };
-  const { patch } = next;
-  const unchanged = { data: { nextStart: plainNextStart(next, inCommands), written: [] }, writes, next };
-  if (!writes) return { ...unchanged, isDone: true };
-  if (!patch) return { ...unchanged, isDone: next.isRead && next.problems.length === 0 };
+export async function applyRepairToFiles(
+  { app, command, operation }: CliInvocation,
+  nextStart: NextStart | undefined,
+  shouldWrite: boolean,
+): Promise<RepairFileOutcome> {
+  if (!nextStart) return { data: {}, shouldWrite, nextStart, isDone: true };
+  const { patch } = nextStart;
+  const unchanged = {
+    data: { nextStart: nextStartToJson(nextStart, translateForCli), written: [] },
+    shouldWrite,
+    nextStart,
+  };
+  if (!shouldWrite) return { ...unchanged, isDone: true };
+  if (!patch) return { ...unchanged, isDone: nextStart.isRead && nextStart.problems.length === 0 };
   let backups: Text[];
   try {
     backups = await writeAfterBackups(
-      engineOf(app),
+      projectEngineOf(app),
       patch.atStake ?? [],
       operation,
       () => writePatch(patch),
-      { stopsServers: command.opts<StopOptions>().stopServers, check: () => assertUnchanged(patch) },
+      {
+        stopsServers: command.opts<StopServersOptions>().stopServers,
+        check: () => assertFilesUnchanged(patch),
+      },
     );
   } catch (error) {
     // What was done to the servers must still be reported.
     const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;
     if (!(failure instanceof Failure)) throw failure;
-    const data = { ...unchanged.data, writeFailure: failureSentence(failure, inCommands) };
+    const data = { ...unchanged.data, writeFailure: formatFailure(failure, translateForCli) };
     return { ...unchanged, data, failure, isDone: false };
   }
   const data = {
-    nextStart: plainNextStart({ ...next, ...patch.result }, inCommands),
+    nextStart: nextStartToJson({ ...nextStart, ...patch.result }, translateForCli),
     written: patch.files.map(({ path }) => path),
-    ...(backups.length > 0 && { backups: backups.map((one) => render(one, inCommands)) }),
+    ...(backups.length > 0 && { backups: backups.map((one) => render(one, translateForCli)) }),
   };
-  return { data, writes, next, written: { ...patch, backups }, isDone: patch.result.problems.length === 0 };
+  return {
+    data,
+    shouldWrite,
+    nextStart,
+    writtenPatch: { ...patch, backups },
+    isDone: patch.result.problems.length === 0,
+  };
 }
 
 /** Whether no problem is left, in the files too if they were to be changed. Decides the exit code and the first sign. */
 export const hasSucceeded = (
-  { resolved, needsEdits }: RepairResult,
-  { isDone, writes }: FileOutcome,
-): boolean => resolved && isDone && !(writes && needsEdits);
+  { resolved, needsEdits }: RepairOutcome,
+  { isDone, shouldWrite }: RepairFileOutcome,
+): boolean => resolved && isDone && !(shouldWrite && needsEdits);

@@ -1,16 +1,16 @@
-import { Failure, type FailureAction, failureSentence } from '../../core/model/failure';
+import { Failure, type FailureAction, formatFailure } from '../../core/model/failure';
 import { UntestedVersion } from '../../core/model/images/official-images';
 import { maskSecrets } from '../../core/model/mask';
-import { shellWord } from '../../core/model/quoting';
+import { quoteShellArg } from '../../core/model/quoting';
 import type { Translate } from '../../core/model/text';
 import type { UserAction } from '../../core/model/user-actions';
 import { StrategyNeeded } from '../../diagnosis/repair/plans/strategy';
 import { PASSWORD_SOURCES } from '../topologies/arguments/password';
 import { UsageError } from './arguments/usage-error';
-import { repeatedOptions } from './options';
+import { optionsToRepeat } from './options';
 
 /** The command or option for each action. */
-export const ACTION_NAMES: Readonly<Record<UserAction, string>> = {
+export const CLI_ACTION_NAMES: Readonly<Record<UserAction, string>> = {
   acceptLoss: '--accept-loss',
   addReplica: '“add replica”',
   addSentinel: '“add sentinels”',
@@ -51,16 +51,22 @@ export const ACTION_NAMES: Readonly<Record<UserAction, string>> = {
 };
 
 /** Names actions by their commands. Stored texts may have actions of a later version, which keep their titles. */
-export const inCommands: Translate = (template, action) => ACTION_NAMES[action as UserAction] ?? template;
+export const translateForCli: Translate = (template, action) =>
+  CLI_ACTION_NAMES[action as UserAction] ?? template;
 
 /** A topology in the command that is to be run next, with the options that lead to it. */
-export const topologyWords = (name: string): string =>
-  maskSecrets([name, ...repeatedOptions()].map(shellWord).join(' '));
+export const topologyArgs = (name: string): string =>
+  maskSecrets([name, ...optionsToRepeat()].map(quoteShellArg).join(' '));
 
 /** Ends a result with the one command that the user will probably want. @param lead what it is for */
-export const nextCommand = (lead: string, command: string, topology: string, ...more: string[]): string[] => [
+export const nextCommandLines = (
+  lead: string,
+  command: string,
+  topology: string,
+  ...extraArgs: string[]
+): string[] => [
   '',
-  `${lead}: ${['redis-topology-lab', command, topologyWords(topology), ...more].join(' ')}`,
+  `${lead}: ${['redis-topology-lab', command, topologyArgs(topology), ...extraArgs].join(' ')}`,
 ];
 
 /** What failed and why, what to do next, and the commands or options that help. */
@@ -69,15 +75,15 @@ export function failureLines(error: unknown, topology: string | undefined): stri
   if (!(error instanceof Failure)) return [maskSecrets(String(error instanceof Error ? error.stack : error))];
   if (error instanceof UntestedVersion)
     return [
-      failureSentence(error, inCommands),
+      formatFailure(error, translateForCli),
       `To use it: ${withTestedImage(process.argv.slice(2), error)}`,
     ];
-  if (error instanceof UsageError) return [failureSentence(error, inCommands), error.example];
-  const name = topologyWords(topology ?? 'NAME');
+  if (error instanceof UsageError) return [formatFailure(error, translateForCli), error.example];
+  const name = topologyArgs(topology ?? 'NAME');
   return [
-    failureSentence(error, inCommands),
+    formatFailure(error, translateForCli),
     ...(error instanceof StrategyNeeded ? strategyLines(error, name) : []),
-    ...error.remedies.flatMap((action) => REMEDIES[action]?.(name) ?? []),
+    ...error.remedies.flatMap((action) => REMEDY_HINTS[action]?.(name) ?? []),
   ];
 }
 
@@ -88,23 +94,23 @@ const strategyLines = ({ strategies }: StrategyNeeded, topology: string): string
 
 /** The user's command, with the newest tested image in place of the one that did not start. */
 export function withTestedImage(args: readonly string[], { image, testedImage }: UntestedVersion): string {
-  const command = args.findIndex((word) => ['up', 'run', 'apply'].includes(word));
-  const namesImage = (word: string, i: number): boolean =>
-    word === `--image=${image}` ||
-    word === `--set=image=${image}` ||
-    (word === image && args[i - 1] === '--image') ||
-    (word === `image=${image}` && args[i - 1] === '--set');
-  const given = args.findIndex(namesImage);
-  const word = args[given];
-  const changed =
-    word === undefined
-      ? args.toSpliced(command + 1, 0, '--image', testedImage)
-      : args.with(given, word.slice(0, -image.length) + testedImage);
-  return maskSecrets(['redis-topology-lab', ...changed].map(shellWord).join(' '));
+  const commandIndex = args.findIndex((word) => ['up', 'run', 'apply'].includes(word));
+  const namesImage = (arg: string, i: number): boolean =>
+    arg === `--image=${image}` ||
+    arg === `--set=image=${image}` ||
+    (arg === image && args[i - 1] === '--image') ||
+    (arg === `image=${image}` && args[i - 1] === '--set');
+  const imageIndex = args.findIndex(namesImage);
+  const imageArg = args[imageIndex];
+  const newArgs =
+    imageArg === undefined
+      ? args.toSpliced(commandIndex + 1, 0, '--image', testedImage)
+      : args.with(imageIndex, imageArg.slice(0, -image.length) + testedImage);
+  return maskSecrets(['redis-topology-lab', ...newArgs].map(quoteShellArg).join(' '));
 }
 
 /** What stands here in the place of the editor's buttons. The topology's name is quoted for a shell. */
-const REMEDIES: Readonly<Partial<Record<FailureAction, (topology: string) => string>>> = {
+const REMEDY_HINTS: Readonly<Partial<Record<FailureAction, (topology: string) => string>>> = {
   acceptLoss: () => 'To do it anyway, add --accept-loss.',
   chooseContext: () =>
     'Choose another engine with --engine: a Docker context, an address, or “built-in”, which needs no Docker.',
@@ -120,5 +126,5 @@ const REMEDIES: Readonly<Partial<Record<FailureAction, (topology: string) => str
 
 /** A failure for the library and the tools, which have neither buttons nor flags. */
 export const failureMessage = (failure: Failure): string =>
-  failureSentence(failure, inCommands) +
+  formatFailure(failure, translateForCli) +
   (failure.remedies.includes('acceptLoss') ? ' To do it anyway, set acceptLoss.' : '');

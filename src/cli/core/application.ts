@@ -8,20 +8,20 @@ import {
   startBuiltInEngine,
 } from '../../core/docker/connection/built-in-engine';
 import {
-  BUILT_IN,
-  type Endpoint,
-  presentSockets,
+  BUILT_IN_SETTING,
+  type EngineEndpoint,
+  existingSockets,
   resolveEndpoint,
 } from '../../core/docker/connection/endpoint';
-import { USUAL_CONTAINERS } from '../../core/docker/containers/containers';
+import { DEFAULT_CONTAINER_SETTINGS } from '../../core/docker/containers/containers';
 import { withLogFile } from '../../core/log-file';
 import type { Log } from '../../core/model/log';
-import { applicationOn, createMonitor } from '../../features';
+import { createEngineApplication, createMonitor } from '../../features';
 
 export { version };
 
 export interface EngineOptions {
-  /** A Docker context, an engine's address or {@link BUILT_IN}; undefined for the engine that `docker` would use. */
+  /** A Docker context, an engine's address or {@link BUILT_IN_SETTING}; undefined for the engine that `docker` would use. */
   readonly engine?: string | undefined;
   /** The address on which ports are published. */
   readonly publishOn?: string | undefined;
@@ -37,21 +37,21 @@ export interface EngineOptions {
 }
 
 /** The application without an editor. The engine is contacted when it is first needed. */
-export function createApplication(options: EngineOptions, shown: Log): ClosableApplication {
-  const log = withLogFile(shown);
-  const { publishOn = USUAL_CONTAINERS.publishOn, encryptNetwork, discovery = false } = options;
+export function createApplication(options: EngineOptions, outputLog: Log): ClosableApplication {
+  const log = withLogFile(outputLog);
+  const { publishOn = DEFAULT_CONTAINER_SETTINGS.publishOn, encryptNetwork, discovery = false } = options;
   const monitor = createMonitor({
     endpoint: () => findEndpoint(options, log),
     chosenEndpoint: () => findEndpoint({ ...options, startsEngine: false }, log),
     log,
     discovery: () => ({ enabled: discovery, ignore: [] }),
-    containers: () => ({ ...USUAL_CONTAINERS, publishOn, encryptNetwork }),
+    containers: () => ({ ...DEFAULT_CONTAINER_SETTINGS, publishOn, encryptNetwork }),
   });
   monitor.store.subscribe(({ kind }) => {
     const { engine } = monitor.store;
     if (kind === 'engine' && engine.kind === 'connecting' && engine.delay) options.notify?.(engine.delay);
   });
-  return applicationOn(
+  return createEngineApplication(
     monitor,
     `redis-topology-lab (${hostname()}, process ${process.pid})`,
     version,
@@ -70,22 +70,24 @@ export const removeEngine = (): Promise<void> =>
 async function findEndpoint(
   { engine = '', startsEngine = true, onFallback }: EngineOptions,
   log: Log,
-): Promise<Endpoint> {
+): Promise<EngineEndpoint> {
   const env = process.env;
   const home = homedir();
-  const found = await resolveEndpoint({ setting: engine, env, home });
-  const endpoint = (await isMissing(found)) ? await resolveEndpoint({ setting: BUILT_IN, env, home }) : found;
-  if (endpoint.source !== BUILT_IN || !startsEngine) return endpoint;
+  const requested = await resolveEndpoint({ setting: engine, env, home });
+  const endpoint = (await isDefaultEngineMissing(requested))
+    ? await resolveEndpoint({ setting: BUILT_IN_SETTING, env, home })
+    : requested;
+  if (endpoint.source !== BUILT_IN_SETTING || !startsEngine) return endpoint;
   log.info('using the built-in engine');
   const isNew = await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(env, home));
-  if (isNew && engine !== BUILT_IN) onFallback?.();
+  if (isNew && engine !== BUILT_IN_SETTING) onFallback?.();
   return endpoint;
 }
 
 /** Whether nobody asked for an engine, and there is none. */
-async function isMissing({ source, name, host }: Endpoint): Promise<boolean> {
+async function isDefaultEngineMissing({ source, name, host }: EngineEndpoint): Promise<boolean> {
   if (source !== 'default' || process.platform !== 'linux') return false;
-  return (await presentSockets([{ name, path: host.replace('unix://', '') }])).length === 0;
+  return (await existingSockets([{ name, path: host.replace('unix://', '') }])).length === 0;
 }
 
 /** Where the certificates of authorities, which are public, are kept for programs that take a path. */

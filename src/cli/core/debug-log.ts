@@ -1,5 +1,5 @@
 import { type Log, maskedLog } from '../../core/model/log';
-import { terminalText } from '../../core/model/quoting';
+import { stripControlChars } from '../../core/model/quoting';
 
 const NAMESPACE = 'redis-topology-lab';
 
@@ -8,12 +8,12 @@ const NAMESPACE = 'redis-topology-lab';
  * and details have `:debug` after it.
  * @param patterns the value of DEBUG: namespaces separated by commas or spaces, with `*` for any text and `-` to exclude
  */
-export function debugLog(patterns = ''): Log {
+export function createDebugLog(patterns = ''): Log {
   const writer = (namespace: string, level: string): Log['warn'] =>
     isEnabled(namespace, patterns)
       ? (message) => {
           process.stderr.write(
-            `${new Date().toISOString()} ${namespace} [${level}] ${terminalText(message)}\n`,
+            `${new Date().toISOString()} ${namespace} [${level}] ${stripControlChars(message)}\n`,
           );
         }
       : () => {};
@@ -29,6 +29,9 @@ export function debugLog(patterns = ''): Log {
 function isEnabled(namespace: string, patterns: string): boolean {
   const matches = (pattern: string): boolean =>
     new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`).test(namespace);
-  const all = patterns.split(/[\s,]+/);
-  return all.some(matches) && !all.some((pattern) => pattern.startsWith('-') && matches(pattern.slice(1)));
+  const patternList = patterns.split(/[\s,]+/);
+  return (
+    patternList.some(matches) &&
+    !patternList.some((pattern) => pattern.startsWith('-') && matches(pattern.slice(1)))
+  );
 }

@@ -5,7 +5,7 @@ import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { ExportedFile } from '../../topologies/export/blueprint';
 
-const notWritten = (path: string, error: unknown): Failure =>
+const writeFailure = (path: string, error: unknown): Failure =>
   new Failure(text('{0} could not be written', path), { why: errorMessage(error) });
 
 /** Creates the folder of a file if necessary, and then the file. @throws Failure */
@@ -14,31 +14,31 @@ async function createFile<T>(file: string, create: () => Promise<T>): Promise<T>
     await mkdir(dirname(file), { recursive: true });
     return await create();
   } catch (error) {
-    throw notWritten(file, error);
+    throw writeFailure(file, error);
   }
 }
 
 /** Writes a file, and creates its folder if necessary. @throws Failure */
-export const writeText = (file: string, content: string, options?: WriteFileOptions): Promise<void> =>
+export const writeTextFile = (file: string, content: string, options?: WriteFileOptions): Promise<void> =>
   createFile(file, () => writeFile(file, content, options));
 
 /** Opens a new or emptied file, and creates its folder if necessary. @throws Failure */
 export const openForWriting = (file: string): Promise<FileHandle> => createFile(file, () => open(file, 'w'));
 
 /** Writes all files into a new folder, or none. @throws Failure, also if the folder exists */
-export async function writeNewFolder(folder: string, files: readonly ExportedFile[]): Promise<void> {
+export async function writeFilesToNewFolder(folder: string, files: readonly ExportedFile[]): Promise<void> {
   const created = await mkdir(folder, { recursive: true }).catch((error: unknown) => {
-    throw notWritten(folder, error);
+    throw writeFailure(folder, error);
   });
-  if (created === undefined) throw notWritten(folder, 'it already exists');
+  if (created === undefined) throw writeFailure(folder, 'it already exists');
   try {
     for (const { path, content, mode } of files) {
-      await writeText(join(folder, path), content, { mode });
+      await writeTextFile(join(folder, path), content, { mode });
       // A strict umask would keep the servers, which run as another user, from reading their files.
       await chmod(join(folder, path), mode);
     }
   } catch (error) {
     await rm(folder, { recursive: true });
-    throw error instanceof Failure ? error : notWritten(folder, error);
+    throw error instanceof Failure ? error : writeFailure(folder, error);
   }
 }

@@ -1,9 +1,9 @@
 /** How the help is arranged. */
 import { type Command, Help, type HelpConfiguration, type Option } from 'commander';
-import { shownChoices } from './options';
+import { visibleChoicesOf } from './options';
 
 /** The commands by task, each with a summary that fits one line of 80 columns. */
-const TASKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const COMMAND_GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Create and change topologies:': {
     up: 'create a topology, and wait until it is ready',
     ls: 'list all topologies',
@@ -68,7 +68,7 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** The names of the commands, in the order of the help. */
-export const COMMAND_NAMES: readonly string[] = Object.values(TASKS).flatMap(Object.keys);
+export const COMMAND_NAMES: readonly string[] = Object.values(COMMAND_GROUPS).flatMap(Object.keys);
 
 const EXAMPLES = `Examples:
   $ redis-topology-lab up shop --shape sentinel
@@ -76,26 +76,32 @@ const EXAMPLES = `Examples:
   $ redis-topology-lab run --shape cluster -- npm test`;
 
 /** For every command. */
-export const HELP: HelpConfiguration = {
+export const HELP_CONFIGURATION: HelpConfiguration = {
   showGlobalOptions: true,
   optionDescription(this: Help, option: Option): string {
-    const shown: Option = Object.create(option, { argChoices: { value: shownChoices(option) } });
-    return Help.prototype.optionDescription.call(this, shown);
+    const displayedOption: Option = Object.create(option, {
+      argChoices: { value: visibleChoicesOf(option) },
+    });
+    return Help.prototype.optionDescription.call(this, displayedOption);
   },
 };
 
 /** The first page: examples, the commands by task, and then the options of every command. */
 export function formatOverview(program: Command, help: Help): string {
-  const list = (heading: string, rows: readonly (readonly [string, string])[], width: number): string =>
-    [heading, ...rows.map(([term, words]) => help.formatItem(term, width, words, help))].join('\n');
+  const formatList = (heading: string, rows: readonly (readonly [string, string])[], width: number): string =>
+    [heading, ...rows.map(([term, description]) => help.formatItem(term, width, description, help))].join(
+      '\n',
+    );
   const nameWidth = Math.max(...COMMAND_NAMES.map((name) => name.length));
   const options = help.visibleOptions(program);
   return `${[
     `Usage: ${help.commandUsage(program)}`,
     program.description(),
     EXAMPLES,
-    ...Object.entries(TASKS).map(([task, summaries]) => list(task, Object.entries(summaries), nameWidth)),
-    list(
+    ...Object.entries(COMMAND_GROUPS).map(([heading, summaries]) =>
+      formatList(heading, Object.entries(summaries), nameWidth),
+    ),
+    formatList(
       'Options of every command:',
       options.map((option) => [option.flags, help.optionDescription(option)]),
       help.longestOptionTermLength(program, help),
@@ -114,11 +120,11 @@ export function groupOptions(command: Command, groups: Readonly<Record<string, s
     if (heading) option.helpGroup(heading);
   }
   command.configureHelp({
-    ...HELP,
+    ...HELP_CONFIGURATION,
     groupItems<T extends Command | Option>(_: T[], visible: T[], groupOf: (item: T) => string) {
-      const all = new Set([...headings, ...visible.map(groupOf)]);
+      const allHeadings = new Set([...headings, ...visible.map(groupOf)]);
       return new Map(
-        [...all].map((heading) => [heading, visible.filter((item) => groupOf(item) === heading)]),
+        [...allHeadings].map((heading) => [heading, visible.filter((item) => groupOf(item) === heading)]),
       );
     },
   });

@@ -1,25 +1,25 @@
 import { constants } from 'node:os';
 import type { Command } from 'commander';
 import type { Application } from '../../core/application';
-import { useRegistryPrefix } from '../../core/docker/images/registry-prefix';
+import { setRegistryPrefixSource } from '../../core/docker/images/registry-prefix';
 import { withLogFile } from '../../core/log-file';
-import type { Activity } from '../../core/model/conditions';
+import type { TopologyAction } from '../../core/model/conditions';
 import { Cancelled, Failure, unlessCancelled } from '../../core/model/failure';
 import { silentLog } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
-import { setScaleFromEnvironment } from '../../core/time-limits';
-import { MAX_TIMER_MS } from '../../core/wait';
+import { setTimeoutScaleFromEnvironment } from '../../core/time-limits';
+import { MAX_TIMER_DELAY_MS } from '../../core/wait';
 import type { IgnoreOptions } from '../compose/rule-option';
 import { type PasswordOptions, readLogin } from '../topologies/arguments/password';
 import { createApplication, version } from './application';
-import { exitCodeAfter, FAILED, MISUSED, OK } from './exit-codes';
-import { wordsOfCommand } from './options';
-import { Output, say } from './output';
+import { EXIT_FAILED, EXIT_OK, EXIT_USAGE_ERROR, exitCodeAfter } from './exit-codes';
+import { commandPathOf } from './options';
+import { Output, renderForCli } from './output';
 
 /** The options of every command, and those that mean the same in all that have them. */
-export interface CommonOptions extends PasswordOptions, IgnoreOptions {
+export interface GlobalCliOptions extends PasswordOptions, IgnoreOptions {
   readonly engine?: string;
   readonly registryPrefix?: string;
   readonly publishOn?: string;
@@ -35,27 +35,28 @@ export interface CommonOptions extends PasswordOptions, IgnoreOptions {
 }
 
 /** What every command works with. */
-export interface Invocation {
+export interface CliInvocation {
   readonly command: Command;
   readonly app: Application;
   readonly out: Output;
   readonly operation: OperationContext;
-  readonly options: CommonOptions;
+  readonly options: GlobalCliOptions;
   readonly login: Login | undefined;
   /** What it does with its topology, if that depends on the topology's state. */
-  readonly activity?: Activity;
+  readonly topologyAction?: TopologyAction;
   /** Names the topology for the advice after a failure, if the user has named only a node. */
-  adviseOn(topology: string): void;
+  setAdviceTopology(topology: string): void;
   /** Aborted when the command's time is up. */
-  readonly deadline: AbortSignal | undefined;
+  readonly timeoutSignal: AbortSignal | undefined;
   /** When that will be, ms since 1970. */
   readonly deadlineAt?: number | undefined;
 }
 
 /** For commands that only show their plan by default. */
-export const isAgreed = ({ options }: Invocation): boolean => options.yes === true && !options.dryRun;
+export const isConfirmedByYes = ({ options }: CliInvocation): boolean =>
+  options.yes === true && !options.dryRun;
 
-export interface Traits {
+export interface CommandTraits {
   /** False if topologies that were created elsewhere do not matter: finding them takes time. */
   readonly discovery?: boolean;
   /**
@@ -66,12 +67,12 @@ export interface Traits {
 }
 
 /** The traits of a command that only reads. */
-export const READS: Traits = { onInterrupt: 'exit' };
+export const READ_ONLY_TRAITS: CommandTraits = { onInterrupt: 'exit' };
 
 /** npm passes Ctrl-C on to a command that the terminal has told already. Only a later one is a second one. ms */
-const SAME_CTRL_C_MS = 1000;
+const DUPLICATE_CTRL_C_TOLERANCE_MS = 1000;
 
-const FALLBACK =
+const FALLBACK_ENGINE_MESSAGE =
   'No Docker engine was found, so the built-in engine was started. It keeps running; “redis-topology-lab remove-engine --yes” removes it.';
 
 /**
@@ -79,87 +80,95 @@ const FALLBACK =
  * @param topology what the command is about, for advice after a failure
  * @param work returns the exit code; nothing and true mean success
  */
-export async function perform(
+export async function runCliCommand(
   command: Command,
   topology: string | undefined,
-  work: (invocation: Invocation) => Promise<unknown>,
-  { discovery = true, onInterrupt }: Traits = {},
+  work: (invocation: CliInvocation) => Promise<unknown>,
+  { discovery = true, onInterrupt }: CommandTraits = {},
 ): Promise<void> {
-  const options = command.optsWithGlobals<CommonOptions>();
+  const options = command.optsWithGlobals<GlobalCliOptions>();
   const out = new Output({ json: options.json === true, verbose: options.verbose === true });
   try {
-    setScaleFromEnvironment();
+    setTimeoutScaleFromEnvironment();
   } catch (error) {
     out.failure(error, topology);
-    process.exitCode = MISUSED;
+    process.exitCode = EXIT_USAGE_ERROR;
     return;
   }
-  useRegistryPrefix(() => options.registryPrefix);
+  setRegistryPrefixSource(() => options.registryPrefix);
   const app = createApplication(
-    { ...options, discovery, onFallback: () => out.note(FALLBACK), notify: (what) => out.note(say(what)) },
+    {
+      ...options,
+      discovery,
+      onFallback: () => out.note(FALLBACK_ENGINE_MESSAGE),
+      notify: (message) => out.note(renderForCli(message)),
+    },
     out.log,
   );
   // Anything may end an operation: Ctrl-C, a CI system, or the time limit. It then cleans up.
-  const interrupted = new AbortController();
+  const interruptController = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
-    process.on(signal, () => interrupted.abort(signal));
+    process.on(signal, () => interruptController.abort(signal));
   if (onInterrupt !== 'wait')
     process.once('SIGINT', () => {
-      const at = performance.now();
+      const firstInterruptAt = performance.now();
       process.on('SIGINT', () => {
-        if (performance.now() - at > SAME_CTRL_C_MS) process.exit(128 + constants.signals.SIGINT);
+        if (performance.now() - firstInterruptAt > DUPLICATE_CTRL_C_TOLERANCE_MS)
+          process.exit(128 + constants.signals.SIGINT);
       });
     });
   const { timeout = Number.POSITIVE_INFINITY } = options;
-  const deadline = timeout > MAX_TIMER_MS ? undefined : AbortSignal.timeout(timeout);
-  const deadlineAt = deadline && Date.now() + timeout;
-  const signal = deadline ? AbortSignal.any([interrupted.signal, deadline]) : interrupted.signal;
+  const timeoutSignal = timeout > MAX_TIMER_DELAY_MS ? undefined : AbortSignal.timeout(timeout);
+  const deadlineAt = timeoutSignal && Date.now() + timeout;
+  const signal = timeoutSignal
+    ? AbortSignal.any([interruptController.signal, timeoutSignal])
+    : interruptController.signal;
   let lastStep: Text | undefined;
-  let advised = topology;
+  let adviceTopology = topology;
   // Its warning about a file that cannot be written must show without --verbose.
   const logFile = withLogFile({ ...silentLog, warn: (message) => out.note(message) });
   logFile.debug(`version ${version}`);
-  const step = (what: Text): void => {
-    lastStep = what;
-    logFile.debug(`step: ${say(what)}`);
-    out.step(what);
+  const step = (message: Text): void => {
+    lastStep = message;
+    logFile.debug(`step: ${renderForCli(message)}`);
+    out.step(message);
   };
   try {
     const login = await unlessCancelled(readLogin(options), signal);
-    if (onInterrupt !== 'wait') out.breakSilence();
+    if (onInterrupt !== 'wait') out.startHeartbeat();
     const operation = { signal, step, acceptLoss: options.acceptLoss };
-    const working = work({
+    const pendingWork = work({
       command,
       app,
       out,
       operation,
       options,
       login,
-      deadline,
+      timeoutSignal,
       deadlineAt,
-      activity: activityOf(command),
-      adviseOn: (name) => {
-        advised = name;
+      topologyAction: topologyActionOf(command),
+      setAdviceTopology: (name) => {
+        adviceTopology = name;
       },
     });
-    const code = await (onInterrupt === 'exit' ? unlessCancelled(working, signal) : working);
-    process.exitCode = typeof code === 'number' ? code : code === false ? FAILED : OK;
+    const result = await (onInterrupt === 'exit' ? unlessCancelled(pendingWork, signal) : pendingWork);
+    process.exitCode = typeof result === 'number' ? result : result === false ? EXIT_FAILED : EXIT_OK;
   } catch (error) {
-    process.exitCode = exitCodeAfter(interrupted.signal);
-    if (!(error instanceof Cancelled)) out.failure(error, advised);
-    else if (deadline?.aborted) {
-      const what = text('“{0}” did not finish in time and was canceled', wordsOfCommand(command).join(' '));
-      out.failure(new Failure(what, { why: lastStep && say(lastStep) }), advised);
+    process.exitCode = exitCodeAfter(interruptController.signal);
+    if (!(error instanceof Cancelled)) out.failure(error, adviceTopology);
+    else if (timeoutSignal?.aborted) {
+      const message = text('“{0}” did not finish in time and was canceled', commandPathOf(command).join(' '));
+      out.failure(new Failure(message, { why: lastStep && renderForCli(lastStep) }), adviceTopology);
     }
   } finally {
-    out.allowSilence();
-    out.clear();
+    out.stopHeartbeat();
+    out.clearProgress();
     await app.close();
   }
 }
 
 /** What commands do with their topology. The others show its state, or are possible in any. */
-const ACTIVITIES: Readonly<Record<string, Activity>> = {
+const ACTION_BY_COMMAND: Readonly<Record<string, TopologyAction>> = {
   apply: 'apply',
   verify: 'verify',
   report: 'verify',
@@ -188,13 +197,13 @@ const ACTIVITIES: Readonly<Record<string, Activity>> = {
 };
 
 /** What a command is about to do, with the options that it was given. */
-function activityOf(command: Command): Activity {
+function topologyActionOf(command: Command): TopologyAction {
   const { copyTo, clients, format, dryRun, remove } = command.opts();
-  const activity = ACTIVITIES[command.name()] ?? 'inspect';
-  if (activity === 'apply' && copyTo !== undefined) return 'backUp';
+  const topologyAction = ACTION_BY_COMMAND[command.name()] ?? 'inspect';
+  if (topologyAction === 'apply' && copyTo !== undefined) return 'backUp';
   // Containers reach each other without published ports.
-  if (activity === 'connect' && clients === 'containers') return 'inspect';
+  if (topologyAction === 'connect' && clients === 'containers') return 'inspect';
   // A topology file needs nothing that only running servers know.
-  if (activity === 'export' && format === 'topology') return 'inspect';
-  return activity === 'sendTraffic' && (dryRun || remove) ? 'inspect' : activity;
+  if (topologyAction === 'export' && format === 'topology') return 'inspect';
+  return topologyAction === 'sendTraffic' && (dryRun || remove) ? 'inspect' : topologyAction;
 }

@@ -13,14 +13,14 @@ import type { AssistantTool } from '../../api/core/tool';
 import { inputSchemaOf, type ToolName } from '../../api/core/tool-inputs';
 import { TOOLS } from '../../api/tools';
 import type { Application } from '../../core/application';
-import { abridged, errorMessage, Failure } from '../../core/model/failure';
+import { abridge, errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { findSession } from '../../core/monitor/lookup';
-import type { Question } from '../../topologies/proposal';
-import { failureMessage, inCommands } from './advice';
-import { perform } from './invocation';
-import { say } from './output';
-import { planLines } from './plans';
+import type { Confirmation } from '../../topologies/proposal';
+import { failureMessage, translateForCli } from './advice';
+import { runCliCommand } from './invocation';
+import { renderForCli } from './output';
+import { questionLines } from './plans';
 
 export function addCommands(program: Command): void {
   program
@@ -30,7 +30,7 @@ export function addCommands(program: Command): void {
     )
     .addHelpText('after', '\nExample:\n  $ claude mcp add redis -- npx --no-install redis-topology-lab mcp')
     .action((_, command: Command) =>
-      perform(command, undefined, ({ app, operation }) => serveTools(app, operation.signal), {
+      runCliCommand(command, undefined, ({ app, operation }) => serveTools(app, operation.signal), {
         onInterrupt: 'wait',
       }),
     );
@@ -39,14 +39,14 @@ export function addCommands(program: Command): void {
 const isToolName = (name: string): name is ToolName => Object.hasOwn(TOOLS, name);
 
 /** @throws ProtocolError, which the protocol prescribes for an unknown tool */
-function toolName(fullName: string): ToolName {
+function parseToolName(fullName: string): ToolName {
   const name = fullName.replace(/^redisTopology_/, '');
   if (isToolName(name)) return name;
-  throw new ProtocolError(ProtocolErrorCode.InvalidParams, `Unknown tool: ${abridged(fullName)}`);
+  throw new ProtocolError(ProtocolErrorCode.InvalidParams, `Unknown tool: ${abridge(fullName)}`);
 }
 
 /** Whether the user has seen and agreed to the plan. There is no dialog here that could ask. */
-const CONFIRM = {
+const CONFIRM_FIELD_SCHEMA = {
   type: 'boolean',
   description:
     'Omit it at first: nothing is changed, and the plan is returned. Show the plan to the user, and set this to true once they have agreed.',
@@ -55,20 +55,23 @@ const CONFIRM = {
 /** With the descriptions in the editor's manifest, so that assistants are told the same everywhere. */
 const listTools = (): Tool[] =>
   contributes.languageModelTools.map(({ name, modelDescription }) => {
-    const tool = toolName(name);
+    const tool = parseToolName(name);
     const inputSchema = inputSchemaOf(tool);
-    const asks = TOOLS[tool].confirm !== undefined;
+    const needsConfirmation = TOOLS[tool].confirm !== undefined;
     return {
       name,
       description: modelDescription,
       inputSchema: {
         ...inputSchema,
-        properties: { ...inputSchema.properties, ...(asks && { confirm: CONFIRM }) },
+        properties: {
+          ...inputSchema.properties,
+          ...(needsConfirmation && { confirm: CONFIRM_FIELD_SCHEMA }),
+        },
       },
       // Creating or changing a topology may pull an image from a registry.
       annotations: {
-        readOnlyHint: !asks,
-        destructiveHint: asks,
+        readOnlyHint: !needsConfirmation,
+        destructiveHint: needsConfirmation,
         openWorldHint: tool === 'create' || tool === 'apply',
       },
     };
@@ -76,18 +79,18 @@ const listTools = (): Tool[] =>
 
 /** Serves the tools until the client leaves or the signal is aborted. Calls are then canceled, and clean up first. */
 async function serveTools(app: Application, signal: AbortSignal): Promise<void> {
-  const running = new Set<Promise<CallToolResult>>();
+  const runningCalls = new Set<Promise<CallToolResult>>();
   // An abort, or a broken input, ends the server just as the end of the input does.
-  const left = once(process.stdin, 'end', { signal }).catch(() => {});
+  const clientLeft = once(process.stdin, 'end', { signal }).catch(() => {});
   // It speaks the version of the protocol that the client opens with.
-  const connection = serveStdio(() => toolServer(app, running));
-  await left;
+  const connection = serveStdio(() => createToolServer(app, runningCalls));
+  await clientLeft;
   await connection.close();
-  await Promise.all(running);
+  await Promise.all(runningCalls);
 }
 
-/** @param running holds each call until it has ended */
-function toolServer(app: Application, running: Set<Promise<CallToolResult>>): Server {
+/** @param runningCalls holds each call until it has ended */
+function createToolServer(app: Application, runningCalls: Set<Promise<CallToolResult>>): Server {
   const server = new Server(
     { name: 'redis-topology-lab', version: app.version },
     { capabilities: { tools: {} } },
@@ -96,15 +99,15 @@ function toolServer(app: Application, running: Set<Promise<CallToolResult>>): Se
   server.setRequestHandler('tools/call', async ({ params }, { mcpReq: { signal, notify, _meta } }) => {
     const token = _meta?.progressToken;
     let progress = 0;
-    const step: OperationContext['step'] = (what) => {
+    const step: OperationContext['step'] = (message) => {
       if (token === undefined) return;
-      const told = { progressToken: token, progress: ++progress, message: say(what) };
+      const progressParams = { progressToken: token, progress: ++progress, message: renderForCli(message) };
       // The client may have left; the operation goes on all the same.
-      notify({ method: 'notifications/progress', params: told }).catch(() => {});
+      notify({ method: 'notifications/progress', params: progressParams }).catch(() => {});
     };
-    const call = callTool(app, TOOLS[toolName(params.name)], params.arguments ?? {}, { signal, step });
-    running.add(call);
-    return call.finally(() => running.delete(call));
+    const call = callTool(app, TOOLS[parseToolName(params.name)], params.arguments ?? {}, { signal, step });
+    runningCalls.add(call);
+    return call.finally(() => runningCalls.delete(call));
   });
   return server;
 }
@@ -120,24 +123,28 @@ async function callTool(
     const isAgreed = confirm === true && tool.hasPlan?.(input);
     // Asking also keeps the plan, so that exactly what was shown is done.
     const question = isAgreed ? undefined : await tool.confirm?.(app, input);
-    return answer(
+    return textResult(
       question
-        ? planOf(question, confirm === true)
-        : await tool.act(app, input, { operation, decide: async () => 'leave', translate: inCommands }),
+        ? describePlan(question, confirm === true)
+        : await tool.invoke(app, input, {
+            operation,
+            decide: async () => 'leave',
+            translate: translateForCli,
+          }),
     );
   } catch (error) {
-    return answer(error instanceof Failure ? abridged(failureMessage(error)) : errorMessage(error), true);
+    return textResult(error instanceof Failure ? abridge(failureMessage(error)) : errorMessage(error), true);
   }
 }
 
-const answer = (text: string, isError = false): CallToolResult => ({
+const textResult = (text: string, isError = false): CallToolResult => ({
   content: [{ type: 'text', text }],
   ...(isError && { isError }),
 });
 
-const planOf = (question: Question, wasConfirmed: boolean): string =>
+const describePlan = (question: Confirmation, wasConfirmed: boolean): string =>
   [
-    ...planLines(question),
+    ...questionLines(question),
     '',
     ...(wasConfirmed
       ? [

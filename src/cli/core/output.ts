@@ -1,11 +1,11 @@
-import { aligned } from '../../core/document';
+import { alignColumns } from '../../core/document';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { type Log, maskedLog } from '../../core/model/log';
 import { maskRepeatedArguments } from '../../core/model/mask';
-import { terminalText } from '../../core/model/quoting';
-import type { Level } from '../../core/model/snapshot';
+import { stripControlChars } from '../../core/model/quoting';
+import type { HealthLevel } from '../../core/model/snapshot';
 import { render, type Text } from '../../core/model/text';
-import { failureLines, inCommands } from './advice';
+import { failureLines, translateForCli } from './advice';
 import { wrapNote } from './wrap-lines';
 
 interface OutputOptions {
@@ -29,29 +29,29 @@ export function surviveClosedOutput(): void {
 }
 
 /** How often a log without a terminal gets a line of progress, at most. In ms. */
-const SLOW_MS = 3000;
+const PROGRESS_LINE_INTERVAL_MS = 3000;
 
 /** A command that prints nothing for longer seems to hang. In ms. */
-const SILENT_MS = 15_000;
+const MAX_SILENCE_DURATION_MS = 15_000;
 
 /** Prints results on standard output, and everything else on standard error. */
 export class Output {
   /** Progress is for people who wait, and one line that is written over. */
-  readonly #isWatched = process.stderr.isTTY === true && !process.env.CI;
-  #hasProgress = false;
+  readonly #isInteractive = process.stderr.isTTY === true && !process.env.CI;
+  #hasProgressLine = false;
   /** The templates of the phases so far. */
   readonly #phases = new Set<string>();
   /** What `--verbose` has printed in the current phase, if the command has phases. */
-  #told: Set<string> | undefined;
-  #latest: Text | undefined;
+  #printedInPhase: Set<string> | undefined;
+  #latestStep: Text | undefined;
   #printedAt = 0;
   #silenceTimer: NodeJS.Timeout | undefined;
-  readonly #closing = new AbortController();
+  readonly #closeController = new AbortController();
   /** Aborted when nobody reads the results any more. */
-  readonly closed: AbortSignal = this.#closing.signal;
+  readonly closed: AbortSignal = this.#closeController.signal;
 
   constructor(private readonly options: OutputOptions) {
-    process.stdout.on('error', () => this.#closing.abort());
+    process.stdout.on('error', () => this.#closeController.abort());
   }
 
   /** Prints a command's result: as JSON if asked for, otherwise as text. */
@@ -64,18 +64,18 @@ export class Output {
     this.#print(this.options.json ? JSON.stringify(data) : lines.join('\n'));
   }
 
-  #print(words: string): void {
-    this.clear();
+  #print(content: string): void {
+    this.clearProgress();
     this.#printedAt = performance.now();
-    if (words !== '') process.stdout.write(`${terminalText(words)}\n`);
+    if (content !== '') process.stdout.write(`${stripControlChars(content)}\n`);
   }
 
   /** Begins a phase of a long command. Where steps are not shown, as in a CI log, each phase gets one line. */
-  phase(what: Text): void {
-    if (this.#phases.has(what.key)) return;
-    this.#phases.add(what.key);
-    this.#told = new Set();
-    if (this.#needsLines) this.note(`${SIGNS.pending} ${say(what)}`);
+  phase(message: Text): void {
+    if (this.#phases.has(message.key)) return;
+    this.#phases.add(message.key);
+    this.#printedInPhase = new Set();
+    if (this.#needsProgressLines) this.note(`${STATUS_SYMBOLS.pending} ${renderForCli(message)}`);
   }
 
   /**
@@ -83,13 +83,15 @@ export class Output {
    * silent.
    */
   async showSlowSteps<T>(work: () => Promise<T>): Promise<T> {
-    if (!this.#needsLines) return work();
-    let shown = '';
+    if (!this.#needsProgressLines) return work();
+    let lastLine = '';
     const timer = setInterval(() => {
-      const line = this.#latest ? `${SIGNS.pending} ${say(this.#latest)}` : shown;
-      if (line !== shown) this.note(line);
-      shown = line;
-    }, SLOW_MS);
+      const line = this.#latestStep
+        ? `${STATUS_SYMBOLS.pending} ${renderForCli(this.#latestStep)}`
+        : lastLine;
+      if (line !== lastLine) this.note(line);
+      lastLine = line;
+    }, PROGRESS_LINE_INTERVAL_MS);
     try {
       return await work();
     } finally {
@@ -101,62 +103,62 @@ export class Output {
    * From now on, says what the command is doing whenever it has been silent for a while. A timer does that, because any
    * request can take long, for example while a server hangs in a DNS lookup.
    */
-  breakSilence(): void {
-    if (this.options.json && !this.options.verbose && !this.#isWatched) return;
-    const begin = performance.now();
-    this.#printedAt = begin;
+  startHeartbeat(): void {
+    if (this.options.json && !this.options.verbose && !this.#isInteractive) return;
+    const startedAt = performance.now();
+    this.#printedAt = startedAt;
     this.#silenceTimer = setInterval(() => {
       const now = performance.now();
-      if (now - this.#printedAt < SILENT_MS) return;
-      const still = `Still working after ${Math.round((now - begin) / 1000)} s`;
-      const line = this.#latest ? `${still}: ${say(this.#latest)}` : still;
-      if (this.#isWatched && !this.options.verbose) this.#showProgress(line);
-      else this.note(`${SIGNS.pending} ${line}`);
+      if (now - this.#printedAt < MAX_SILENCE_DURATION_MS) return;
+      const heartbeat = `Still working after ${Math.round((now - startedAt) / 1000)} s`;
+      const line = this.#latestStep ? `${heartbeat}: ${renderForCli(this.#latestStep)}` : heartbeat;
+      if (this.#isInteractive && !this.options.verbose) this.#showProgress(line);
+      else this.note(`${STATUS_SYMBOLS.pending} ${line}`);
     }, 1000).unref();
   }
 
-  /** Ends {@link breakSilence}: the command is done, hands the terminal over, or runs until the user ends it. */
-  allowSilence(): void {
+  /** Ends {@link startHeartbeat}: the command is done, hands the terminal over, or runs until the user ends it. */
+  stopHeartbeat(): void {
     clearInterval(this.#silenceTimer);
   }
 
   /** Whether progress gets lines of its own. Not with JSON, which scripts may read from both outputs together. */
-  get #needsLines(): boolean {
-    return !this.options.json && !this.options.verbose && !this.#isWatched;
+  get #needsProgressLines(): boolean {
+    return !this.options.json && !this.options.verbose && !this.#isInteractive;
   }
 
-  step(what: Text): void {
-    this.#latest = what;
-    this.#tell(say(what));
-    if (!this.options.verbose && this.#isWatched) this.#showProgress(say(what));
+  step(message: Text): void {
+    this.#latestStep = message;
+    this.#printVerbose(renderForCli(message));
+    if (!this.options.verbose && this.#isInteractive) this.#showProgress(renderForCli(message));
   }
 
-  #showProgress(words: string): void {
+  #showProgress(content: string): void {
     this.#printedAt = performance.now();
-    const line = terminalText(withoutSecrets(words)).slice(0, (process.stderr.columns || 80) - 1);
+    const line = stripControlChars(maskArgumentSecrets(content)).slice(0, (process.stderr.columns || 80) - 1);
     process.stderr.write(`\r\x1b[K${line}`);
-    this.#hasProgress = true;
+    this.#hasProgressLine = true;
   }
 
   /** Removes the line of progress. */
-  clear(): void {
-    if (this.#hasProgress) process.stderr.write('\r\x1b[K');
-    this.#hasProgress = false;
+  clearProgress(): void {
+    if (this.#hasProgressLine) process.stderr.write('\r\x1b[K');
+    this.#hasProgressLine = false;
   }
 
   note(line: string): void {
     // Masked first: a secret that is broken over two lines would not be found.
-    this.#printNote(wrapNote(withoutSecrets(line)));
+    this.#printNote(wrapNote(maskArgumentSecrets(line)));
   }
 
-  #printNote(words: string): void {
-    this.clear();
+  #printNote(content: string): void {
+    this.clearProgress();
     this.#printedAt = performance.now();
-    process.stderr.write(`${terminalText(words)}\n`);
+    process.stderr.write(`${stripControlChars(content)}\n`);
   }
 
-  warn(what: Text): void {
-    this.note(`${SIGNS.warning} ${say(what)}`);
+  warn(message: Text): void {
+    this.note(`${STATUS_SYMBOLS.warning} ${renderForCli(message)}`);
   }
 
   /** @param topology what the command is about, for the commands that help */
@@ -167,23 +169,23 @@ export class Output {
 
   readonly log: Log = maskedLog({
     trace() {},
-    debug: (message) => this.#tell(message),
-    info: (message) => this.#tell(message),
-    warn: (message) => this.#tell(message),
-    error: (message) => this.#tell(message),
+    debug: (message) => this.#printVerbose(message),
+    info: (message) => this.#printVerbose(message),
+    warn: (message) => this.#printVerbose(message),
+    error: (message) => this.#printVerbose(message),
   });
 
-  #tell(message: string): void {
+  #printVerbose(message: string): void {
     if (!this.options.verbose) return;
     // A wait reports itself several times a second, with nothing new but its duration.
-    const gist = message.replace(/\b[\d.]+ (?:ms|s|min)\b/g, '');
-    if (this.#told?.has(gist)) return;
-    this.#told?.add(gist);
-    this.#printNote(withoutSecrets(message));
+    const withoutDurations = message.replace(/\b[\d.]+ (?:ms|s|min)\b/g, '');
+    if (this.#printedInPhase?.has(withoutDurations)) return;
+    this.#printedInPhase?.add(withoutDurations);
+    this.#printNote(maskArgumentSecrets(message));
   }
 }
 
-export const SIGNS: Readonly<Record<Level, string>> = {
+export const STATUS_SYMBOLS: Readonly<Record<HealthLevel, string>> = {
   ok: '✔',
   warning: '▲',
   error: '✖',
@@ -192,21 +194,21 @@ export const SIGNS: Readonly<Record<Level, string>> = {
 };
 
 /** Lines with aligned columns. */
-export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
-  aligned([head.map((name) => name.toUpperCase()), ...rows]);
+export const formatTable = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
+  alignColumns([head.map((name) => name.toUpperCase()), ...rows]);
 
-export const say = (what: Text): string => render(what, inCommands);
+export const renderForCli = (message: Text): string => render(message, translateForCli);
 
 /** Errors repeat arguments, and end up in the logs of CI jobs. */
-export const withoutSecrets = (message: string): string =>
+export const maskArgumentSecrets = (message: string): string =>
   maskRepeatedArguments(message, process.argv.slice(2));
 
 function plainFailure(error: unknown) {
-  if (!(error instanceof Failure)) return { what: withoutSecrets(errorMessage(error)) };
+  if (!(error instanceof Failure)) return { what: maskArgumentSecrets(errorMessage(error)) };
   return {
-    what: withoutSecrets(say(error.what)),
-    why: error.why && withoutSecrets(error.why),
-    next: error.next && withoutSecrets(say(error.next)),
+    what: maskArgumentSecrets(renderForCli(error.what)),
+    why: error.why && maskArgumentSecrets(error.why),
+    next: error.next && maskArgumentSecrets(renderForCli(error.next)),
     remedies: error.remedies,
   };
 }

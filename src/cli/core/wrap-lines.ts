@@ -1,4 +1,4 @@
-import { width } from '../../core/document';
+import { displayWidth } from '../../core/document';
 
 /** What fits a CI log, and most terminals. */
 const MAX_COLUMNS = 100;
@@ -6,88 +6,96 @@ const MAX_COLUMNS = 100;
 type Stream = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'>;
 
 /** A pipe has no width. */
-export const columns = (stream: Stream = process.stdout): number =>
+export const outputWidth = (stream: Stream = process.stdout): number =>
   Math.min(MAX_COLUMNS, stream.columns || MAX_COLUMNS);
 
 /** Joins pieces with spaces into lines that fit. A piece that is too long gets a line of its own. */
-function fill(pieces: readonly string[], first: string, indent: string, room = columns()): string[] {
+function fillLines(
+  pieces: readonly string[],
+  firstPrefix: string,
+  indent: string,
+  maxWidth = outputWidth(),
+): string[] {
   const lines: string[] = [];
   for (const piece of pieces) {
     const last = lines.at(-1);
-    if (last === undefined) lines.push(first + piece);
-    else if (width(`${last} ${piece}`) <= room) lines[lines.length - 1] = `${last} ${piece}`;
+    if (last === undefined) lines.push(firstPrefix + piece);
+    else if (displayWidth(`${last} ${piece}`) <= maxWidth) lines[lines.length - 1] = `${last} ${piece}`;
     else lines.push(indent + piece);
   }
   return lines;
 }
 
-const PROGRAM =
+const PROGRAM_NAME_SOURCE =
   '(?:docker(?:-compose)?|podman|kubectl|(?:redis|valkey)-cli|redis-topology-lab|sudo|sysctl|printf) ';
 
 /** What may be pasted: a command that ends its line, a command in quotes or brackets, or any short quotation. */
-const UNBREAKABLE = new RegExp(
-  `((?<=^ *|: )${PROGRAM}.*|“${PROGRAM}[^”]*”|"${PROGRAM}[^"]*"|\\(${PROGRAM}[^)]*\\)|“[^”]{1,50}”)`,
+const UNBREAKABLE_PATTERN = new RegExp(
+  `((?<=^ *|: )${PROGRAM_NAME_SOURCE}.*|“${PROGRAM_NAME_SOURCE}[^”]*”|"${PROGRAM_NAME_SOURCE}[^"]*"|\\(${PROGRAM_NAME_SOURCE}[^)]*\\)|“[^”]{1,50}”)`,
 );
 
 /** The words of a line, with each command as one. */
 function piecesOf(line: string): string[] {
   const pieces = [''];
-  line.split(UNBREAKABLE).forEach((part, i) => {
-    const [first = '', ...more] = i % 2 === 1 ? [part] : part.split(' ');
+  line.split(UNBREAKABLE_PATTERN).forEach((part, i) => {
+    const [first = '', ...otherWords] = i % 2 === 1 ? [part] : part.split(' ');
     pieces.push(`${pieces.pop()}${first}`);
-    for (const word of more) pieces.push(word);
+    for (const word of otherWords) pieces.push(word);
   });
   return pieces;
 }
 
 function terminalLines(
-  words: string,
+  content: string,
   prefix: string,
   stream: Stream,
-  indent = ' '.repeat(width(prefix)),
+  indent = ' '.repeat(displayWidth(prefix)),
 ): string[] {
-  return words
+  return content
     .split('\n')
-    .flatMap((line, i) => fill(piecesOf(line), i === 0 ? prefix : '', indent, columns(stream)));
+    .flatMap((line, i) => fillLines(piecesOf(line), i === 0 ? prefix : '', indent, outputWidth(stream)));
 }
 
 /**
  * Breaks sentences between words, but no command in a terminal.
  * @param prefix begins the first line; the others are indented by as much
  */
-export const wrapText = (words: string, prefix = ''): string[] =>
+export const wrapText = (content: string, prefix = ''): string[] =>
   process.stdout.isTTY
-    ? terminalLines(words, prefix, process.stdout)
-    : fill(words.split(' '), prefix, ' '.repeat(width(prefix)));
+    ? terminalLines(content, prefix, process.stdout)
+    : fillLines(content.split(' '), prefix, ' '.repeat(displayWidth(prefix)));
 
 /** Like {@link wrapText} in a terminal. In a pipe, a sentence stays on one line, where `grep` finds it. */
-export const sentenceLines = (words: string, prefix = ''): string[] =>
-  process.stdout.isTTY ? wrapText(words, prefix) : [prefix + words];
+export const sentenceLines = (content: string, prefix = ''): string[] =>
+  process.stdout.isTTY ? wrapText(content, prefix) : [prefix + content];
 
 /** Wraps what goes to standard error, if that is a terminal. Indented lines are code or quotations, and stay. */
 export function wrapNote(note: string): string {
   if (!process.stderr.isTTY) return note;
-  const wrapped = (line: string): string[] =>
+  const wrapLine = (line: string): string[] =>
     /^\s/.test(line) ? [line] : terminalLines(line, '', process.stderr, /^[^\w\s] /.test(line) ? '  ' : '');
-  return note.split('\n').flatMap(wrapped).join('\n');
+  return note.split('\n').flatMap(wrapLine).join('\n');
 }
 
 /** With less, the last column of a table goes below the others. */
 const MIN_COLUMN_WIDTH = 30;
 
 /** Adds a column of sentences to the aligned lines of a table, and wraps it in a terminal. */
-export function withSentences(lines: readonly string[], sentences: readonly string[]): string[] {
-  const start = Math.max(...lines.map(width)) + 2;
+export function appendSentenceColumn(lines: readonly string[], sentences: readonly string[]): string[] {
+  const columnStart = Math.max(...lines.map(displayWidth)) + 2;
   return lines.flatMap((line, i) => {
-    const lead = line + ' '.repeat(start - width(line));
-    const words = sentences[i] ?? '';
-    const isCramped = columns() - start < MIN_COLUMN_WIDTH && width(lead + words) > columns();
-    return process.stdout.isTTY && isCramped ? [line, ...wrapText(words, '  ')] : sentenceLines(words, lead);
+    const lead = line + ' '.repeat(columnStart - displayWidth(line));
+    const content = sentences[i] ?? '';
+    const isCramped =
+      outputWidth() - columnStart < MIN_COLUMN_WIDTH && displayWidth(lead + content) > outputWidth();
+    return process.stdout.isTTY && isCramped
+      ? [line, ...wrapText(content, '  ')]
+      : sentenceLines(content, lead);
   });
 }
 
 /** Indents a line of code, and breaks it only after commas and semicolons, where that does not change its meaning. */
 export function wrapCode(line: string): string[] {
   const indent = `    ${/^ */.exec(line)?.[0]}`;
-  return fill(line.trimStart().split(/(?<=[,;]) /), indent, `${indent}  `);
+  return fillLines(line.trimStart().split(/(?<=[,;]) /), indent, `${indent}  `);
 }

@@ -3,39 +3,45 @@ import { Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
 import { readSmallFile } from '../../topologies/topology-file/load-topology-file';
-import { LARGEST_FILE_BYTES, parseJson } from '../../topologies/topology-file/topology-file';
+import { MAX_JSON_FILE_BYTES, parseJsonWithComments } from '../../topologies/topology-file/topology-file';
 
 const EXAMPLE = '["KEYS session:*", "FLUSHDB"]';
 
 const isEntry = (value: unknown): value is string =>
   typeof value === 'string' && /^\s*[a-z_][\w.-]*(?:\s|$)/i.test(value);
 
-const invalid = (source: string, next: Text): Failure =>
+const invalidListFailure = (source: string, next: Text): Failure =>
   new Failure(text('{0} is not a list of accepted findings', source), { next });
 
-const ENTRIES = text('List each finding by the name that it has in the report, for example {0}.', EXAMPLE);
+const ENTRY_FORMAT_HINT = text(
+  'List each finding by the name that it has in the report, for example {0}.',
+  EXAMPLE,
+);
 
 /** Reads a JSON list, which may have comments and trailing commas. @throws Failure with line and column */
-export function parseAccepted(content: string, file: string): string[] {
-  const { root, problem, at } = parseJson(content, file);
-  if (problem) throw invalid(file, text('{0} {1}', problem, ENTRIES));
+export function parseAcceptedFindings(content: string, file: string): string[] {
+  const { root, problem, withPosition } = parseJsonWithComments(content, file);
+  if (problem) throw invalidListFailure(file, text('{0} {1}', problem, ENTRY_FORMAT_HINT));
   if (!root) return [];
   const items = root.children ?? [];
-  const wrong = root.type === 'array' ? items.find(({ value }) => !isEntry(value)) : root;
-  if (wrong) throw invalid(file, at(wrong.offset, ENTRIES));
+  const invalidNode = root.type === 'array' ? items.find(({ value }) => !isEntry(value)) : root;
+  if (invalidNode) throw invalidListFailure(file, withPosition(invalidNode.offset, ENTRY_FORMAT_HINT));
   return items.map(({ value }) => String(value).trim());
 }
 
-/** @param given a file, or the list itself @throws Failure */
-export async function acceptedFindings(given: string | readonly string[] = []): Promise<readonly string[]> {
-  if (typeof given !== 'string') {
-    if (!Array.isArray(given) || !given.every(isEntry)) throw invalid('“accept”', ENTRIES);
-    return given;
+/** @param source a file, or the list itself @throws Failure */
+export async function loadAcceptedFindings(
+  source: string | readonly string[] = [],
+): Promise<readonly string[]> {
+  if (typeof source !== 'string') {
+    if (!Array.isArray(source) || !source.every(isEntry))
+      throw invalidListFailure('“accept”', ENTRY_FORMAT_HINT);
+    return source;
   }
-  const bytes = await readSmallFile(given);
-  if (bytes.length > LARGEST_FILE_BYTES)
-    throw invalid(given, text('The file is larger than 1 MB. Check that it is the right one.'));
+  const bytes = await readSmallFile(source);
+  if (bytes.length > MAX_JSON_FILE_BYTES)
+    throw invalidListFailure(source, text('The file is larger than 1 MB. Check that it is the right one.'));
   const content = decodeText(bytes);
-  checkEncoding(stripComments(content), given);
-  return parseAccepted(content, given);
+  checkEncoding(stripComments(content), source);
+  return parseAcceptedFindings(content, source);
 }

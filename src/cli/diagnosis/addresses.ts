@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { parseServerUrl } from '../../core/model/addresses/server-url';
-import { existing, Failure } from '../../core/model/failure';
+import { Failure, requireExisting } from '../../core/model/failure';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -8,9 +8,9 @@ import type { AddressAccess, TlsOptions } from '../../diagnosis/addresses/addres
 import { AddressMonitor } from '../../diagnosis/addresses/address-monitor';
 import { AccessNeeded, findByAddress } from '../../diagnosis/addresses/watch-address';
 import { Diagnostics } from '../../diagnosis/evidence/diagnostics';
-import { lineOf, partsOf } from '../core/arguments/typed-line';
+import { exampleArgsOf, parseCommandLineParts } from '../core/arguments/typed-line';
 import { UsageError } from '../core/arguments/usage-error';
-import type { Invocation } from '../core/invocation';
+import type { CliInvocation } from '../core/invocation';
 import { PASSWORD_SOURCES } from '../topologies/arguments/password';
 
 interface AddressOptions extends TlsOptions {
@@ -19,15 +19,17 @@ interface AddressOptions extends TlsOptions {
 }
 
 /** For each need, what meets it, and what an example adds. */
-const NEEDS: Readonly<Record<AccessNeeded['need'], { options: string; added: readonly string[] }>> = {
-  login: { options: `--user, and ${PASSWORD_SOURCES}`, added: ['--ask-password'] },
-  authority: { options: '--cacert', added: ['--cacert', 'FILE'] },
-  certificate: { options: '--cert and --key', added: ['--cert', 'FILE', '--key', 'FILE'] },
-  serverName: { options: '--sni', added: ['--sni', 'NAME'] },
-  masterName: { options: 'redis://HOST:PORT#NAME', added: [] },
+const OPTIONS_BY_NEED: Readonly<
+  Record<AccessNeeded['need'], { options: string; exampleArgs: readonly string[] }>
+> = {
+  login: { options: `--user, and ${PASSWORD_SOURCES}`, exampleArgs: ['--ask-password'] },
+  authority: { options: '--cacert', exampleArgs: ['--cacert', 'FILE'] },
+  certificate: { options: '--cert and --key', exampleArgs: ['--cert', 'FILE', '--key', 'FILE'] },
+  serverName: { options: '--sni', exampleArgs: ['--sni', 'NAME'] },
+  masterName: { options: 'redis://HOST:PORT#NAME', exampleArgs: [] },
 };
 
-const use = (option: string): Text => text('Use {0}.', option);
+const useOptionAdvice = (option: string): Text => text('Use {0}.', option);
 
 function explainNeed(
   { need, what, why, choices: [master = 'NAME'] }: AccessNeeded,
@@ -35,35 +37,40 @@ function explainNeed(
   url: string,
   hasLogin: boolean,
 ): Failure {
-  const { options, added } = NEEDS[need];
-  const next = use(options);
+  const { options, exampleArgs } = OPTIONS_BY_NEED[need];
+  const next = useOptionAdvice(options);
   // Only the user knows a better login.
   if (need === 'login' && hasLogin) return new Failure(what, { why, next });
-  const better = need === 'masterName' ? `${url.replace(/#.*/s, '')}#${encodeURIComponent(master)}` : url;
-  const kept = partsOf(command)
-    .filter(({ flag = '' }) => !added.includes(flag))
-    .map((part) => (part.value === url ? { ...part, value: better } : part));
-  return new UsageError(what, { why, choices: next, example: [...lineOf(command, kept), ...added] });
+  const suggestedUrl =
+    need === 'masterName' ? `${url.replace(/#.*/s, '')}#${encodeURIComponent(master)}` : url;
+  const keptParts = parseCommandLineParts(command)
+    .filter(({ flag = '' }) => !exampleArgs.includes(flag))
+    .map((part) => (part.value === url ? { ...part, value: suggestedUrl } : part));
+  return new UsageError(what, {
+    why,
+    choices: next,
+    example: [...exampleArgsOf(command, keptParts), ...exampleArgs],
+  });
 }
 
 /** Does a command's work on the servers at a URL. No engine is contacted. @throws Failure, Cancelled */
-export async function workByAddress(
+export async function runOnServersAtUrl(
   url: string,
-  invocation: Invocation,
-  work: (invocation: Invocation, topology: TopologySnapshot) => Promise<unknown>,
+  invocation: CliInvocation,
+  work: (invocation: CliInvocation, topology: TopologySnapshot) => Promise<unknown>,
 ): Promise<unknown> {
   const { command, out, operation, login } = invocation;
   if (invocation.options.complete)
     throw new Failure(text('{0} is only for topologies in containers', '--complete'));
-  const access = accessOf(url, command.opts<AddressOptions>(), login);
+  const access = addressAccessOf(url, command.opts<AddressOptions>(), login);
   const monitor = new AddressMonitor({ log: out.log });
   const diagnostics = new Diagnostics(monitor);
   try {
     const survey = await findByAddress(monitor, access, operation).catch((error: unknown) => {
       throw error instanceof AccessNeeded ? explainNeed(error, command, url, login !== undefined) : error;
     });
-    monitor.show(survey);
-    const topology = existing(monitor.store.get(survey.id));
+    monitor.watch(survey);
+    const topology = requireExisting(monitor.store.get(survey.id));
     const reasons = topology.nodes.flatMap(({ answer }) => (answer.kind === 'notAsked' ? answer.reason : []));
     if (reasons.includes('noConsent'))
       out.note(
@@ -86,23 +93,23 @@ export async function workByAddress(
   }
 }
 
-function accessOf(given: string, options: AddressOptions, login: Login | undefined): AddressAccess {
-  const { url, password } = parseServerUrl(given);
+function addressAccessOf(urlText: string, options: AddressOptions, login: Login | undefined): AddressAccess {
+  const { url, password } = parseServerUrl(urlText);
   const { cacert, cert, key, sni, trustAnnounced, sentinelPasswordEnv } = options;
   // redis-cli takes a single word before the @ for a password.
   if (password !== undefined || (url.user !== undefined && !login))
     throw new Failure(
       text('A password in the URL is not accepted, because other users of this machine could see it'),
-      { next: use(PASSWORD_SOURCES) },
+      { next: useOptionAdvice(PASSWORD_SOURCES) },
     );
   if (!url.tls && (cacert ?? cert ?? key ?? sni) !== undefined)
-    throw new Failure(text('Certificates are only used with TLS'), { next: use('rediss://') });
+    throw new Failure(text('Certificates are only used with TLS'), { next: useOptionAdvice('rediss://') });
   const logins: Login[] = login ? [{ ...(url.user && { user: url.user }), ...login }] : [];
   if (sentinelPasswordEnv !== undefined) {
-    const second = process.env[sentinelPasswordEnv];
-    if (!second)
+    const sentinelPassword = process.env[sentinelPasswordEnv];
+    if (!sentinelPassword)
       throw new Failure(text('The environment variable given with --sentinel-password-env is not set'));
-    logins.push({ password: second });
+    logins.push({ password: sentinelPassword });
   }
   return { entry: { ...url, cacert, cert, key, sni, allowed: trustAnnounced ? 'all' : [] }, logins };
 }

@@ -1,17 +1,17 @@
-import { repairText } from '../../core/model/rules/repair-text';
+import { describeRepair } from '../../core/model/rules/repair-text';
 import type { Finding } from '../../core/model/rules/rule';
-import { groupWithSymptoms, sayOnce } from '../../core/model/rules/symptoms';
+import { describeFindingGroup, groupWithSymptoms } from '../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { findingName } from '../../diagnosis/repair/plans/finding-name';
 import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
-import { topologyWords } from '../core/advice';
-import { SIGNS, say } from '../core/output';
+import { topologyArgs } from '../core/advice';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { sentenceLines, wrapText } from '../core/wrap-lines';
 
 /** The rest is in the JSON and in `diagnose`. */
 const MAX_EVIDENCE = { brief: 1, verbose: 3 };
 
-interface Style {
+interface FindingStyle {
   /** Whether to leave out what `--verbose` adds: more evidence, and the details of advice beside a problem. */
   readonly isBrief?: boolean;
   /** The line above. If it names the first cause, its explanation follows without a heading. */
@@ -27,38 +27,40 @@ interface Style {
 export function findingParagraphs(
   findings: readonly Finding[],
   topology: TopologySnapshot,
-  { isBrief = false, headline = '', endsWithRepair = false }: Style = {},
+  { isBrief = false, headline = '', endsWithRepair = false }: FindingStyle = {},
 ): string[][] {
   const { nodes } = topology;
   const hasProblem = findings.some(({ severity }) => severity !== 'info');
   const context: RemedyContext = {
     topology,
     printed: new Set(),
-    covered: new Set(endsWithRepair ? findingsToRepair(findings).map(({ id }) => id) : []),
+    coveredIds: new Set(endsWithRepair ? findingsToRepair(findings).map(({ id }) => id) : []),
   };
   return groupWithSymptoms(findings, nodes).map(({ causes, symptoms }, index) => {
     const [{ severity, why, commands = [] }] = causes;
-    const what = say(sayOnce(causes, nodes));
-    const heading = sentenceLines(what, `${severity === 'info' ? '•' : SIGNS[severity]} `);
+    const title = renderForCli(describeFindingGroup(causes, nodes));
+    const heading = sentenceLines(title, `${severity === 'info' ? '•' : STATUS_SYMBOLS[severity]} `);
     if (isBrief && hasProblem && severity === 'info' && commands.length === 0) return heading;
-    const shared = isBrief ? sharedRepair(causes, context) : undefined;
+    const sharedRepairLines = isBrief ? describeSharedRepair(causes, context) : undefined;
     const remedies = new Set(
-      shared ??
+      sharedRepairLines ??
         causes.filter(hasOwnCommands).map((finding) => remedyLines(finding, causes.length > 1, context)),
     );
     const evidence = causes.flatMap((finding) => finding.evidence);
     const explanation = [
-      ...wrapText(say(why), '  '),
+      ...wrapText(renderForCli(why), '  '),
       ...evidence
         .slice(0, isBrief ? MAX_EVIDENCE.brief : MAX_EVIDENCE.verbose)
         .flatMap(({ node, words }) => sentenceLines(`${node}: ${words}`, '    ')),
     ];
-    const isCuredAbove = remedies.has(SAME_ADVICE) && remedies.size === 1;
+    const isCuredAbove = remedies.has(SAME_ADVICE_LINE) && remedies.size === 1;
     return [
-      ...(index === 0 && headline.includes(what) ? [] : ['', ...heading]),
+      ...(index === 0 && headline.includes(title) ? [] : ['', ...heading]),
       ...(isBrief && isCuredAbove ? [] : explanation),
       ...remedies,
-      ...symptoms.flatMap((alike) => sentenceLines(say(sayOnce(alike, nodes)), '  ↳ ')),
+      ...symptoms.flatMap((similarSymptoms) =>
+        sentenceLines(renderForCli(describeFindingGroup(similarSymptoms, nodes)), '  ↳ '),
+      ),
     ];
   });
 }
@@ -66,29 +68,30 @@ export function findingParagraphs(
 export const findingLines = (
   findings: readonly Finding[],
   topology: TopologySnapshot,
-  style?: Style,
+  style?: FindingStyle,
 ): string[] => findingParagraphs(findings, topology, style).flat();
 
 /** Commands that cure several nodes at once are to be pasted once. */
-const hasOwnCommands = ({ commands = [] }: Finding, index: number, all: readonly Finding[]): boolean =>
-  commands.length === 0 || index === all.findIndex((other) => other.commands?.join() === commands.join());
+const hasOwnCommands = ({ commands = [] }: Finding, index: number, findings: readonly Finding[]): boolean =>
+  commands.length === 0 ||
+  index === findings.findIndex((other) => other.commands?.join() === commands.join());
 
 interface RemedyContext {
   readonly topology: TopologySnapshot;
   /** The commands and the advice of earlier findings. */
   readonly printed: Set<string>;
   /** The ids of the findings that need no command of their own. */
-  readonly covered: ReadonlySet<string>;
+  readonly coveredIds: ReadonlySet<string>;
 }
 
 /** One line for several nodes that get the same repair from the command at the end; otherwise undefined. */
-function sharedRepair(
+function describeSharedRepair(
   causes: readonly Finding[],
-  { topology, covered }: RemedyContext,
+  { topology, coveredIds }: RemedyContext,
 ): string[] | undefined {
   const [action, ...others] = causes.map(({ id, remedy, commands = [] }) =>
-    remedy.kind === 'action' && covered.has(id) && commands.length === 0
-      ? say(repairText(remedy.repair, topology.nodes))
+    remedy.kind === 'action' && coveredIds.has(id) && commands.length === 0
+      ? renderForCli(describeRepair(remedy.repair, topology.nodes))
       : undefined,
   );
   if (action === undefined || others.length === 0 || others.some((other) => other !== action))
@@ -96,29 +99,29 @@ function sharedRepair(
   return [sentenceLines(`Repair: ${action}`, '  ').join('\n')];
 }
 
-const SAME_ADVICE = '  The advice above applies here too.';
+const SAME_ADVICE_LINE = '  The advice above applies here too.';
 
 /** @param namesNode whether there are such lines for other nodes, from which this one has to be told apart */
 function remedyLines(
   finding: Finding,
   namesNode: boolean,
-  { topology, printed, covered }: RemedyContext,
+  { topology, printed, coveredIds }: RemedyContext,
 ): string {
   const { remedy, commands = [] } = finding;
   if (commands.length > 0 && printed.has(commands.join())) return '  The commands above cure this too.';
   printed.add(commands.join());
   const commandLines = commands.flatMap((command) => command.split('\n')).map((line) => `    ${line}`);
   if (remedy.kind === 'advice') {
-    const advice = say(remedy.text);
-    if (!namesNode && commands.length === 0 && printed.has(advice)) return SAME_ADVICE;
+    const advice = renderForCli(remedy.text);
+    if (!namesNode && commands.length === 0 && printed.has(advice)) return SAME_ADVICE_LINE;
     printed.add(advice);
     return [...sentenceLines(advice, '  '), ...commandLines].join('\n');
   }
   const { name, nodes } = topology;
-  const on = namesNode ? ` (${nodes.find(({ id }) => finding.nodes.includes(id))?.name})` : '';
-  const action = `${say(repairText(remedy.repair, nodes)).replace(/\.$/, '')}${on}`;
-  const lines = covered.has(finding.id)
+  const nodeSuffix = namesNode ? ` (${nodes.find(({ id }) => finding.nodes.includes(id))?.name})` : '';
+  const action = `${renderForCli(describeRepair(remedy.repair, nodes)).replace(/\.$/, '')}${nodeSuffix}`;
+  const lines = coveredIds.has(finding.id)
     ? sentenceLines(`Repair: ${action} [${findingName(finding)}]`, '  ')
-    : [`  ${action}: redis-topology-lab repair ${topologyWords(name)} ${findingName(finding)}`];
+    : [`  ${action}: redis-topology-lab repair ${topologyArgs(name)} ${findingName(finding)}`];
   return [...lines, ...commandLines].join('\n');
 }

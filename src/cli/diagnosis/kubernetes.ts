@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { type PodQuery, PodTopologies } from '../../diagnosis/kubernetes/watch-pods';
-import type { Invocation } from '../core/invocation';
+import type { CliInvocation } from '../core/invocation';
 
 interface KubernetesOptions {
   readonly namespace?: string;
@@ -12,7 +12,7 @@ interface KubernetesOptions {
 }
 
 /** Lets a command that only reads look at pods. The names of the options are those of kubectl. */
-export const withKubernetes = (command: Command): Command =>
+export const withKubernetesOptions = (command: Command): Command =>
   command
     .option('-n, --namespace <name>', 'look at the pods of this Kubernetes namespace instead of Docker')
     .option('-l, --selector <labels>', 'only the topologies of pods with these labels, such as app=redis')
@@ -31,10 +31,10 @@ export function podQueryOf(command: Command): PodQuery | undefined {
 }
 
 /** @throws Failure, Cancelled */
-export async function withPods<T>(
-  { app, operation, options }: Invocation,
+export async function withPodTopologies<T>(
+  { app, operation, options }: CliInvocation,
   query: PodQuery,
-  work: (found: PodTopologies) => Promise<T>,
+  work: (podTopologies: PodTopologies) => Promise<T>,
 ): Promise<T> {
   if (options.complete) throw new Failure(text('{0} is only for topologies in containers', '--complete'));
   return PodTopologies.use(app, query, operation, work);

@@ -1,37 +1,37 @@
 /** What `repair` prints: the outcome, what was done, what is left, the patch, and the next command. */
 
 import {
-  afterPatch,
-  fileNames,
-  patchCaveat,
-  startCaveat,
-  WITHOUT_COMPOSE,
+  describePatchCaveat,
+  describeStartCaveat,
+  describeStepsAfterPatch,
+  patchedFileNames,
+  UNCHECKED_WITHOUT_COMPOSE,
 } from '../../compose/describe-start';
-import { isLeftToPatch } from '../../compose/left-to-patch';
-import { leftByRepair } from '../../core/model/conditions';
-import { isAboutSaving } from '../../core/model/config/saving';
-import { failureSentence } from '../../core/model/failure';
-import type { Patch } from '../../core/model/observed/next-start';
-import { shellWord } from '../../core/model/quoting';
+import { isFixedByPatch } from '../../compose/left-to-patch';
+import { conditionLeftByRepair } from '../../core/model/conditions';
+import { isUnsavedRemark } from '../../core/model/config/saving';
+import { formatFailure } from '../../core/model/failure';
+import type { ComposePatch } from '../../core/model/observed/next-start';
+import { quoteShellArg } from '../../core/model/quoting';
 import type { Finding } from '../../core/model/rules/rule';
-import { groupAlike, sayOnce, withoutSymptoms } from '../../core/model/rules/symptoms';
-import type { Level, TopologySnapshot } from '../../core/model/snapshot';
+import { describeFindingGroup, groupSimilarFindings, withoutSymptoms } from '../../core/model/rules/symptoms';
+import type { HealthLevel, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
-import { joinedByNodes } from '../../diagnosis/repair/plans/joined-by-nodes';
+import { mergeMessagesByNodes } from '../../diagnosis/repair/plans/joined-by-nodes';
 import {
   type FindingPlan,
   guessedEdits,
+  previewStepsOf,
   type RepairPreview,
   type RepairRequest,
-  shownSteps,
 } from '../../diagnosis/repair/preview-repairs';
-import type { RepairResult } from '../../diagnosis/repair/repair';
+import type { RepairOutcome } from '../../diagnosis/repair/repair';
 import { stepLines } from '../../topologies/failover/failover-plan';
-import { type FileOutcome, hasSucceeded } from '../compose/file-outcome';
+import { hasSucceeded, type RepairFileOutcome } from '../compose/file-outcome';
 import { patchLines, startWarningLines } from '../compose/next-start-lines';
-import { failureLines, inCommands, nextCommand } from '../core/advice';
-import { SIGNS, say } from '../core/output';
+import { failureLines, nextCommandLines, translateForCli } from '../core/advice';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { sentenceLines } from '../core/wrap-lines';
 import { findingLines } from './finding-lines';
 
@@ -45,20 +45,22 @@ export interface RepairCall extends Pick<RepairRequest, 'finding' | 'strategy' |
 
 const MAX_BRIEF_STEPS = 6;
 
-const ignoring = ({ ignore = [] }: RepairCall): string[] =>
+const ignoreArgs = ({ ignore = [] }: RepairCall): string[] =>
   ignore.length > 0 ? ['--ignore', ignore.join()] : [];
 
-const outcomeLines = (level: Level, words: string): string[] => sentenceLines(words, `${SIGNS[level]} `);
+const outcomeLines = (level: HealthLevel, message: string): string[] =>
+  sentenceLines(message, `${STATUS_SYMBOLS[level]} `);
 
-const remarkLines = (remarks: readonly Text[]): string[] => remarks.flatMap((one) => sentenceLines(say(one)));
+const remarkLines = (remarks: readonly Text[]): string[] =>
+  remarks.flatMap((one) => sentenceLines(renderForCli(one)));
 
 const joinedRemarkLines = (remarks: readonly Text[], { nodes }: TopologySnapshot): string[] =>
-  remarkLines(joinedByNodes(remarks, (word) => nodes.some(({ name }) => name === word)));
+  remarkLines(mergeMessagesByNodes(remarks, (word) => nodes.some(({ name }) => name === word)));
 
 /** Each cause once, with its nodes. */
 const causeLines = (lead: string, findings: readonly Finding[], { nodes }: TopologySnapshot): string[] =>
-  groupAlike(findings, nodes).flatMap((alike) =>
-    sentenceLines(`${lead}: ${say(sayOnce(alike, nodes))}`, '  '),
+  groupSimilarFindings(findings, nodes).flatMap((similarFindings) =>
+    sentenceLines(`${lead}: ${renderForCli(describeFindingGroup(similarFindings, nodes))}`, '  '),
   );
 
 const editLines = (edits: readonly Text[]): string[] =>
@@ -67,108 +69,126 @@ const editLines = (edits: readonly Text[]): string[] =>
     : [
         'For the repair to last, change this yourself:',
         // Each begins with the names of nodes or of their services.
-        ...joinedByNodes(edits, () => true).flatMap((edit) => sentenceLines(say(edit), '  ')),
+        ...mergeMessagesByNodes(edits, () => true).flatMap((edit) => sentenceLines(renderForCli(edit), '  ')),
       ];
 
 /** What a repair has left, or would leave. */
-interface Aftermath {
+interface RepairRemainder {
   readonly call: RepairCall;
-  readonly files: FileOutcome;
+  readonly files: RepairFileOutcome;
   readonly examined: TopologySnapshot;
   readonly remaining: readonly Finding[];
   /** Those that stay only until the patch takes effect. Their own advice would not help. */
-  readonly patched: readonly Finding[];
+  readonly awaitingPatch: readonly Finding[];
   /** The others that remain. */
-  readonly left: readonly Finding[];
+  readonly unresolved: readonly Finding[];
 }
 
-function aftermathOf(repair: RepairPreview | RepairResult, files: FileOutcome, call: RepairCall): Aftermath {
-  const { remaining, examined } = repair;
-  const { next, failure } = files;
+function remainderOf(
+  repair: RepairPreview | RepairOutcome,
+  files: RepairFileOutcome,
+  call: RepairCall,
+): RepairRemainder {
+  const { remaining, examinedTopology } = repair;
+  const { nextStart, failure } = files;
   const causes = remaining.filter(
-    (finding) => next?.patch && !failure && isLeftToPatch(finding, next.problems),
+    (finding) => nextStart?.patch && !failure && isFixedByPatch(finding, nextStart.problems),
   );
-  const patched = remaining.filter((one) => causes.some(({ id }) => id === one.id || id === one.causedBy));
-  const left = remaining.filter((finding) => !patched.includes(finding));
-  return { call, files, examined, remaining, patched, left };
+  const awaitingPatch = remaining.filter((one) =>
+    causes.some(({ id }) => id === one.id || id === one.causedBy),
+  );
+  const unresolved = remaining.filter((finding) => !awaitingPatch.includes(finding));
+  return { call, files, examined: examinedTopology, remaining, awaitingPatch, unresolved };
 }
 
 /**
  * The outcome if nothing was repaired on the running servers.
  * @param result of the attempt, which may have changed them; undefined for a plan
  */
-function unrepairedOutcome({ files, remaining, patched, left }: Aftermath, result?: RepairResult): string[] {
-  const attempt = result?.summary;
-  const { next, written, isDone } = files;
-  if (written) {
-    const changed = `Changed ${fileNames(written)}`;
-    if (!isDone) return outcomeLines('warning', `${changed}, but problems remain.`);
-    if (left.length > 0)
+function unrepairedOutcome(
+  { files, remaining, awaitingPatch, unresolved }: RepairRemainder,
+  result?: RepairOutcome,
+): string[] {
+  const attemptSummary = result?.summary;
+  const { nextStart, writtenPatch, isDone } = files;
+  if (writtenPatch) {
+    const changedMessage = `Changed ${patchedFileNames(writtenPatch)}`;
+    if (!isDone) return outcomeLines('warning', `${changedMessage}, but problems remain.`);
+    if (unresolved.length > 0)
       return outcomeLines(
         'warning',
-        `${changed}. Check again once that has taken effect: the running servers still have the problems below.`,
+        `${changedMessage}. Check again once that has taken effect: the running servers still have the problems below.`,
       );
     const effect =
-      patched.length > 0
+      awaitingPatch.length > 0
         ? ', which removes the cause. The running servers keep the problem until it takes effect'
         : '';
-    const isWell = result ? hasSucceeded(result, files) : remaining.length === 0;
-    return outcomeLines(isWell ? 'ok' : 'warning', `${changed}${effect}.`);
+    const isOk = result ? hasSucceeded(result, files) : remaining.length === 0;
+    return outcomeLines(isOk ? 'ok' : 'warning', `${changedMessage}${effect}.`);
   }
   if (remaining.length === 0)
     return [
-      next?.problems.length
+      nextStart?.problems.length
         ? 'The running servers need no repair, but their files do.'
         : 'There is nothing to repair.',
     ];
-  if (!next?.patch || files.failure)
-    return outcomeLines('error', attempt ? say(attempt) : 'This cannot be repaired automatically:');
-  const effect = left.length > 0 ? 'solve part of this' : 'remove the cause';
-  const offer = `A patch for ${fileNames(next.patch)} would ${effect}.`;
-  return attempt
-    ? outcomeLines('error', `${say(attempt)}. ${offer}`)
+  if (!nextStart?.patch || files.failure)
+    return outcomeLines(
+      'error',
+      attemptSummary ? renderForCli(attemptSummary) : 'This cannot be repaired automatically:',
+    );
+  const effect = unresolved.length > 0 ? 'solve part of this' : 'remove the cause';
+  const offer = `A patch for ${patchedFileNames(nextStart.patch)} would ${effect}.`;
+  return attemptSummary
+    ? outcomeLines('error', `${renderForCli(attemptSummary)}. ${offer}`)
     : sentenceLines(`${offer} Nothing has been changed.`);
 }
 
-function fileLines({ files, call: { isBrief } }: Aftermath): string[] {
-  const { next, written, failure, writes } = files;
-  if (!next) return writes ? ['No patch was applied: these containers name no Compose file.'] : [];
-  if (written) {
+function fileLines({ files, call: { isBrief } }: RepairRemainder): string[] {
+  const { nextStart, writtenPatch, failure, shouldWrite } = files;
+  if (!nextStart) return shouldWrite ? ['No patch was applied: these containers name no Compose file.'] : [];
+  if (writtenPatch) {
     // What Compose has not checked is said with the command that applies the patch.
-    const notChecked = written.result.notChecked.filter(({ key }) => !isBrief || key !== WITHOUT_COMPOSE.key);
+    const notChecked = writtenPatch.result.notChecked.filter(
+      ({ key }) => !isBrief || key !== UNCHECKED_WITHOUT_COMPOSE.key,
+    );
     return [
-      ...startWarningLines({ ...next, ...written.result, notChecked }, isBrief),
-      ...patchLines(written),
+      ...startWarningLines({ ...nextStart, ...writtenPatch.result, notChecked }, isBrief),
+      ...patchLines(writtenPatch),
     ];
   }
-  const { patch } = next;
-  const warnings = startWarningLines(next, isBrief);
-  if (!patch) return [...warnings, ...(writes && files.isDone ? ['The files need no patch.'] : [])];
+  const { patch } = nextStart;
+  const warnings = startWarningLines(nextStart, isBrief);
+  if (!patch) return [...warnings, ...(shouldWrite && files.isDone ? ['The files need no patch.'] : [])];
   return [
     ...warnings,
     ...patchLines(patch),
     ...(failure
-      ? outcomeLines('error', failureSentence(failure, inCommands))
-      : remarkLines([patchCaveat(patch) ?? []].flat())),
+      ? outcomeLines('error', formatFailure(failure, translateForCli))
+      : remarkLines([describePatchCaveat(patch) ?? []].flat())),
   ];
 }
 
-function fixedLines({ patched, files: { next, written }, examined }: Aftermath): string[] {
-  if (!written) return causeLines('The patch would fix', withoutSymptoms(patched), examined);
-  const fixed = next?.problems.filter(({ isPatched }) => isPatched) ?? [];
-  return fixed.flatMap(({ what }) => sentenceLines(`Fixed in the files: ${say(what)}`, '  '));
+function fixedLines({
+  awaitingPatch,
+  files: { nextStart, writtenPatch },
+  examined,
+}: RepairRemainder): string[] {
+  if (!writtenPatch) return causeLines('The patch would fix', withoutSymptoms(awaitingPatch), examined);
+  const fixed = nextStart?.problems.filter(({ isPatched }) => isPatched) ?? [];
+  return fixed.flatMap(({ what }) => sentenceLines(`Fixed in the files: ${renderForCli(what)}`, '  '));
 }
 
 /** Ends with the command that makes a patch take effect only if that deletes no data. */
-function effectLines(patch: Patch): string[] {
+function patchEffectLines(patch: ComposePatch): string[] {
   const steps = patch.review?.steps ?? [];
-  const [step, another] = steps;
-  const deletes = patch.backups?.length || (step && step.emptied.length + step.atRisk.length > 0);
-  if (!step || another || deletes || patch.result.problems.some(({ losesData }) => losesData))
-    return ['', say(afterPatch(patch))];
+  const [step, secondStep] = steps;
+  const deletesData = patch.backups?.length || (step && step.emptied.length + step.atRisk.length > 0);
+  if (!step || secondStep || deletesData || patch.result.problems.some(({ losesData }) => losesData))
+    return ['', renderForCli(describeStepsAfterPatch(patch))];
   return [
     '',
-    ...sentenceLines(say(afterPatch(patch, 'below'))),
+    ...sentenceLines(renderForCli(describeStepsAfterPatch(patch, 'below'))),
     ...step.commands.map((command) => `  ${command}`),
   ];
 }
@@ -177,75 +197,92 @@ function effectLines(patch: Patch): string[] {
  * A state that the repair leaves to another command, as a sentence and as that command.
  * @param hasFindings whether the result tells of any, which then include the nodes that have crashed
  */
-function stateOf({ examined, call }: Aftermath, hasFindings: boolean): { lines: string[]; next: string[] } {
-  const state = leftByRepair(examined);
+function describeLeftoverState(
+  { examined, call }: RepairRemainder,
+  hasFindings: boolean,
+): { lines: string[]; next: string[] } {
+  const state = conditionLeftByRepair(examined);
   if (!state || (hasFindings && state.remedies.includes('openDashboard'))) return { lines: [], next: [] };
   const [sentence = '', command] = failureLines(state, call.name);
   return {
-    lines: outcomeLines('warning', command ? say(state.what) : sentence),
+    lines: outcomeLines('warning', command ? renderForCli(state.what) : sentence),
     next: command ? ['', command] : [],
   };
 }
 
 /** The last lines, if no plan is waiting for --yes. */
-function ending(aftermath: Aftermath): string[] {
-  const { files, remaining, call } = aftermath;
-  const { next, written, failure } = files;
-  const state = stateOf(aftermath, remaining.length > 0);
-  if (written) return [...state.lines, ...effectLines(written)];
-  if (next?.patch && !failure)
-    return [...state.lines, ...nextCommand('To apply it', 'repair', call.name, ...ignoring(call), '--write')];
-  const check = remaining.length > 0 ? nextCommand('Afterwards, check again', 'status', call.name) : [];
-  return [...state.lines, ...(state.next.length > 0 ? state.next : check)];
+function closingLines(remainder: RepairRemainder): string[] {
+  const { files, remaining, call } = remainder;
+  const { nextStart, writtenPatch, failure } = files;
+  const state = describeLeftoverState(remainder, remaining.length > 0);
+  if (writtenPatch) return [...state.lines, ...patchEffectLines(writtenPatch)];
+  if (nextStart?.patch && !failure)
+    return [
+      ...state.lines,
+      ...nextCommandLines('To apply it', 'repair', call.name, ...ignoreArgs(call), '--write'),
+    ];
+  const checkAgainLines =
+    remaining.length > 0 ? nextCommandLines('Afterwards, check again', 'status', call.name) : [];
+  return [...state.lines, ...(state.next.length > 0 ? state.next : checkAgainLines)];
 }
 
-const leftLines = ({ left, examined, call: { name, isBrief } }: Aftermath): string[] =>
-  findingLines(left, { ...examined, name }, { isBrief });
+const unresolvedLines = ({ unresolved, examined, call: { name, isBrief } }: RepairRemainder): string[] =>
+  findingLines(unresolved, { ...examined, name }, { isBrief });
 
 /** The plans for one cause on several nodes, as one. */
-function planLines(alike: readonly FindingPlan[], what: Text, { examined, call }: Aftermath): string[] {
-  const steps = stepLines(alike.flatMap(({ plan }) => shownSteps(plan))).map((line) => `  ${say(line)}`);
-  const hidden = call.cutsPlans && steps.length > MAX_BRIEF_STEPS + 1 ? steps.splice(MAX_BRIEF_STEPS) : [];
-  const strategies = alike.flatMap((one) => one.strategies);
+function findingPlanLines(
+  similarPlans: readonly FindingPlan[],
+  title: Text,
+  { examined, call }: RepairRemainder,
+): string[] {
+  const steps = stepLines(similarPlans.flatMap(({ plan }) => previewStepsOf(plan))).map(
+    (line) => `  ${renderForCli(line)}`,
+  );
+  const hiddenSteps =
+    call.cutsPlans && steps.length > MAX_BRIEF_STEPS + 1 ? steps.splice(MAX_BRIEF_STEPS) : [];
+  const strategies = similarPlans.flatMap((one) => one.strategies);
   return [
     '',
-    ...remarkLines([what]),
+    ...remarkLines([title]),
     ...joinedRemarkLines(
-      alike.flatMap(({ plan }) => plan.givesUp),
+      similarPlans.flatMap(({ plan }) => plan.costs),
       examined,
     ),
     ...steps,
-    ...(hidden.length > 0 ? [`  … and ${hidden.length} more lines (--verbose lists them)`] : []),
-    ...new Set(strategies.map(({ name, label }) => `--strategy ${name}: ${say(label)}`)),
-    ...(alike.some(losesData) ? ['This is done only with --accept-loss.'] : []),
+    ...(hiddenSteps.length > 0 ? [`  … and ${hiddenSteps.length} more lines (--verbose lists them)`] : []),
+    ...new Set(strategies.map(({ name, label }) => `--strategy ${name}: ${renderForCli(label)}`)),
+    ...(similarPlans.some(losesData) ? ['This is done only with --accept-loss.'] : []),
   ];
 }
 
 const losesData = ({ plan }: FindingPlan): boolean => plan.losses !== undefined;
 
-function allPlanLines({ plans }: RepairPreview, aftermath: Aftermath): string[] {
-  const { nodes } = aftermath.examined;
-  return groupBy(plans, losesData).flatMap((some) =>
-    groupAlike(
-      some.map(({ finding }) => finding),
+function allPlanLines({ plans }: RepairPreview, remainder: RepairRemainder): string[] {
+  const { nodes } = remainder.examined;
+  return groupBy(plans, losesData).flatMap((planGroup) =>
+    groupSimilarFindings(
+      planGroup.map(({ finding }) => finding),
       nodes,
     ).flatMap((findings) => {
-      const alike = some.filter(({ finding }) => findings.includes(finding));
-      return planLines(alike, sayOnce(findings, nodes), aftermath);
+      const similarPlans = planGroup.filter(({ finding }) => findings.includes(finding));
+      return findingPlanLines(similarPlans, describeFindingGroup(findings, nodes), remainder);
     }),
   );
 }
 
 /** The command that carries out the plans. It accepts a loss only if it would do nothing otherwise. */
-function agreeingLines({ plans, nextStart }: RepairPreview, { files, call }: Aftermath): string[] {
+function confirmCommandLines(
+  { plans, nextStart }: RepairPreview,
+  { files, call }: RepairRemainder,
+): string[] {
   const needsLoss = plans.every(losesData);
   const options = [
-    ...(call.finding === undefined ? [] : [shellWord(call.finding)]),
+    ...(call.finding === undefined ? [] : [quoteShellArg(call.finding)]),
     ...(typeof call.strategy === 'number' ? ['--way', `${call.strategy}`] : []),
-    ...(typeof call.strategy === 'string' ? ['--strategy', shellWord(call.strategy)] : []),
-    ...ignoring(call),
+    ...(typeof call.strategy === 'string' ? ['--strategy', quoteShellArg(call.strategy)] : []),
+    ...ignoreArgs(call),
     '--yes',
-    ...(nextStart?.patch && !files.written ? ['--write'] : []),
+    ...(nextStart?.patch && !files.writtenPatch ? ['--write'] : []),
     ...(needsLoss ? ['--accept-loss'] : []),
   ];
   const lead = needsLoss
@@ -253,79 +290,94 @@ function agreeingLines({ plans, nextStart }: RepairPreview, { files, call }: Aft
     : plans.some(losesData)
       ? 'To do the rest'
       : 'To do it';
-  const [gap = '', ...command] = nextCommand(lead, 'repair', call.name, ...options);
-  const more = 'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.';
-  return [gap, ...(call.finding === undefined ? sentenceLines(more) : []), ...command];
+  const [blankLine = '', ...command] = nextCommandLines(lead, 'repair', call.name, ...options);
+  const followUpNote =
+    'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.';
+  return [blankLine, ...(call.finding === undefined ? sentenceLines(followUpNote) : []), ...command];
 }
 
 /** For a repair that has only been planned. The files may have been patched, if the servers need nothing first. */
-export function previewLines(preview: RepairPreview, files: FileOutcome, call: RepairCall): string[] {
+export function repairPreviewLines(
+  preview: RepairPreview,
+  files: RepairFileOutcome,
+  call: RepairCall,
+): string[] {
   const { plans, remarks, nextStart } = preview;
-  const aftermath = aftermathOf(preview, files, call);
-  const { left } = aftermath;
-  const fixed = fixedLines(aftermath);
+  const remainder = remainderOf(preview, files, call);
+  const { unresolved } = remainder;
+  const fixed = fixedLines(remainder);
   const rest = [
-    ...(left.length > 0 && plans.length > 0 ? ['', 'This cannot be repaired automatically:'] : []),
-    ...leftLines(aftermath).slice(plans.length > 0 ? 1 : 0),
+    ...(unresolved.length > 0 && plans.length > 0 ? ['', 'This cannot be repaired automatically:'] : []),
+    ...unresolvedLines(remainder).slice(plans.length > 0 ? 1 : 0),
     ...remarkLines(remarks),
-    ...fileLines(aftermath),
+    ...fileLines(remainder),
   ];
-  if (plans.length === 0) return [...unrepairedOutcome(aftermath), ...fixed, ...rest, ...ending(aftermath)];
+  if (plans.length === 0)
+    return [...unrepairedOutcome(remainder), ...fixed, ...rest, ...closingLines(remainder)];
   const startsNodes = plans.some(({ plan }) =>
     plan.steps.some(({ kind }) => ['start', 'rebuild', 'finishCreation'].includes(kind)),
   );
   return [
-    files.written
-      ? `Changed ${fileNames(files.written)}. The running servers have not been changed, but can be repaired:`
-      : `${left.length > 0 ? 'Part of this' : 'This'} can be repaired. Nothing has been changed.`,
+    files.writtenPatch
+      ? `Changed ${patchedFileNames(files.writtenPatch)}. The running servers have not been changed, but can be repaired:`
+      : `${unresolved.length > 0 ? 'Part of this' : 'This'} can be repaired. Nothing has been changed.`,
     ...fixed,
-    ...allPlanLines(preview, aftermath),
+    ...allPlanLines(preview, remainder),
     ...rest,
     ...editLines(guessedEdits(plans, nextStart)),
-    ...(startsNodes ? [] : stateOf(aftermath, true).lines),
-    ...(files.written ? ['', say(afterPatch(files.written))] : []),
-    ...agreeingLines(preview, aftermath),
+    ...(startsNodes ? [] : describeLeftoverState(remainder, true).lines),
+    ...(files.writtenPatch ? ['', renderForCli(describeStepsAfterPatch(files.writtenPatch))] : []),
+    ...confirmCommandLines(preview, remainder),
   ];
 }
 
-function repairedOutcome({ files, call, patched, left }: Aftermath, result: RepairResult): string[] {
+function repairedOutcome(
+  { files, call, awaitingPatch, unresolved }: RepairRemainder,
+  result: RepairOutcome,
+): string[] {
   const { resolved, summary, needsEdits } = result;
-  const { next, written } = files;
+  const { nextStart, writtenPatch } = files;
   const subject = call.finding === undefined ? 'the running servers' : 'this finding';
-  const what = `Repaired ${subject}${written ? `, and changed ${fileNames(written)}` : ''}`;
-  if (!resolved && written && patched.length > 0 && left.length === 0)
+  const headline = `Repaired ${subject}${writtenPatch ? `, and changed ${patchedFileNames(writtenPatch)}` : ''}`;
+  if (!resolved && writtenPatch && awaitingPatch.length > 0 && unresolved.length === 0)
     return outcomeLines(
       'warning',
-      `Repaired some problems, and changed ${fileNames(written)}, which removes the cause of the others once it takes effect.`,
+      `Repaired some problems, and changed ${patchedFileNames(writtenPatch)}, which removes the cause of the others once it takes effect.`,
     );
-  if (!resolved) return outcomeLines('error', `${say(summary)}.`);
-  const caveat = startCaveat(written && next ? { ...next, ...written.result } : next);
-  if (caveat) return outcomeLines('warning', `${what}, but ${say(caveat)}.`);
-  return outcomeLines(hasSucceeded(result, files) && !needsEdits ? 'ok' : 'warning', `${what}.`);
+  if (!resolved) return outcomeLines('error', `${renderForCli(summary)}.`);
+  const caveat = describeStartCaveat(
+    writtenPatch && nextStart ? { ...nextStart, ...writtenPatch.result } : nextStart,
+  );
+  if (caveat) return outcomeLines('warning', `${headline}, but ${renderForCli(caveat)}.`);
+  return outcomeLines(hasSucceeded(result, files) && !needsEdits ? 'ok' : 'warning', `${headline}.`);
 }
 
 /** For a repair that has run. */
-export function resultLines(result: RepairResult, files: FileOutcome, call: RepairCall): string[] {
-  const { examined, unchecked, remarks, edits, isPatchRevised } = result;
+export function repairResultLines(
+  result: RepairOutcome,
+  files: RepairFileOutcome,
+  call: RepairCall,
+): string[] {
+  const { examinedTopology, unchecked, remarks, edits, isPatchRevised } = result;
   const repaired = result.repaired.map(({ finding }) => finding);
   const causes = call.isBrief ? withoutSymptoms(repaired) : repaired;
-  const aftermath = aftermathOf(result, files, call);
-  const lasts = call.isBrief && files.written && files.isDone;
+  const remainder = remainderOf(result, files, call);
+  const isSavedInFiles = call.isBrief && files.writtenPatch && files.isDone;
   return [
-    ...(repaired.length > 0 ? repairedOutcome(aftermath, result) : unrepairedOutcome(aftermath, result)),
-    ...causeLines('Repaired', causes, examined),
-    ...fixedLines(aftermath),
-    ...leftLines(aftermath),
+    ...(repaired.length > 0 ? repairedOutcome(remainder, result) : unrepairedOutcome(remainder, result)),
+    ...causeLines('Repaired', causes, examinedTopology),
+    ...fixedLines(remainder),
+    ...unresolvedLines(remainder),
     ...remarkLines(unchecked),
     ...joinedRemarkLines(
-      remarks.filter((remark) => !(lasts && isAboutSaving(remark))),
-      examined,
+      remarks.filter((remark) => !(isSavedInFiles && isUnsavedRemark(remark))),
+      examinedTopology,
     ),
-    ...(isPatchRevised && files.next?.patch
+    ...(isPatchRevised && files.nextStart?.patch
       ? sentenceLines('The repair has changed what the files need, so the patch differs from its preview.')
       : []),
-    ...fileLines(aftermath),
+    ...fileLines(remainder),
     ...editLines(edits),
-    ...ending(aftermath),
+    ...closingLines(remainder),
   ];
 }

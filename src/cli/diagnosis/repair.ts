@@ -1,43 +1,43 @@
 import type { Command } from 'commander';
 import { plainConditions, plainFinding, plainGaps, plainRepair } from '../../api/core/plain-topology';
-import { leftByRepair } from '../../core/model/conditions';
+import { conditionLeftByRepair } from '../../core/model/conditions';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { text } from '../../core/model/text';
-import { checksOf } from '../../diagnosis/addresses/watch-address';
+import { checksFromDiagnosis } from '../../diagnosis/addresses/watch-address';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
 import { describeGaps } from '../../diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../diagnosis/findings/verify';
 import {
   guessedEdits,
   planRepairs,
+  previewStepsOf,
   type RepairPreview,
-  shownSteps,
 } from '../../diagnosis/repair/preview-repairs';
-import { type RepairResult, repairTopology } from '../../diagnosis/repair/repair';
+import { type RepairOutcome, repairTopology } from '../../diagnosis/repair/repair';
 import { stepLines } from '../../topologies/failover/failover-plan';
-import { fileOutcome, hasSucceeded } from '../compose/file-outcome';
+import { applyRepairToFiles, hasSucceeded } from '../compose/file-outcome';
 import { type IgnoreOptions, ignoreOption } from '../compose/rule-option';
-import { STOP_SERVERS } from '../compose/stop-option';
-import { failureLines, inCommands } from '../core/advice';
-import { onTopology, performOn, withUrl } from '../core/find-topology';
-import { type Invocation, isAgreed } from '../core/invocation';
+import { STOP_SERVERS_OPTION } from '../compose/stop-option';
+import { failureLines, translateForCli } from '../core/advice';
+import { runCliCommandOnTopology, topologyCommandHandler, withUrlOptions } from '../core/find-topology';
+import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
 import {
-  ACCEPT_LOSS,
-  changingCommand,
-  readingCommand,
+  ACCEPT_LOSS_OPTION,
+  addChangingCommand,
+  addReadingCommand,
   type StrategyOptions,
-  withStrategy,
-  YES,
+  withStrategyOptions,
+  YES_OPTION,
 } from '../core/options';
-import { SIGNS, say } from '../core/output';
-import { failoverLines } from '../topologies/failover-lines';
-import { previewLines, type RepairCall, resultLines } from './repair-lines';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
+import { failoverConditionLines } from '../topologies/failover-lines';
+import { type RepairCall, repairPreviewLines, repairResultLines } from './repair-lines';
 
 export function addCommands(program: Command): void {
-  withUrl(
-    readingCommand(
+  withUrlOptions(
+    addReadingCommand(
       program,
       'verify shop',
       'check that a topology works; the exit code is 1 if a check fails',
@@ -45,23 +45,23 @@ export function addCommands(program: Command): void {
   )
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
-    .action(onTopology(verify));
+    .action(topologyCommandHandler(runVerify));
 
-  withStrategy(
-    changingCommand(
+  withStrategyOptions(
+    addChangingCommand(
       program,
       'repair shop --yes',
       'repair what “status” found; the exit code is 1 if problems remain',
     ),
   )
     .argument('[finding]', 'its name from “status”, or its id; all if omitted')
-    .option(...YES)
+    .option(...YES_OPTION)
     .option('--write', 'apply the patch to the files of a Compose project, so that the repair outlasts “up”')
-    .option(...STOP_SERVERS)
+    .option(...STOP_SERVERS_OPTION)
     .addOption(ignoreOption())
-    .option(...ACCEPT_LOSS)
+    .option(...ACCEPT_LOSS_OPTION)
     .action((name: string, finding: string | undefined, options: RepairOptions, command: Command) =>
-      performOn(command, name, async (invocation, { id }) => {
+      runCliCommandOnTopology(command, name, async (invocation, { id }) => {
         const { app, operation } = invocation;
         const request = {
           finding,
@@ -71,45 +71,53 @@ export function addCommands(program: Command): void {
         };
         const { dryRun, verbose } = invocation.options;
         const call = { ...request, name, isBrief: !verbose, cutsPlans: !verbose && !dryRun };
-        return isAgreed(invocation)
-          ? repair(invocation, call, await repairTopology(app, id, request, operation))
-          : preview(invocation, call, await planRepairs(app, id, request));
+        return isConfirmedByYes(invocation)
+          ? printRepairResult(invocation, call, await repairTopology(app, id, request, operation))
+          : printRepairPreview(invocation, call, await planRepairs(app, id, request));
       }),
     );
 }
 
 /** @returns whether all checks passed */
-async function verify(
-  { app, out, operation }: Invocation,
+async function runVerify(
+  { app, out, operation }: CliInvocation,
   topology: TopologySnapshot,
   { write: writes = topology.origin === 'created' }: { readonly write?: boolean },
 ): Promise<boolean> {
-  const isWatched = isReadOnly(topology);
-  if (isWatched && writes) throw readOnlyFailure(text('Use {0}.', '--no-write'));
-  const diagnosis = isWatched ? await diagnoseTopology(app, topology.id, operation.signal) : undefined;
+  const isReadOnlyTopology = isReadOnly(topology);
+  if (isReadOnlyTopology && writes) throw readOnlyFailure(text('Use {0}.', '--no-write'));
+  const diagnosis = isReadOnlyTopology
+    ? await diagnoseTopology(app, topology.id, operation.signal)
+    : undefined;
   const { checks, conditions = [] } = diagnosis
-    ? { checks: checksOf(diagnosis), conditions: diagnosis.conditions }
+    ? { checks: checksFromDiagnosis(diagnosis), conditions: diagnosis.conditions }
     : await verifyAndDiagnose(app, topology, writes, operation);
   const gaps = diagnosis?.gaps ?? [];
   const passed = checks.every(({ outcome }) => outcome === 'passed');
   const lines = checks.flatMap(({ what, outcome, evidence }) =>
     outcome === 'passed'
-      ? [`${SIGNS.ok} ${say(what)}`]
-      : [`${SIGNS.error} ${say(what)}`, ...evidence.map((line) => `    ${line}`)],
+      ? [`${STATUS_SYMBOLS.ok} ${renderForCli(what)}`]
+      : [`${STATUS_SYMBOLS.error} ${renderForCli(what)}`, ...evidence.map((line) => `    ${line}`)],
   );
   const notChecked = [
-    ...(writes ? [] : [`Writes were not checked.${isWatched ? '' : ' To check them, add --write.'}`]),
-    ...[describeGaps(gaps) ?? []].flat().map(say),
+    ...(writes
+      ? []
+      : [`Writes were not checked.${isReadOnlyTopology ? '' : ' To check them, add --write.'}`]),
+    ...[describeGaps(gaps) ?? []].flat().map(renderForCli),
   ];
   out.result(
     {
       passed,
       writes,
-      checks: checks.map(({ what, outcome, evidence }) => ({ what: say(what), outcome, evidence })),
-      notChecked: diagnosis && plainGaps(gaps, inCommands),
-      failoverConditions: plainConditions(conditions, inCommands),
+      checks: checks.map(({ what, outcome, evidence }) => ({ what: renderForCli(what), outcome, evidence })),
+      notChecked: diagnosis && plainGaps(gaps, translateForCli),
+      failoverConditions: plainConditions(conditions, translateForCli),
     },
-    [...lines, ...notChecked.map((note) => `${SIGNS.off} ${note}`), ...failoverLines(conditions)],
+    [
+      ...lines,
+      ...notChecked.map((note) => `${STATUS_SYMBOLS.off} ${note}`),
+      ...failoverConditionLines(conditions),
+    ],
   );
   return passed;
 }
@@ -118,47 +126,62 @@ interface RepairOptions extends StrategyOptions, IgnoreOptions {
   readonly write?: true;
 }
 
-const writesFiles = ({ command, options }: Invocation): boolean =>
+const writesFiles = ({ command, options }: CliInvocation): boolean =>
   command.opts<RepairOptions>().write === true && !options.dryRun;
 
 /** JSON has no place for what the text says about stopped nodes and unfinished topologies. */
-function noteState({ out, options }: Invocation, topology: TopologySnapshot, { name }: RepairCall): void {
-  const state = options.json && leftByRepair(topology);
-  if (state) out.note(`${SIGNS.warning} ${failureLines(state, name).join('\n')}`);
+function warnOfLeftoverState(
+  { out, options }: CliInvocation,
+  topology: TopologySnapshot,
+  { name }: RepairCall,
+): void {
+  const state = options.json && conditionLeftByRepair(topology);
+  if (state) out.note(`${STATUS_SYMBOLS.warning} ${failureLines(state, name).join('\n')}`);
 }
 
 /** @returns false if nothing can be done about a problem, or if the files were to be changed and one is left */
-async function preview(invocation: Invocation, call: RepairCall, planned: RepairPreview): Promise<boolean> {
-  const writes = writesFiles(invocation);
-  const { plans, remaining, examined, nextStart } = planned;
-  const plain = (finding: Finding) => plainFinding(finding, examined.nodes, inCommands);
+async function printRepairPreview(
+  invocation: CliInvocation,
+  call: RepairCall,
+  preview: RepairPreview,
+): Promise<boolean> {
+  const shouldWrite = writesFiles(invocation);
+  const { plans, remaining, examinedTopology, nextStart } = preview;
+  const toPlainFinding = (finding: Finding) => plainFinding(finding, examinedTopology.nodes, translateForCli);
   // The servers come first: their repair backs up what the patch would let them overwrite.
-  const waits = plans.some(({ finding }) => finding.severity !== 'info');
-  const files = await fileOutcome(invocation, nextStart, writes && !waits);
-  const shown = plans.map((one) => ({
-    finding: plain(one.finding),
-    plan: [...one.plan.givesUp.map(say), ...stepLines(shownSteps(one.plan)).map((line) => `  ${say(line)}`)],
-    strategies: one.strategies.map(({ name, label }) => ({ name, label: say(label) })),
-    edits: [...(nextStart?.edits ?? []), ...guessedEdits([one], nextStart)].map(say),
+  const mustRepairServersFirst = plans.some(({ finding }) => finding.severity !== 'info');
+  const files = await applyRepairToFiles(invocation, nextStart, shouldWrite && !mustRepairServersFirst);
+  const plainPlans = plans.map((findingPlan) => ({
+    finding: toPlainFinding(findingPlan.finding),
+    plan: [
+      ...findingPlan.plan.costs.map(renderForCli),
+      ...stepLines(previewStepsOf(findingPlan.plan)).map((line) => `  ${renderForCli(line)}`),
+    ],
+    strategies: findingPlan.strategies.map(({ name, label }) => ({ name, label: renderForCli(label) })),
+    edits: [...(nextStart?.edits ?? []), ...guessedEdits([findingPlan], nextStart)].map(renderForCli),
     ...files.data,
   }));
-  noteState(invocation, examined, call);
+  warnOfLeftoverState(invocation, examinedTopology, call);
   invocation.out.result(
-    plans.length > 0 ? shown : { repaired: [], remaining: remaining.map(plain), ...files.data },
-    previewLines(planned, files, call),
+    plans.length > 0 ? plainPlans : { repaired: [], remaining: remaining.map(toPlainFinding), ...files.data },
+    repairPreviewLines(preview, files, call),
   );
   const hasNoCure = plans.length === 0 && !nextStart?.patch;
   if (hasNoCure && remaining.some(({ severity }) => severity !== 'info')) return false;
-  return !writes || (!waits && files.isDone && remaining.length === 0);
+  return !shouldWrite || (!mustRepairServersFirst && files.isDone && remaining.length === 0);
 }
 
 /** @returns whether no problem is left, in the files too if they were to be changed */
-async function repair(invocation: Invocation, call: RepairCall, result: RepairResult): Promise<boolean> {
-  const files = await fileOutcome(invocation, result.nextStart, writesFiles(invocation));
-  noteState(invocation, result.examined, call);
+async function printRepairResult(
+  invocation: CliInvocation,
+  call: RepairCall,
+  result: RepairOutcome,
+): Promise<boolean> {
+  const files = await applyRepairToFiles(invocation, result.nextStart, writesFiles(invocation));
+  warnOfLeftoverState(invocation, result.examinedTopology, call);
   invocation.out.result(
-    { ...plainRepair(result, inCommands), ...files.data },
-    resultLines(result, files, call),
+    { ...plainRepair(result, translateForCli), ...files.data },
+    repairResultLines(result, files, call),
   );
   return hasSucceeded(result, files);
 }

@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
-import { markdownText } from '../../core/document';
+import { renderMarkdown } from '../../core/document';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { explainTopology, reportTopology } from '../../diagnosis/reports/report';
-import { writeText } from '../core/files';
-import { onTopology } from '../core/find-topology';
-import { type Invocation, READS } from '../core/invocation';
-import { readingCommand } from '../core/options';
-import { say } from '../core/output';
+import { writeTextFile } from '../core/files';
+import { topologyCommandHandler } from '../core/find-topology';
+import { type CliInvocation, READ_ONLY_TRAITS } from '../core/invocation';
+import { addReadingCommand } from '../core/options';
+import { renderForCli } from '../core/output';
 
 interface ReportOptions {
   readonly output?: string;
@@ -14,13 +14,13 @@ interface ReportOptions {
 }
 
 export function addCommands(program: Command): void {
-  readingCommand(
+  addReadingCommand(
     program,
     'explain shop',
     'show how a topology was built: its configuration, and the commands that connect it',
-  ).action(onTopology(explain, READS));
+  ).action(topologyCommandHandler(runExplain, READ_ONLY_TRAITS));
 
-  readingCommand(
+  addReadingCommand(
     program,
     'report shop --output report.md',
     'write up its setup, checks and failovers; the exit code is 1 if a check fails',
@@ -28,25 +28,25 @@ export function addCommands(program: Command): void {
     .option('-o, --output <file>', 'a new Markdown file (default: standard output)')
     .option('--write', 'write and delete test keys (default, unless the topology was created elsewhere)')
     .option('--no-write', 'only read')
-    .action(onTopology(writeReport));
+    .action(topologyCommandHandler(writeReport));
 }
 
-async function explain({ app, out, operation }: Invocation, { id }: TopologySnapshot): Promise<void> {
-  const report = markdownText(await explainTopology(app, id, operation), say);
+async function runExplain({ app, out, operation }: CliInvocation, { id }: TopologySnapshot): Promise<void> {
+  const report = renderMarkdown(await explainTopology(app, id, operation), renderForCli);
   out.result({ report }, report.trimEnd());
 }
 
 /** @returns whether all checks passed */
 async function writeReport(
-  { app, out, operation }: Invocation,
+  { app, out, operation }: CliInvocation,
   topology: TopologySnapshot,
   { output, write = topology.origin === 'created' }: ReportOptions,
 ): Promise<boolean> {
   const { document, passed } = await reportTopology(app, topology, write, operation);
-  const report = markdownText(document, say);
+  const report = renderMarkdown(document, renderForCli);
   if (output === undefined) out.result({ passed, report }, report.trimEnd());
   else {
-    await writeText(output, report, { flag: 'wx' });
+    await writeTextFile(output, report, { flag: 'wx' });
     out.result({ passed, report, file: output }, `Saved ${output}.${passed ? '' : ' Some checks failed.'}`);
   }
   return passed;

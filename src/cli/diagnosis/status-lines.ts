@@ -1,13 +1,17 @@
-import { startCaveat } from '../../compose/describe-start';
-import type { TimelineEntry } from '../../core/activity/entry';
-import { stamp } from '../../core/document';
+import { describeStartCaveat } from '../../compose/describe-start';
+import type { ActivityEntry } from '../../core/activity/entry';
+import { formatTimestamp } from '../../core/document';
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import { hidesFindings } from '../../core/model/exercise-steps';
-import { describeInRow, describeNode } from '../../core/model/health/describe';
-import { splitOf } from '../../core/model/health/sides';
-import { isToldIn } from '../../core/model/health/topology-health';
-import { someNames } from '../../core/model/node-names';
-import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
+import { describeNode, describeNodeInRow } from '../../core/model/health/describe';
+import { observedPartitionOf } from '../../core/model/health/sides';
+import { isMentionedInFindings } from '../../core/model/health/topology-health';
+import { joinFirstNames } from '../../core/model/node-names';
+import {
+  CLIENT_ORIGINS,
+  type ClientAccess,
+  type ClientOrigin,
+} from '../../core/model/observed/client-access';
 import type { NextStart } from '../../core/model/observed/next-start';
 import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -15,43 +19,43 @@ import { isReadOnly, sourceCan } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import {
-  accessAnswer,
-  alarmingPlace,
-  CLIENT_IN,
-  CURE_FOR,
-  cureParts,
-  failingPlace,
-  SHUT_OUT,
+  accessFixSections,
+  CANNOT_CONNECT_MESSAGES,
+  CLIENT_LOCATION_LABELS,
+  describeAccessVerdict,
+  FIX_HEADINGS,
+  findFailingLocation,
+  findLocationToWarnAbout,
 } from '../../diagnosis/client-access/client-access';
 import type { Diagnosis } from '../../diagnosis/findings/diagnose';
 import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
-import { nextStartLines, startWarningLines } from '../compose/next-start-lines';
-import { nextCommand, topologyWords } from '../core/advice';
-import { commandWords } from '../core/arguments/usage-error';
-import { forExample } from '../core/options';
-import { SIGNS, say, table } from '../core/output';
-import { columns, sentenceLines, withSentences } from '../core/wrap-lines';
+import { describeNextStart, startWarningLines } from '../compose/next-start-lines';
+import { nextCommandLines, topologyArgs } from '../core/advice';
+import { formatCommandArgs } from '../core/arguments/usage-error';
+import { exampleSentence } from '../core/options';
+import { formatTable, renderForCli, STATUS_SYMBOLS } from '../core/output';
+import { appendSentenceColumn, outputWidth, sentenceLines } from '../core/wrap-lines';
 import { PASSWORD_SOURCES } from '../topologies/arguments/password';
-import { failoverLines, headline, outlookLines } from '../topologies/failover-lines';
+import { failoverConditionLines, healthHeadline, outlookLines } from '../topologies/failover-lines';
 import { findingParagraphs } from './finding-lines';
 
-export interface Status extends Pick<Diagnosis, 'topology' | 'health' | 'findings' | 'access'> {
+export interface StatusReport extends Pick<Diagnosis, 'topology' | 'health' | 'findings' | 'access'> {
   /** What the next command has to call it. */
   readonly name: string;
   readonly conditions: readonly FailoverCondition[];
   /** The losses that have not been dismissed, oldest first. */
-  readonly losses?: readonly TimelineEntry[];
+  readonly losses?: readonly ActivityEntry[];
   /** Where the user's client is, if they have said so. */
-  readonly client?: ClientPlace | undefined;
+  readonly client?: ClientOrigin | undefined;
   readonly notChecked?: Text | undefined;
-  readonly next?: NextStart | undefined;
+  readonly nextStart?: NextStart | undefined;
   readonly hasLogin?: boolean;
   /** The arguments of this command. */
-  readonly typed?: readonly string[];
+  readonly typedArgs?: readonly string[];
 }
 
 /** The outcome with its cause, the nodes, whatever else is wrong, and the next command. */
-export function statusLines(status: Status, isBrief: boolean): string[] {
+export function statusLines(status: StatusReport, isBrief: boolean): string[] {
   const {
     topology,
     name,
@@ -61,67 +65,74 @@ export function statusLines(status: Status, isBrief: boolean): string[] {
     access,
     client,
     notChecked,
-    next,
+    nextStart,
     losses = [],
   } = status;
-  const failing = failingPlace(access, client);
-  const shutOut = failing && SHUT_OUT[failing];
-  const caveats = health.level === 'ok' ? [shutOut, startCaveat(next)] : [client && shutOut];
-  const isShutOut = alarmingPlace(access, client) !== undefined;
+  const failingClientPlace = findFailingLocation(access, client);
+  const shutOutCaveat = failingClientPlace && CANNOT_CONNECT_MESSAGES[failingClientPlace];
+  const caveats =
+    health.level === 'ok' ? [shutOutCaveat, describeStartCaveat(nextStart)] : [client && shutOutCaveat];
+  const isShutOut = findLocationToWarnAbout(access, client) !== undefined;
   const line =
-    headline(health, conditions, sourceCan(topology, 'members') ? `${topology.name}: ` : '') +
-    caveats.map((caveat) => (caveat ? `; ${say(caveat)}` : '')).join('');
+    healthHeadline(health, conditions, sourceCan(topology, 'members') ? `${topology.name}: ` : '') +
+    caveats.map((caveat) => (caveat ? `; ${renderForCli(caveat)}` : '')).join('');
   // A check mark would promise that the user's program works, and has its data.
-  const outcome = isShutOut || losses.length > 0 ? line.replace(SIGNS.ok, SIGNS.warning) : line;
+  const outcome =
+    isShutOut || losses.length > 0 ? line.replace(STATUS_SYMBOLS.ok, STATUS_SYMBOLS.warning) : line;
   const paragraphs = findingParagraphs(
     findings,
     { ...topology, name },
     { isBrief, headline: outcome, endsWithRepair: canRepair(status) },
   );
   // Only the cause that the headline names has no heading, and so no empty line.
-  const cause = paragraphs[0]?.[0]?.startsWith(' ') ? (paragraphs.shift() ?? []) : [];
-  const ending = [
-    ...(isBrief ? outlookLines(conditions) : failoverLines(conditions).slice(1)),
-    ...(notChecked ? sentenceLines(say(notChecked), `${SIGNS.off} `) : []),
-    ...startLines(status, isBrief).slice(1),
+  const causeLines = paragraphs[0]?.[0]?.startsWith(' ') ? (paragraphs.shift() ?? []) : [];
+  const closingLines = [
+    ...(isBrief ? outlookLines(conditions) : failoverConditionLines(conditions).slice(1)),
+    ...(notChecked ? sentenceLines(renderForCli(notChecked), `${STATUS_SYMBOLS.off} `) : []),
+    ...nextStartSection(status, isBrief).slice(1),
   ];
   return [
     ...sentenceLines(outcome.slice(2), outcome.slice(0, 2)),
-    ...cause,
-    ...(cause.length > 0 ? withGap(clientLines(status, isBrief)) : clientLines(status, isBrief)),
+    ...causeLines,
+    ...(causeLines.length > 0
+      ? withBlankLineBefore(clientLines(status, isBrief))
+      : clientLines(status, isBrief)),
     '',
     // In a terminal, each footnote takes several lines to repeat what a finding says.
-    ...nodeLines(topology, (node) => isBrief && process.stdout.isTTY && isToldIn(findings, node)),
-    ...withGap(lossLines(losses, name, isBrief)),
-    ...withGap(paragraphs.flat()),
-    ...withGap(access ? cureLines(access, client, isBrief) : []),
-    ...withGap(ending),
-    ...nextStep(status),
+    ...nodeTableLines(
+      topology,
+      (node) => isBrief && process.stdout.isTTY && isMentionedInFindings(findings, node),
+    ),
+    ...withBlankLineBefore(lossLines(losses, name, isBrief)),
+    ...withBlankLineBefore(paragraphs.flat()),
+    ...withBlankLineBefore(access ? cureLines(access, client, isBrief) : []),
+    ...withBlankLineBefore(closingLines),
+    ...nextStepLines(status),
   ];
 }
 
-const BRIEF_LOSSES = 3;
+const MAX_BRIEF_LOSSES = 3;
 
-function lossLines(losses: readonly TimelineEntry[], name: string, isBrief: boolean): string[] {
+function lossLines(losses: readonly ActivityEntry[], name: string, isBrief: boolean): string[] {
   if (losses.length === 0) return [];
-  const shown = isBrief ? losses.slice(-BRIEF_LOSSES) : losses;
-  const earlier = losses.length - shown.length;
-  const command = `redis-topology-lab lost-writes ${topologyWords(name)}`;
+  const listedLosses = isBrief ? losses.slice(-MAX_BRIEF_LOSSES) : losses;
+  const earlierCount = losses.length - listedLosses.length;
+  const command = `redis-topology-lab lost-writes ${topologyArgs(name)}`;
   return [
-    ...shown.flatMap(({ what, at, details = [] }) => [
-      ...sentenceLines(`${say(what)} (${stamp(at)})`, `${SIGNS.warning} `),
-      ...(isBrief ? [] : details.flatMap((detail) => sentenceLines(say(detail), '  '))),
+    ...listedLosses.flatMap(({ what, at, details = [] }) => [
+      ...sentenceLines(`${renderForCli(what)} (${formatTimestamp(at)})`, `${STATUS_SYMBOLS.warning} `),
+      ...(isBrief ? [] : details.flatMap((detail) => sentenceLines(renderForCli(detail), '  '))),
     ]),
-    ...(earlier > 0 ? [`  Earlier losses: ${earlier}`] : []),
+    ...(earlierCount > 0 ? [`  Earlier losses: ${earlierCount}`] : []),
     `  To see what was lost: ${command}`,
     `  To dismiss: ${command} --dismiss`,
   ];
 }
 
-function clientLines({ topology, health, access, client }: Status, isBrief: boolean): string[] {
+function clientLines({ topology, health, access, client }: StatusReport, isBrief: boolean): string[] {
   // Beside a fault, a brief result does not add that it leaves this question open.
-  const isOpen = !access || (access.host.answer === 'unknown' && !failingPlace(access));
-  if (isOpen && isBrief && !client && health.level !== 'ok') return [];
+  const isAccessUnknown = !access || (access.host.answer === 'unknown' && !findFailingLocation(access));
+  if (isAccessUnknown && isBrief && !client && health.level !== 'ok') return [];
   if (access) return accessLines(access);
   return topology.origin === 'kubernetes'
     ? sentenceLines('Clients: unknown (not tried): the ways to pods are not examined', '  ')
@@ -129,55 +140,60 @@ function clientLines({ topology, health, access, client }: Status, isBrief: bool
 }
 
 /** Beside a fault of the running servers, a brief result leaves out what would go well at the next start. */
-function startLines({ findings, next }: Status, isBrief: boolean): string[] {
+function nextStartSection({ findings, nextStart }: StatusReport, isBrief: boolean): string[] {
   const hasFault = findings.some(({ severity }) => severity !== 'info');
-  return isBrief && hasFault && !next?.neededOptions?.length
-    ? startWarningLines(next, true)
-    : nextStartLines(next, isBrief);
+  return isBrief && hasFault && !nextStart?.neededOptions?.length
+    ? startWarningLines(nextStart, true)
+    : describeNextStart(nextStart, isBrief);
 }
 
-const withGap = (lines: readonly string[]): readonly string[] => (lines[0] ? ['', ...lines] : lines);
+const withBlankLineBefore = (lines: readonly string[]): readonly string[] =>
+  lines[0] ? ['', ...lines] : lines;
 
-const canRepair = ({ topology, findings, next }: Status): boolean =>
+const canRepair = ({ topology, findings, nextStart }: StatusReport): boolean =>
   !isReadOnly(topology) &&
-  (next?.patch !== undefined || findingsToRepair(findings).some(({ severity }) => severity !== 'info'));
+  (nextStart?.patch !== undefined || findingsToRepair(findings).some(({ severity }) => severity !== 'info'));
 
-function nextStep(status: Status): string[] {
-  const { topology, name, health, findings, next, hasLogin, typed = ['status', name] } = status;
+function nextStepLines(status: StatusReport): string[] {
+  const { topology, name, health, findings, nextStart, hasLogin, typedArgs = ['status', name] } = status;
   const isLocked = topology.nodes.some((node) => discoveredCapabilities(node, topology).includes('locked'));
   if (isLocked && !hasLogin)
     return [
       '',
       `Give the password with ${PASSWORD_SOURCES}.`,
-      forExample(commandWords([...typed, '--ask-password'])),
+      exampleSentence(formatCommandArgs([...typedArgs, '--ask-password'])),
     ];
-  if (splitOf(topology)) return nextCommand('To heal the partition', 'heal', name);
+  if (observedPartitionOf(topology)) return nextCommandLines('To heal the partition', 'heal', name);
   if (canRepair(status))
-    return nextCommand(next?.patch ? 'To see the repair and its patch' : 'To see the repair', 'repair', name);
+    return nextCommandLines(
+      nextStart?.patch ? 'To see the repair and its patch' : 'To see the repair',
+      'repair',
+      name,
+    );
   if (isReadOnly(topology) || health.level === 'ok' || hidesFindings(topology)) return [];
   if (findings.some(({ severity }) => severity !== 'info'))
-    return nextCommand('Afterwards, check again', 'status', name);
+    return nextCommandLines('Afterwards, check again', 'status', name);
   const isStopped = topology.nodes.some(({ container }) => container?.state === 'exited');
-  return isStopped ? nextCommand('To start the stopped nodes', 'start', name) : [];
+  return isStopped ? nextCommandLines('To start the stopped nodes', 'start', name) : [];
 }
 
 /** Whether a client can connect, in one line for each place. */
 const accessLines = (access: ClientAccess): string[] =>
-  withSentences(
-    CLIENT_PLACES.map((place) => `  ${say(CLIENT_IN[place])}:`),
-    CLIENT_PLACES.map((place) => say(accessAnswer(access, place))),
+  appendSentenceColumn(
+    CLIENT_ORIGINS.map((place) => `  ${renderForCli(CLIENT_LOCATION_LABELS[place])}:`),
+    CLIENT_ORIGINS.map((place) => renderForCli(describeAccessVerdict(access, place))),
   );
 
 /** The cure for the place that the user names, or else for the first that fails. --verbose also has that for a limit. */
-function cureLines(access: ClientAccess, named: ClientPlace | undefined, isBrief: boolean): string[] {
-  const place = named ?? failingPlace(access) ?? (isBrief ? undefined : 'host');
+function cureLines(access: ClientAccess, chosenPlace: ClientOrigin | undefined, isBrief: boolean): string[] {
+  const place = chosenPlace ?? findFailingLocation(access) ?? (isBrief ? undefined : 'host');
   const cure = place && access[place].cure;
   if (!cure) return [];
-  const others = CLIENT_PLACES.filter((other) => other !== place).join(' or ');
+  const otherPlaces = CLIENT_ORIGINS.filter((other) => other !== place).join(' or ');
   return [
-    `${say(CURE_FOR[place])}${named ? '' : ` (if yours is elsewhere, add --client ${others})`}:`,
-    ...cureParts(cure).flatMap(({ what, lines }) => [
-      ...sentenceLines(say(what), '  '),
+    `${renderForCli(FIX_HEADINGS[place])}${chosenPlace ? '' : ` (if yours is elsewhere, add --client ${otherPlaces})`}:`,
+    ...accessFixSections(cure).flatMap(({ what, lines }) => [
+      ...sentenceLines(renderForCli(what), '  '),
       ...lines.map((line) => `    ${line}`),
     ]),
   ];
@@ -190,7 +206,7 @@ const MIN_STATE_WIDTH = 40;
  * A table of the nodes. A state that would make it too wide is shortened there, and spelled out once below it.
  * @param isExplained whether a node's state needs no spelling out
  */
-export function nodeLines(
+export function nodeTableLines(
   topology: TopologySnapshot,
   isExplained: (node: NodeSnapshot) => boolean = () => false,
 ): string[] {
@@ -198,23 +214,23 @@ export function nodeLines(
   const hasPorts = sourceCan(topology, 'containers');
   const head = hasPorts ? ['Node', 'State', 'Port'] : ['Node', 'State'];
   const nameWidth = Math.max(0, ...nodes.map(({ name }) => name.length));
-  const room = Math.max(MIN_STATE_WIDTH, columns() - nameWidth - '    65535'.length);
-  const described = nodes.map((node) => ({ node, state: say(describeNode(node, topology)) }));
+  const maxStateWidth = Math.max(MIN_STATE_WIDTH, outputWidth() - nameWidth - '    65535'.length);
+  const described = nodes.map((node) => ({ node, state: renderForCli(describeNode(node, topology)) }));
   const rows = described.map(({ node, state }) => [
     node.name,
-    state.length <= room
+    state.length <= maxStateWidth
       ? state
-      : `${say(describeInRow(node) ?? text('sentinel'))}${isExplained(node) ? '' : ' …'}`,
+      : `${renderForCli(describeNodeInRow(node) ?? text('sentinel'))}${isExplained(node) ? '' : ' …'}`,
     ...(hasPorts ? [`${node.container?.publishedPort ?? '–'}`] : []),
   ]);
   const shortened = groupBy(
-    described.filter(({ node, state }) => state.length > room && !isExplained(node)),
+    described.filter(({ node, state }) => state.length > maxStateWidth && !isExplained(node)),
     ({ state }) => state,
   );
   return [
-    ...table(head, rows),
-    ...shortened.flatMap((same) =>
-      sentenceLines(`${someNames(same.map(({ node }) => node))}: ${same[0].state}`, '… '),
+    ...formatTable(head, rows),
+    ...shortened.flatMap((sameState) =>
+      sentenceLines(`${joinFirstNames(sameState.map(({ node }) => node))}: ${sameState[0].state}`, '… '),
     ),
   ];
 }

@@ -1,17 +1,17 @@
 import { type Command, Option } from 'commander';
-import { markdownText } from '../../core/document';
+import { renderMarkdown } from '../../core/document';
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { drillDocument } from '../../drills/drill/drill-reports';
-import { drillOutcome, longestWait, lostWrites } from '../../drills/drill/drill-result';
+import { describeDrillOutcome, longestWaitMs, lostWrites } from '../../drills/drill/drill-result';
 import {
-  type Advice,
-  adviceFor,
-  codeLines,
-  programAdvice,
+  adviceCodeLines,
+  adviceForProgram,
+  adviceForPrograms,
+  type ProgramAdvice,
 } from '../../drills/programs/advice/program-advice';
 import {
   programName,
@@ -19,13 +19,14 @@ import {
   programTable,
   programVerdict,
 } from '../../drills/programs/program-impact';
-import { programsOutcome } from '../../drills/programs/programs-outcome';
-import type { Invocation } from '../core/invocation';
-import { say } from '../core/output';
+import { summarizePrograms } from '../../drills/programs/programs-outcome';
+import type { CliInvocation } from '../core/invocation';
+import { renderForCli } from '../core/output';
 import { wrapCode, wrapText } from '../core/wrap-lines';
 import type { DrillResult, ProgramResult } from '../library-types';
 
-export const programLabel = (program: ProgramImpact): string => say(text('{0}', programName(program)));
+export const programLabel = (program: ProgramImpact): string =>
+  renderForCli(text('{0}', programName(program)));
 
 /** The others only serve its label and its advice. */
 const publicFields = ({
@@ -48,98 +49,101 @@ export const plainPrograms = (programs: readonly ProgramImpact[], shape: Shape):
     ...publicFields(program),
     label: programLabel(program),
     verdict: programVerdict(program),
-    summary: say(programSummary(program)),
+    summary: renderForCli(programSummary(program)),
     lostWrites: program.lostWrites,
     possiblyLostWrites: program.possiblyLostWrites ?? 0,
     hung: program.hung ?? false,
-    advice: adviceFor(program, shape, programs).map(({ what, code }) => ({ what: say(what), code })),
+    advice: adviceForProgram(program, shape, programs).map(({ what, code }) => ({
+      what: renderForCli(what),
+      code,
+    })),
   }));
 
 /** A drill's result for other programs. */
 export const plainDrill = (topology: string, report: DrillReport): DrillResult => ({
-  outcome: say(drillOutcome(report)),
+  outcome: renderForCli(describeDrillOutcome(report)),
   recovered: report.trouble === undefined,
-  longestOutageMs: longestWait(report.felt),
+  longestOutageMs: longestWaitMs(report.felt),
   lostWrites: lostWrites(report),
   programs: plainPrograms(report.programs ?? [], report.shape),
-  notes: (report.remarks ?? []).map(say),
-  report: markdownText(drillDocument(topology, report), say),
+  notes: (report.remarks ?? []).map(renderForCli),
+  report: renderMarkdown(drillDocument(topology, report), renderForCli),
 });
 
-export interface ReportOptions {
+export interface ClientReportOptions {
   /** Whether to wait for the user's programs and report on them. Not by default: one may be waiting for this command. */
   readonly watchClients?: true;
 }
 
-export const withClientReport = (command: Command): Command =>
+export const withClientReportOptions = (command: Command): Command =>
   command
     .option('--watch-clients', 'wait for connected programs to come back, and report what each went through')
     .addOption(new Option('--programs', 'the same as --watch-clients').implies({ watchClients: true }));
 
 /** What an operation runs with, and how its result is printed: with a report on programs if that is wanted. */
-export function reporting(
-  { out, operation }: Invocation,
+export function createClientReporter(
+  { out, operation }: CliInvocation,
   { shape }: TopologySnapshot,
-  wanted: ReportOptions,
+  options: ClientReportOptions,
 ) {
   let programs: readonly ProgramImpact[] | undefined;
-  const onPrograms = (found: readonly ProgramImpact[]) => {
-    programs = found;
+  const onPrograms = (impacts: readonly ProgramImpact[]) => {
+    programs = impacts;
   };
   return {
-    operation: wanted.watchClients ? { ...operation, onPrograms } : operation,
+    operation: options.watchClients ? { ...operation, onPrograms } : operation,
     print: (data: object, lines: readonly Text[]) =>
       out.result({ ...data, programs: programs && plainPrograms(programs, shape) }, [
-        ...lines.map(say),
-        ...(programs ? programLines(programs, shape) : []),
+        ...lines.map(renderForCli),
+        ...(programs ? programImpactLines(programs, shape) : []),
       ]),
   };
 }
 
-export function programLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
-  const verdict = verdictLines(programsOutcome(programs), programs, shape);
-  return programs.length === 0 ? verdict : ['', ...evidenceLines(programs), ...verdict];
+export function programImpactLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const verdict = verdictLines(summarizePrograms(programs), programs, shape);
+  return programs.length === 0 ? verdict : ['', ...programEvidenceLines(programs), ...verdict];
 }
 
 /** A paragraph for each program: a table of sentences would not fit. */
-export function evidenceLines(programs: readonly ProgramImpact[]): string[] {
+export function programEvidenceLines(programs: readonly ProgramImpact[]): string[] {
   const { head, rows } = programTable(programs);
-  const labels = head.slice(1).map(say);
+  const labels = head.slice(1).map(renderForCli);
   const labelWidth = Math.max(0, ...labels.map((label) => label.length));
   return rows.flatMap((row) => {
-    const [name = '', ...cells] = row.map((cell) => (typeof cell === 'string' ? cell : say(cell)));
-    const facts = cells.flatMap((cell, i) =>
+    const [name = '', ...cells] = row.map((cell) => (typeof cell === 'string' ? cell : renderForCli(cell)));
+    const cellLines = cells.flatMap((cell, i) =>
       cell === '' ? [] : wrapText(cell, `  ${labels[i]?.padEnd(labelWidth)}  `),
     );
-    return [...wrapText(name), ...facts, ''];
+    return [...wrapText(name), ...cellLines, ''];
   });
 }
 
 /** The end of a report, which is all that a terminal may still show: what happened, and the lines to add. */
 export const verdictLines = (headline: Text, programs: readonly ProgramImpact[], shape: Shape): string[] => [
-  ...wrapText(say(headline)),
-  ...fixLines(programs, shape),
+  ...wrapText(renderForCli(headline)),
+  ...adviceParagraphs(programs, shape),
 ];
 
 /** A paragraph for each piece of advice. */
-export const fixLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
-  programAdvice(programs, shape).flatMap((advice) => ['', ...withCode(advice.what, advice)]);
+export const adviceParagraphs = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
+  adviceForPrograms(programs, shape).flatMap((advice) => ['', ...adviceWithCode(advice.what, advice)]);
 
 /** The causes and cures alone, as one paragraph. */
-export function briefFixLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
-  const lines = programAdvice(programs, shape).flatMap((advice) =>
-    advice.brief ? withCode(advice.brief, advice) : [],
+export function briefAdviceLines(programs: readonly ProgramImpact[], shape: Shape): string[] {
+  const lines = adviceForPrograms(programs, shape).flatMap((advice) =>
+    advice.brief ? adviceWithCode(advice.brief, advice) : [],
   );
   return lines.length > 0 ? ['', ...lines] : [];
 }
 
-const withCode = (words: Text, advice: Advice): string[] => [
-  ...wrapText(say(words)),
-  ...codeLines(advice).flatMap(wrapCode),
+const adviceWithCode = (message: Text, advice: ProgramAdvice): string[] => [
+  ...wrapText(renderForCli(message)),
+  ...adviceCodeLines(advice).flatMap(wrapCode),
 ];
 
 export const adviceLines = (programs: readonly ProgramImpact[], shape: Shape): string[] =>
-  programAdvice(programs, shape).flatMap((advice) => [
-    say(advice.what),
-    ...codeLines(advice).map((line) => `    ${line}`),
+  adviceForPrograms(programs, shape).flatMap((advice) => [
+    renderForCli(advice.what),
+    ...adviceCodeLines(advice).map((line) => `    ${line}`),
   ]);

@@ -2,48 +2,49 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { DEFAULT_FILES } from '../../compose/projects/project-defaults';
+import { DEFAULT_COMPOSE_FILES } from '../../compose/projects/project-defaults';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { shellWord } from '../../core/model/quoting';
+import { quoteShellArg } from '../../core/model/quoting';
 import { type Text, text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
 import { environmentWith } from '../topologies/run/stale-variables';
 
 type Variables = Readonly<Record<string, string>>;
 
-const OVERRIDE = 'drill.yaml';
+const OVERRIDE_FILE = 'drill.yaml';
 
-const CONFIG_MS = 4000;
+const COMPOSE_CONFIG_TIMEOUT_MS = 4000;
 
 /** The words before `up`; undefined unless the command is `docker compose up`. */
-function beforeUp(words: readonly string[]): string[] | undefined {
-  const before = words.slice(0, Math.max(0, words.indexOf('up')));
-  const program = basename(before[0] ?? '', '.exe');
-  return program === 'docker-compose' || (program === 'docker' && before.includes('compose'))
-    ? before
+function composeArgsBeforeUp(programArgs: readonly string[]): string[] | undefined {
+  const leadingArgs = programArgs.slice(0, Math.max(0, programArgs.indexOf('up')));
+  const program = basename(leadingArgs[0] ?? '', '.exe');
+  return program === 'docker-compose' || (program === 'docker' && leadingArgs.includes('compose'))
+    ? leadingArgs
     : undefined;
 }
 
-function filesAbove(folder: string): string[] {
-  const first = (names: readonly string[]): string[] =>
+function findComposeFilesUpward(folder: string): string[] {
+  const firstExisting = (names: readonly string[]): string[] =>
     names
       .map((name) => join(folder, name))
       .filter(existsSync)
       .slice(0, 1);
-  const main = first(DEFAULT_FILES);
-  if (main.length === 0) return dirname(folder) === folder ? [] : filesAbove(dirname(folder));
-  const overrides = DEFAULT_FILES.map((name) => name.replace('.', '.override.'));
-  return [...main, ...first(overrides)].map((file) => relative('.', file));
+  const mainFiles = firstExisting(DEFAULT_COMPOSE_FILES);
+  if (mainFiles.length === 0)
+    return dirname(folder) === folder ? [] : findComposeFilesUpward(dirname(folder));
+  const overrides = DEFAULT_COMPOSE_FILES.map((name) => name.replace('.', '.override.'));
+  return [...mainFiles, ...firstExisting(overrides)].map((file) => relative('.', file));
 }
 
 /** The files that Compose finds by itself, which it no longer does once one is named. */
-function impliedFiles(compose: readonly string[]): string[] {
-  if (compose.some((word) => /^(?:-f|--file\b)/.test(word))) return [];
+function impliedFiles(composeArgs: readonly string[]): string[] {
+  if (composeArgs.some((word) => /^(?:-f|--file\b)/.test(word))) return [];
   const { COMPOSE_FILE, COMPOSE_PATH_SEPARATOR = delimiter } = process.env;
   if (COMPOSE_FILE) return COMPOSE_FILE.split(COMPOSE_PATH_SEPARATOR);
-  const parts = compose.flatMap((word) => word.split('='));
-  return filesAbove(resolve(parts.find((_, i) => parts[i - 1] === '--project-directory') ?? '.'));
+  const parts = composeArgs.flatMap((word) => word.split('='));
+  return findComposeFilesUpward(resolve(parts.find((_, i) => parts[i - 1] === '--project-directory') ?? '.'));
 }
 
 /** The services that seem to use Redis, or else all of them; none if Compose does not tell. */
@@ -53,13 +54,13 @@ async function clientServices(
   log: Log,
 ): Promise<string[]> {
   try {
-    const options = { env: environmentWith(variables), timeout: CONFIG_MS };
+    const options = { env: environmentWith(variables), timeout: COMPOSE_CONFIG_TIMEOUT_MS };
     const { stdout } = await promisify(execFile)(program, [...args, 'config', '--format', 'json'], options);
-    const all = Object.entries<unknown>(JSON.parse(stdout).services);
-    const clients = all.filter(
+    const services = Object.entries<unknown>(JSON.parse(stdout).services);
+    const clients = services.filter(
       ([, one]) => isRecord(one) && /redis|valkey/i.test(JSON.stringify([one.depends_on, one.environment])),
     );
-    return (clients.length > 0 ? clients : all).map(([name]) => name);
+    return (clients.length > 0 ? clients : services).map(([name]) => name);
   } catch (error) {
     log.warn(`the services of the Compose project could not be listed: ${errorMessage(error)}`);
     return [];
@@ -80,13 +81,17 @@ function overrideLines(services: readonly string[], { SPRING_DATA_REDIS_URL }: V
 }
 
 /** Our own arguments, with an endpoint that containers can reach. Other machines can too, so it gets a password. */
-function ownArguments(args: readonly string[], words: readonly string[], variables: Variables): string[] {
-  const start = args.findIndex((_, i) => words.every((word, n) => args[i + n] === word));
-  const own = args.toSpliced(start, words.length).filter((word) => word !== '--');
+function ownArguments(
+  args: readonly string[],
+  programArgs: readonly string[],
+  variables: Variables,
+): string[] {
+  const programIndex = args.findIndex((_, i) => programArgs.every((word, n) => args[i + n] === word));
+  const ownArgs = args.toSpliced(programIndex, programArgs.length).filter((word) => word !== '--');
   return [
     // The query of --request may hold a token.
-    ...own.map((word) => word.replace(/(https?:[^?]*\?).+/, '$1…')),
-    ...(own.includes('--endpoint') ? [] : ['--endpoint']),
+    ...ownArgs.map((word) => word.replace(/(https?:[^?]*\?).+/, '$1…')),
+    ...(ownArgs.includes('--endpoint') ? [] : ['--endpoint']),
     ...(variables.REDIS_CONTAINER_URL ? [] : ['--endpoint-host', '0.0.0.0']),
     ...(variables.REDIS_PASSWORD ? [] : ['--auth', 'password']),
   ];
@@ -94,25 +99,25 @@ function ownArguments(args: readonly string[], words: readonly string[], variabl
 
 /**
  * The override and the command that lead the services of `docker compose up` to a drill.
- * @param args all arguments of this command line @param words the program among them
+ * @param args all arguments of this command line @param programArgs the program among them
  * @returns undefined for other programs, and if the override is in use already
  */
 export async function composeHint(
   args: readonly string[],
-  words: readonly string[],
+  programArgs: readonly string[],
   variables: Variables,
   log: Log,
 ): Promise<Text | undefined> {
-  const compose = beforeUp(words);
-  if (!compose || compose.includes(OVERRIDE)) return undefined;
+  const composeArgs = composeArgsBeforeUp(programArgs);
+  if (!composeArgs || composeArgs.includes(OVERRIDE_FILE)) return undefined;
   if (variables.REDIS_CLUSTER_NODES)
     return text(
       'The services of Compose reach a drill through an endpoint, which a cluster cannot have. Add the cluster to your Compose project, and use “redis-topology-lab drill” while that runs.',
     );
-  const services = await clientServices(compose, variables, log);
-  const files = [...impliedFiles(compose), OVERRIDE].flatMap((file) => ['-f', file]);
-  const program = words.toSpliced(compose.length, 0, ...files);
-  const command = ['redis-topology-lab', ...ownArguments(args, words, variables), '--', ...program];
+  const services = await clientServices(composeArgs, variables, log);
+  const files = [...impliedFiles(composeArgs), OVERRIDE_FILE].flatMap((file) => ['-f', file]);
+  const program = programArgs.toSpliced(composeArgs.length, 0, ...files);
+  const command = ['redis-topology-lab', ...ownArguments(args, programArgs, variables), '--', ...program];
   const lines = [
     'The services of Compose do not get the address of the drill by themselves.',
     ...(variables.REDIS_CA_FILE ? ['With TLS, they also need the certificate in REDIS_CA_FILE.'] : []),
@@ -121,10 +126,10 @@ export async function composeHint(
       : [
           'If yours reads another variable than REDIS_URL, set that one; Spring Boot reads SPRING_DATA_REDIS_URL.',
         ]),
-    `Save this as ${OVERRIDE}${services.length > 0 ? '' : ', with the name of your service in place of “app”'}:`,
+    `Save this as ${OVERRIDE_FILE}${services.length > 0 ? '' : ', with the name of your service in place of “app”'}:`,
     ...overrideLines(services.length > 0 ? services : ['app'], variables).map((line) => `    ${line}`),
     'Then run:',
-    `    ${command.map(shellWord).join(' ')}`,
+    `    ${command.map(quoteShellArg).join(' ')}`,
   ];
   return text('{0}', lines.join('\n'));
 }

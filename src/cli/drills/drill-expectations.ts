@@ -1,28 +1,28 @@
-import { after } from '../../core/document';
-import { exactDuration, formatCount } from '../../core/model/format';
+import { formatTimeOffset } from '../../core/document';
+import { formatCount, formatExactDuration } from '../../core/model/format';
 import type { DrillReport, ProgramRun, RequestSummary } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { joinTexts, text } from '../../core/model/text';
 import {
-  drillOutcome,
-  finalHealth,
-  longestWait,
+  describeDrillOutcome,
+  describeFinalHealth,
+  describeScriptFailure,
+  longestWaitMs,
   lostWrites,
-  scriptFailure,
 } from '../../drills/drill/drill-result';
 import {
-  identityFacts,
+  describeProgramIdentity,
   programSummary,
   programTitle,
   programVerdict,
   wasObserved,
 } from '../../drills/programs/program-impact';
-import { say } from '../core/output';
+import { renderForCli } from '../core/output';
 import { isRandomName } from '../topologies/arguments/spec-options';
 import { adviceLines, programLabel } from './client-report';
 import { junitXml } from './junit';
 
-export interface Limits {
+export interface DrillLimits {
   /** The longest that the user's programs may be interrupted, ms. If set, they must also survive. */
   readonly maxProgramOutage?: number;
   /** The longest that the test clients may have to wait, ms. */
@@ -32,7 +32,7 @@ export interface Limits {
 }
 
 /** What a drill had to prove. */
-export interface Expectation {
+export interface DrillExpectation {
   readonly what: string;
   readonly of?: 'test clients' | 'program';
   /** How it was instead; undefined if it was as expected. */
@@ -48,36 +48,40 @@ export interface Expectation {
 }
 
 /** Judges a drill. A topology that does not recover is never as expected. */
-export function expectationsOf(
+export function drillExpectationsOf(
   report: DrillReport,
-  { maxOutage, maxLost, maxProgramOutage }: Limits,
-): Expectation[] {
-  const outage = longestWait(report.felt);
+  { maxOutage, maxLost, maxProgramOutage }: DrillLimits,
+): DrillExpectation[] {
+  const outageMs = longestWaitMs(report.felt);
   const { script } = report;
-  const scriptEnd = scriptFailure(report);
-  const all: Expectation[] = [];
+  const scriptProblem = describeScriptFailure(report);
+  const expectations: DrillExpectation[] = [];
   if (script)
-    all.push({ what: `${script.name} succeeds`, subject: script.name, failure: scriptEnd && say(scriptEnd) });
-  all.push({
+    expectations.push({
+      what: `${script.name} succeeds`,
+      subject: script.name,
+      failure: scriptProblem && renderForCli(scriptProblem),
+    });
+  expectations.push({
     what: 'The topology recovers',
     subject: 'The topology did not recover',
     isDetail: true,
-    failure: report.trouble && say(report.trouble),
+    failure: report.trouble && renderForCli(report.trouble),
   });
   if (maxOutage !== undefined)
-    all.push({
-      what: `Clients wait for ${exactDuration(maxOutage)} at most`,
+    expectations.push({
+      what: `Clients wait for ${formatExactDuration(maxOutage)} at most`,
       of: 'test clients',
-      failure: outage > maxOutage ? `they waited for ${exactDuration(outage)}` : undefined,
+      failure: outageMs > maxOutage ? `they waited for ${formatExactDuration(outageMs)}` : undefined,
     });
   if (maxLost !== undefined)
-    all.push({
+    expectations.push({
       what: `At most ${formatCount(maxLost)} acknowledged writes are lost`,
       of: 'test clients',
       failure: lossFailure(lostWrites(report), maxLost),
     });
-  if (maxProgramOutage !== undefined) all.push(...programExpectations(report, maxProgramOutage));
-  return all;
+  if (maxProgramOutage !== undefined) expectations.push(...programExpectations(report, maxProgramOutage));
+  return expectations;
 }
 
 function lossFailure(lost: number | undefined, limit: number): string | undefined {
@@ -89,7 +93,7 @@ function lossFailure(lost: number | undefined, limit: number): string | undefine
 export function programExpectations(
   { programs = [] }: Pick<DrillReport, 'programs'>,
   limitMs: number,
-): Expectation[] {
+): DrillExpectation[] {
   const judged = programs.filter(wasObserved);
   if (judged.length === 0)
     return [
@@ -101,7 +105,7 @@ export function programExpectations(
       },
     ];
   return judged.map((program) => ({
-    what: survives(program, programs),
+    what: survivalCaseName(program, programs),
     subject: subjectOf(program, programs),
     passed: `${subjectOf(program, programs)} survives`,
     of: 'program',
@@ -112,20 +116,21 @@ export function programExpectations(
 
 function programFailure(program: ProgramImpact, limitMs: number): string | undefined {
   const { silentMs, pauseMs = 0 } = program;
-  if (programVerdict(program) !== 'survived') return say(programSummary(program));
-  const limit = (): string => `the limit is ${exactDuration(limitMs)}`;
-  if (silentMs > limitMs) return `it was interrupted for ${exactDuration(silentMs)}; ${limit()}`;
+  if (programVerdict(program) !== 'survived') return renderForCli(programSummary(program));
+  const describeLimit = (): string => `the limit is ${formatExactDuration(limitMs)}`;
+  if (silentMs > limitMs)
+    return `it was interrupted for ${formatExactDuration(silentMs)}; ${describeLimit()}`;
   return pauseMs > limitMs
-    ? `it sends so seldom that it may have been interrupted for ${exactDuration(pauseMs)}; ${limit()}`
+    ? `it sends so seldom that it may have been interrupted for ${formatExactDuration(pauseMs)}; ${describeLimit()}`
     : undefined;
 }
 
 /** What a program that was started for a drill had to prove beside its commands. @param file as it was given */
-export function runExpectations(
+export function programRunExpectations(
   file: string,
   { command, exitCode, requests }: ProgramRun,
   limitMs: number,
-): Expectation[] {
+): DrillExpectation[] {
   const failure = exitCode === undefined ? undefined : `it exited with ${exitCode}`;
   return [
     { what: `${file} keeps running`, subject: command, failure, isInHeadline: true, isDetail: true },
@@ -150,58 +155,64 @@ function requestFailure(
   if (!recovered) return `requests still fail or are slow in the end${lastError ? ` (${lastError})` : ''}`;
   if (hung) return 'it answered again only after the fault was undone';
   if (longestOutageMs <= limitMs) return undefined;
-  return `it was interrupted for ${exactDuration(longestOutageMs)}; the limit is ${exactDuration(limitMs)}`;
+  return `it was interrupted for ${formatExactDuration(longestOutageMs)}; the limit is ${formatExactDuration(limitMs)}`;
 }
 
-const survives = (program: ProgramImpact, all: readonly ProgramImpact[]): string =>
-  `${distinctLabel(program, all)} survives`;
+const survivalCaseName = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
+  `${distinctLabel(program, programs)} survives`;
 
-const subjectOf = (program: ProgramImpact, all: readonly ProgramImpact[]): string =>
-  program.command && all.length === 1
-    ? say(text('{0}', programTitle(program, all)))
-    : distinctLabel(program, all);
+const subjectOf = (program: ProgramImpact, programs: readonly ProgramImpact[]): string =>
+  program.command && programs.length === 1
+    ? renderForCli(text('{0}', programTitle(program, programs)))
+    : distinctLabel(program, programs);
 
 /** CI systems merge test cases of the same name. */
-function distinctLabel(program: ProgramImpact, all: readonly ProgramImpact[]): string {
+function distinctLabel(program: ProgramImpact, programs: readonly ProgramImpact[]): string {
   const label = programLabel(program);
-  const isAmbiguous = all.some((other) => other !== program && programLabel(other) === label);
-  const facts = joinTexts(identityFacts(program), ', ');
-  return isAmbiguous && facts ? `${label} (${say(facts)})` : label;
+  const isAmbiguous = programs.some((other) => other !== program && programLabel(other) === label);
+  const identity = joinTexts(describeProgramIdentity(program), ', ');
+  return isAmbiguous && identity ? `${label} (${renderForCli(identity)})` : label;
 }
 
 /** What the servers did in a drill with a script, and how they are at its end. */
-export function scriptEffects(report: DrillReport): string[] {
+export function scriptEffectLines(report: DrillReport): string[] {
   if (!report.script) return [];
-  const health = finalHealth(report);
+  const health = describeFinalHealth(report);
   return [
-    ...report.events.map(({ afterMs, what }) => `${say(after(afterMs)).padStart(8)}  ${say(what)}`),
-    ...(health ? [say(health)] : []),
+    ...report.events.map(
+      ({ afterMs, what }) => `${renderForCli(formatTimeOffset(afterMs)).padStart(8)}  ${renderForCli(what)}`,
+    ),
+    ...(health ? [renderForCli(health)] : []),
   ];
 }
 
 /**
  * The drill as a test suite, for the test reports of CI systems. Every program has a case. One that was not expected to
  * survive must neither fail the suite nor look as if it had, so it is skipped if it did not.
- * @param at when the drill began, before its fault; ms since 1970
+ * @param beganAt when the drill began, before its fault; ms since 1970
  */
 export function junitReport(
   topology: string,
   report: DrillReport,
-  expectations: readonly Expectation[],
-  at: number = report.at,
+  expectations: readonly DrillExpectation[],
+  beganAt: number = report.at,
 ): string {
   const { programs = [] } = report;
-  const others = programs
+  const otherCases = programs
     .map((program) => ({
-      what: survives(program, programs),
-      skipped: programVerdict(program) === 'survived' ? undefined : say(programSummary(program)),
+      what: survivalCaseName(program, programs),
+      skipped: programVerdict(program) === 'survived' ? undefined : renderForCli(programSummary(program)),
     }))
     .filter(({ what }) => !expectations.some((one) => one.what === what));
   return junitXml({
     // CI systems follow tests by their names.
     name: `Failure drill on ${isRandomName(topology) ? `${report.shape} (${report.fault})` : topology}`,
-    at,
-    cases: [...expectations, ...others],
-    output: [say(drillOutcome(report)), ...scriptEffects(report), ...adviceLines(programs, report.shape)],
+    at: beganAt,
+    cases: [...expectations, ...otherCases],
+    output: [
+      renderForCli(describeDrillOutcome(report)),
+      ...scriptEffectLines(report),
+      ...adviceLines(programs, report.shape),
+    ],
   });
 }

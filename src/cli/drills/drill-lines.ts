@@ -1,38 +1,44 @@
 import type { DrillReport, ProgramRun } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import {
-  drillOutcome,
+  describeDrillOutcome,
+  describeFault,
+  describeTestClientsOutcome,
+  drillLessons,
   earlyDemotionRemark,
-  faultDone,
   isAboutPrograms,
-  lessons,
-  testClientsOutcome,
 } from '../../drills/drill/drill-result';
 import { describeRequests, programsHeadline } from '../../drills/drill/with-programs/program-figures';
-import { faultWords } from '../../drills/faults/faults';
-import { hasTrouble, programSummary } from '../../drills/programs/program-impact';
-import { SIGNS, say } from '../core/output';
+import { faultTextsOf } from '../../drills/faults/faults';
+import { hasTroubledProgram, programSummary } from '../../drills/programs/program-impact';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { wrapText } from '../core/wrap-lines';
-import { briefFixLines, evidenceLines, fixLines, programLabel, verdictLines } from './client-report';
-import { type Expectation, scriptEffects } from './drill-expectations';
+import {
+  adviceParagraphs,
+  briefAdviceLines,
+  programEvidenceLines,
+  programLabel,
+  verdictLines,
+} from './client-report';
+import { type DrillExpectation, scriptEffectLines } from './drill-expectations';
 
-const expectationLines = ({ what, failure, subject = what, passed = what }: Expectation): string[] =>
+const expectationLines = ({ what, failure, subject = what, passed = what }: DrillExpectation): string[] =>
   failure === undefined
-    ? wrapText(passed, `${SIGNS.ok} `)
-    : wrapText(`${subject}: ${failure}`, `${SIGNS.error} `);
+    ? wrapText(passed, `${STATUS_SYMBOLS.ok} `)
+    : wrapText(`${subject}: ${failure}`, `${STATUS_SYMBOLS.error} `);
 
 /** What happened to the requests of `--request`, if there were any. */
 export const requestNotes = (run: ProgramRun | undefined): string[] =>
-  run?.requests ? [say(describeRequests(run.requests))] : [];
+  run?.requests ? [renderForCli(describeRequests(run.requests))] : [];
 
 /** The last line of a drill that has failed, with all reasons. It is not wrapped: logs are often cut to their last line. */
-function reasonLines(
+function failureReasonLines(
   report: Pick<DrillReport, 'programs' | 'run'>,
-  expectations: readonly Expectation[],
+  expectations: readonly DrillExpectation[],
 ): string[] {
   const reasons = expectations.flatMap(({ what, failure, subject, isInHeadline }) => {
     if (failure === undefined) return [];
-    if (isInHeadline) return say(programsHeadline(report));
+    if (isInHeadline) return renderForCli(programsHeadline(report));
     return `${subject ?? `The limit “${what}” was not met`}: ${failure.replace(/\.$/, '')}.`;
   });
   return reasons.length === 0 ? [] : ['', ['The drill failed.', ...new Set(reasons)].join(' ')];
@@ -41,10 +47,12 @@ function reasonLines(
 /** For programs that do not affect the exit code, and so have no check that says what happened to them. */
 const troubleLines = (programs: readonly ProgramImpact[]): string[] =>
   programs
-    .filter((one) => hasTrouble([one]))
-    .flatMap((one) => wrapText(`${programLabel(one)}: ${say(programSummary(one))}`, `${SIGNS.warning} `));
+    .filter((one) => hasTroubledProgram([one]))
+    .flatMap((one) =>
+      wrapText(`${programLabel(one)}: ${renderForCli(programSummary(one))}`, `${STATUS_SYMBOLS.warning} `),
+    );
 
-const SLOW_JOBS = 'To judge a job that runs seldom, give its interval, as in --slow-jobs 1m.';
+const SLOW_JOBS_HINT = 'To judge a job that runs seldom, give its interval, as in --slow-jobs 1m.';
 
 /**
  * What happened to the user's programs: the checks, the cause and the cure, and last the verdict, on one line.
@@ -54,30 +62,30 @@ const SLOW_JOBS = 'To judge a job that runs seldom, give its interval, as in --s
 export function programReportLines(
   report: Pick<DrillReport, 'programs' | 'run' | 'shape'>,
   notes: readonly string[],
-  expectations: readonly Expectation[],
+  expectations: readonly DrillExpectation[],
   isVerbose: boolean,
 ): string[] {
   const { programs = [], shape, run } = report;
-  const reasons = reasonLines(report, expectations);
+  const reasons = failureReasonLines(report, expectations);
   // Requests that only got the status 429 do not show that the URL works.
-  const isDoubtful = ({ subject, failure }: Expectation): boolean =>
+  const isDoubtful = ({ subject, failure }: DrillExpectation): boolean =>
     !failure && subject === run?.requests?.url && Boolean(run?.requests?.summary.limited);
   const checks = expectations.filter(
     (one) => (isVerbose || one.failure || !one.isDetail) && !isDoubtful(one),
   );
-  const skipsJobs =
+  const hasUnjudgedJobs =
     !run?.requests?.endedLimited &&
-    !hasTrouble(programs) &&
+    !hasTroubledProgram(programs) &&
     programs.some(({ unjudgedWork }) => unjudgedWork);
   return [
     ...[...notes, ...requestNotes(run)].flatMap((note) => wrapText(note)),
-    ...(isVerbose ? ['', ...evidenceLines(programs)] : []),
+    ...(isVerbose ? ['', ...programEvidenceLines(programs)] : []),
     ...checks.flatMap(expectationLines),
     ...(isVerbose || expectations.some(({ of }) => of === 'program') ? [] : troubleLines(programs)),
-    ...(isVerbose ? fixLines : briefFixLines)(programs, shape),
-    ...(skipsJobs ? [SLOW_JOBS] : []),
+    ...(isVerbose ? adviceParagraphs : briefAdviceLines)(programs, shape),
+    ...(hasUnjudgedJobs ? [SLOW_JOBS_HINT] : []),
     // That programs came back must not be the last word if a check has failed.
-    ...(reasons.length > 0 ? reasons : ['', say(programsHeadline(report))]),
+    ...(reasons.length > 0 ? reasons : ['', renderForCli(programsHeadline(report))]),
   ];
 }
 
@@ -87,7 +95,7 @@ export const withVerboseHint = (event: string, isVerbose: boolean): string =>
 
 export function drillLines(
   report: DrillReport,
-  expectations: readonly Expectation[],
+  expectations: readonly DrillExpectation[],
   isVerbose: boolean,
 ): string[] {
   const { programs = [], remarks = [], felt, shape } = report;
@@ -96,30 +104,31 @@ export function drillLines(
       ? { ...one, what: `${one.what} (test clients only)` }
       : one,
   );
-  const effects = scriptEffects(report);
+  const effects = scriptEffectLines(report);
   // Clients notice nothing of these losses, so they need an explanation.
-  const advice = report.fault === 'none' || report.fault === 'partition' ? lessons(report).map(say) : [];
+  const advice =
+    report.fault === 'none' || report.fault === 'partition' ? drillLessons(report).map(renderForCli) : [];
   if (!isAboutPrograms(report))
     return [
       ...effects,
-      ...evidenceLines(programs),
-      ...remarks.flatMap((note) => wrapText(say(note))),
+      ...programEvidenceLines(programs),
+      ...remarks.flatMap((note) => wrapText(renderForCli(note))),
       ...checks.flatMap(expectationLines),
-      ...verdictLines(drillOutcome(report), programs, shape),
+      ...verdictLines(describeDrillOutcome(report), programs, shape),
       ...advice.flatMap((note) => wrapText(note)),
-      ...reasonLines(report, checks),
+      ...failureReasonLines(report, checks),
     ];
   const isUnjudged = !expectations.some(({ of }) => of === 'program');
   // The nodes of a topology that was created for the drill have random names.
   const isAnyMaster =
     report.run && report.rescue.kind === 'failover' && report.fault !== 'machine' && !isVerbose;
-  const done = isAnyMaster ? faultWords(report).done('The master') : faultDone(report);
-  const timers = earlyDemotionRemark('').key;
+  const faultSentence = isAnyMaster ? faultTextsOf(report).done('The master') : describeFault(report);
+  const earlyDemotionKey = earlyDemotionRemark('').key;
   const notes = [
-    withVerboseHint(`${say(done)}.`, isVerbose),
-    ...(isVerbose || report.script ? [say(testClientsOutcome(felt))] : []),
+    withVerboseHint(`${renderForCli(faultSentence)}.`, isVerbose),
+    ...(isVerbose || report.script ? [renderForCli(describeTestClientsOutcome(felt))] : []),
     ...advice,
-    ...remarks.filter(({ key }) => isVerbose || key !== timers).map(say),
+    ...remarks.filter(({ key }) => isVerbose || key !== earlyDemotionKey).map(renderForCli),
     ...(isUnjudged ? ['Your programs only affect the exit code with --max-program-outage.'] : []),
   ];
   return [...effects, ...programReportLines(report, notes, checks, isVerbose)];

@@ -1,22 +1,22 @@
 import { basename } from 'node:path';
 import { type Command, Option } from 'commander';
 import { Cancelled } from '../../core/model/failure';
-import { exactDuration } from '../../core/model/format';
+import { formatExactDuration } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { proposeDrill } from '../../drills/drill/drill';
-import { type Runbook, scriptCommand, USUAL_SCRIPT_MS } from '../../drills/drill/runbook';
+import { DEFAULT_SCRIPT_TIMEOUT_MS, type Runbook, scriptCommand } from '../../drills/drill/runbook';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../drills/faults/fault-options';
-import { accessForPrograms } from '../../topologies/connection-code/program-access';
+import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
 import { certificateFolder } from '../core/application';
-import type { Invocation } from '../core/invocation';
-import { changingCommand, orNode, withChoices } from '../core/options';
+import type { CliInvocation } from '../core/invocation';
+import { addChangingCommand, allowNodeAsFirstArgument, withChoices } from '../core/options';
 import { showPlans } from '../core/plans';
 import { onNodes } from '../topologies/arguments/node-arguments';
 import { startInBackground } from '../topologies/run/run-program';
-import { drillOperation, faultMsOf, giveVerdict } from './drill-verdict';
-import { faultDuration, type VerdictOptions, withVerdictOptions } from './verdict-options';
+import { drillOperationContext, faultDurationMsOf, reportDrillVerdict } from './drill-verdict';
+import { parseFaultDuration, type VerdictOptions, withVerdictOptions } from './verdict-options';
 
-interface DrillOptions extends VerdictOptions {
+interface DrillCommandOptions extends VerdictOptions {
   readonly fault?: string;
   readonly script?: string;
   /** ms */
@@ -25,13 +25,13 @@ interface DrillOptions extends VerdictOptions {
 
 /** @throws Failure if the script cannot be run, or could not connect */
 async function runbookOf(
-  { app }: Invocation,
+  { app }: CliInvocation,
   { id }: TopologySnapshot,
-  { script, scriptTimeout = USUAL_SCRIPT_MS }: DrillOptions,
+  { script, scriptTimeout = DEFAULT_SCRIPT_TIMEOUT_MS }: DrillCommandOptions,
 ): Promise<Runbook | undefined> {
   if (script === undefined) return undefined;
   const [program, ...args] = await scriptCommand(script);
-  const { variables } = await accessForPrograms(app.monitor, id, certificateFolder());
+  const { variables } = await prepareProgramAccess(app.monitor, id, certificateFolder());
   return {
     name: basename(script),
     limitMs: scriptTimeout,
@@ -40,8 +40,8 @@ async function runbookOf(
 }
 
 export function addCommands(program: Command): void {
-  const command = orNode(
-    changingCommand(
+  const command = allowNodeAsFirstArgument(
+    addChangingCommand(
       program,
       'drill shop --fault freeze --max-program-outage 15s --junit drill.xml',
       'break a node, and report what your programs and the drill’s test clients went through; the exit code is 1 if that was not as expected',
@@ -61,28 +61,31 @@ export function addCommands(program: Command): void {
     )
     .option(
       '--script-timeout <duration>',
-      `stop the script and fail after this time (default: ${exactDuration(USUAL_SCRIPT_MS)})`,
-      faultDuration,
+      `stop the script and fail after this time (default: ${formatExactDuration(DEFAULT_SCRIPT_TIMEOUT_MS)})`,
+      parseFaultDuration,
     );
   withVerdictOptions(command)
     .option('--compare', 'compare with the previous drill on this topology')
     .hook('preAction', () => {
-      const { script, scriptTimeout } = command.opts<DrillOptions>();
+      const { script, scriptTimeout } = command.opts<DrillCommandOptions>();
       if (scriptTimeout !== undefined && script === undefined)
         command.error("error: option '--script-timeout' needs '--script <file>'");
     })
     .action(
       onNodes(async (invocation, topology, [node]) => {
-        const options = command.opts<DrillOptions>();
-        const request = { node, fault: options.fault, holdMs: faultMsOf(options) };
+        const options = command.opts<DrillCommandOptions>();
+        const request = { node, fault: options.fault, holdMs: faultDurationMsOf(options) };
         const runbook = await runbookOf(invocation, topology, options);
         const proposal = await proposeDrill(invocation.app, topology, request, undefined, runbook);
         if (invocation.options.dryRun) return showPlans(invocation, proposal);
         const beganAt = Date.now();
-        const report = await proposal.run(drillOperation(invocation, options), invocation.operation.step);
-        const hasPassed = await giveVerdict(invocation, topology, report, { ...options, beganAt });
+        const report = await proposal.run(
+          drillOperationContext(invocation, options),
+          invocation.operation.step,
+        );
+        const hasPassed = await reportDrillVerdict(invocation, topology, report, { ...options, beganAt });
         // For the exit code of an interrupted command.
-        if (report.script?.ending === 'canceled' && !invocation.deadline?.aborted) throw new Cancelled();
+        if (report.script?.ending === 'canceled' && !invocation.timeoutSignal?.aborted) throw new Cancelled();
         return hasPassed;
       }),
     );

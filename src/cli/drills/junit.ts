@@ -1,38 +1,38 @@
-export interface TestCase {
+export interface JunitCase {
   readonly what: string;
   readonly failure?: string | undefined;
   readonly skipped?: string | undefined;
 }
 
-export interface TestSuite {
+export interface JunitSuite {
   readonly name: string;
   /** When it began, ms since 1970. */
   readonly at: number;
-  readonly cases: readonly TestCase[];
+  readonly cases: readonly JunitCase[];
   readonly output: readonly string[];
 }
 
 /** A suite that has just ended as JUnit XML, for the test reports of CI systems. */
-export function junitXml({ name, at, cases, output }: TestSuite): string {
+export function junitXml({ name, at, cases, output }: JunitSuite): string {
   const failures = cases.filter(({ failure }) => failure !== undefined).length;
   const skips = cases.filter(({ skipped }) => skipped !== undefined).length;
   const seconds = ((Date.now() - at) / 1000).toFixed(3);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites tests="${cases.length}" failures="${failures}">`,
-    `  <testsuite name="${xml(name)}" tests="${cases.length}" failures="${failures}" errors="0" skipped="${skips}" time="${seconds}" timestamp="${new Date(at).toISOString().slice(0, 19)}">`,
+    `  <testsuite name="${escapeXml(name)}" tests="${cases.length}" failures="${failures}" errors="0" skipped="${skips}" time="${seconds}" timestamp="${new Date(at).toISOString().slice(0, 19)}">`,
     ...cases.flatMap(({ what, failure, skipped }, i) => {
       // All cases judge the same run, and CI systems add their times up.
-      const test = `    <testcase classname="${xml(name)}" name="${xml(what)}" time="${i === 0 ? seconds : 0}"`;
+      const openTag = `    <testcase classname="${escapeXml(name)}" name="${escapeXml(what)}" time="${i === 0 ? seconds : 0}"`;
       const message = failure ?? skipped;
-      if (message === undefined) return [`${test}/>`];
+      if (message === undefined) return [`${openTag}/>`];
       return [
-        `${test}>`,
-        `      <${failure === undefined ? 'skipped' : 'failure'} message="${xml(message)}"/>`,
+        `${openTag}>`,
+        `      <${failure === undefined ? 'skipped' : 'failure'} message="${escapeXml(message)}"/>`,
         '    </testcase>',
       ];
     }),
-    `    <system-out>${output.map(xml).join('\n')}</system-out>`,
+    `    <system-out>${output.map(escapeXml).join('\n')}</system-out>`,
     '  </testsuite>',
     '</testsuites>',
     '',
@@ -40,5 +40,5 @@ export function junitXml({ name, at, cases, output }: TestSuite): string {
 }
 
 /** Names and errors come from servers. Control characters are not allowed in XML, not even escaped. */
-const xml = (words: string): string =>
-  words.replace(/\p{Cc}/gu, ' ').replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
+const escapeXml = (content: string): string =>
+  content.replace(/\p{Cc}/gu, ' ').replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);

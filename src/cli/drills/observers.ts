@@ -1,7 +1,7 @@
 // What `run` needs only for a drill, an endpoint or a check. One import() for all of it keeps the bundler from splitting
 // it into many small files.
 export { canForwardPort } from '../../drills/cluster-check/forwarder';
-export { forwardNodes, isOnlyPublishedHere } from '../../drills/programs/forward-nodes';
+export { forwardNodes, isPublishedOnlyOnLoopback } from '../../drills/programs/forward-nodes';
 export { assertEndpointPossible, openEndpoint } from '../../drills/programs/master-endpoint';
-export { checkProgram } from './run-check';
+export { runWithClusterCheck } from './run-check';
 export { runWithDrill } from './run-drill';

@@ -1,25 +1,25 @@
-import { type Document, markdownText, type SectionPart } from '../../core/document';
+import { type ReportDocument, renderMarkdown, type SectionPart } from '../../core/document';
 import { Failure } from '../../core/model/failure';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { startClusterCheck } from '../../drills/cluster-check/cluster-check';
-import { clusterCheckReport, clusterCommand } from '../../drills/cluster-check/cluster-check-report';
-import { type ClusterCheck, verdictOf } from '../../drills/cluster-check/finding';
+import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
+import { type ClusterCheck, clusterCheckVerdict } from '../../drills/cluster-check/finding';
 import type { TemporaryTopology } from '../../topologies/temporary/temporary-topology';
 import { failureMessage } from '../core/advice';
-import { FAILED, OK } from '../core/exit-codes';
-import { writeText } from '../core/files';
-import type { Invocation } from '../core/invocation';
-import { SIGNS, say } from '../core/output';
+import { EXIT_FAILED, EXIT_OK } from '../core/exit-codes';
+import { writeTextFile } from '../core/files';
+import type { CliInvocation } from '../core/invocation';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import type { ClusterCheckFinding } from '../library-types';
 import { passwordArguments } from '../topologies/arguments/password';
-import { type OutputOptions, runProgram } from '../topologies/run/run-program';
-import { type SpringOptions, withSpring } from '../topologies/run/spring-variables';
-import { junitXml, type TestCase } from './junit';
-import { CHECK_TITLE, plainClusterCheck } from './plain-cluster-check';
+import { type ProgramOutputOptions, runInForeground } from '../topologies/run/run-program';
+import { type SpringOptions, withSpringVariables } from '../topologies/run/spring-variables';
+import { type JunitCase, junitXml } from './junit';
+import { CLUSTER_CHECK_TITLE, plainClusterCheck } from './plain-cluster-check';
 
-export interface CheckRequest extends SpringOptions, OutputOptions {
+export interface ClusterCheckRequest extends SpringOptions, ProgramOutputOptions {
   readonly spec: Spec;
   /** The program and its arguments. */
   readonly words: readonly string[];
@@ -33,12 +33,12 @@ export interface CheckRequest extends SpringOptions, OutputOptions {
   readonly markdown?: string | undefined;
 }
 
-const RECORDED = 'The program passes and is recorded to its end';
+const RECORDED_CASE_NAME = 'The program passes and is recorded to its end';
 
 /** Reports of CI systems follow tests by this name, so it stays. */
 const SUITE_NAME = 'Check for Cluster';
 
-const ifUnused = (port: number | undefined): Text =>
+const adviceIfUnused = (port: number | undefined): Text =>
   port === undefined
     ? text(
         'If port 6379 is hard-coded in your program, as it is in most test suites, add {0}. Otherwise, make sure that your program connects to the address in REDIS_URL, and reads or writes keys.',
@@ -54,32 +54,34 @@ const ifUnused = (port: number | undefined): Text =>
  * @returns the program's exit code if it failed, otherwise that of the verdict
  * @throws Failure, Cancelled
  */
-export async function checkProgram(
-  invocation: Invocation,
+export async function runWithClusterCheck(
+  invocation: CliInvocation,
   { id, access }: TemporaryTopology,
-  request: CheckRequest,
+  request: ClusterCheckRequest,
 ): Promise<number> {
-  const { app, out, operation, deadline, options } = invocation;
+  const { app, out, operation, timeoutSignal, options } = invocation;
   const [program = '', ...args] = request.words;
-  const at = Date.now();
-  let code = OK;
+  const startedAt = Date.now();
+  let exitCode = EXIT_OK;
   let check: ClusterCheck;
   try {
     const recording = await startClusterCheck(app, id, request.accepted, operation, {
       access,
       needsPort: request.port !== undefined,
-      ifUnused: ifUnused(request.port),
+      ifUnused: adviceIfUnused(request.port),
     });
     try {
-      code = await runProgram(
+      exitCode = await runInForeground(
         program,
         args,
-        withSpring(recording.variables ?? access.variables, request),
-        deadline,
+        withSpringVariables(recording.variables ?? access.variables, request),
+        timeoutSignal,
         request.outputFd ?? (options.json ? 2 : undefined),
       );
       // Ctrl-C is how a program that keeps running is ended, and its report is still wanted.
-      check = await recording.stop(operation.signal.aborted ? { ...operation, signal: NEVER } : operation);
+      check = await recording.stop(
+        operation.signal.aborted ? { ...operation, signal: NEVER_ABORTED } : operation,
+      );
     } finally {
       recording.close();
     }
@@ -87,68 +89,78 @@ export async function checkProgram(
     if (!(error instanceof Failure)) throw error;
     // The reports of an earlier run must not be taken for this one's.
     const failure = failureMessage(error);
-    await writeReports(request, at, { heading: CHECK_TITLE, lead: [text('{0}', failure)], sections: [] }, [
-      { what: RECORDED, failure },
-    ]);
+    await writeReports(
+      request,
+      startedAt,
+      { heading: CLUSTER_CHECK_TITLE, lead: [text('{0}', failure)], sections: [] },
+      [{ what: RECORDED_CASE_NAME, failure }],
+    );
     out.failure(error, undefined);
-    return code || FAILED;
+    return exitCode || EXIT_FAILED;
   }
-  return conclude(invocation, request, check, at, code);
+  return reportCheckResult(invocation, request, check, startedAt, exitCode);
 }
 
-async function conclude(
-  { out, options }: Invocation,
-  request: CheckRequest,
+async function reportCheckResult(
+  { out, options }: CliInvocation,
+  request: ClusterCheckRequest,
   check: ClusterCheck,
-  at: number,
-  code: number,
+  startedAt: number,
+  exitCode: number,
 ): Promise<number> {
-  const { spec, words, port, strict = false } = request;
-  const access = [
+  const { spec, words: programArgs, port, strict = false } = request;
+  const accessArgs = [
     ...(spec.auth === 'none' ? [] : ['--auth', spec.auth, ...passwordArguments(options)]),
     ...(spec.tls ? ['--tls'] : []),
     ...(request.spring ? ['--spring'] : []),
   ];
-  const next = clusterCommand(
-    ['--image', spec.image, ...access, ...(port === undefined ? [] : ['--port', String(port)])],
-    words,
+  const next = formatClusterRunCommand(
+    ['--image', spec.image, ...accessArgs, ...(port === undefined ? [] : ['--port', String(port)])],
+    programArgs,
   );
   const failure =
-    code === OK
+    exitCode === EXIT_OK
       ? undefined
-      : `The program exited with ${code}, so the check covers only what it did until then.`;
-  const report = clusterCheckReport(CHECK_TITLE, check, next);
+      : `The program exited with ${exitCode}, so the check covers only what it did until then.`;
+  const report = clusterCheckReport(CLUSTER_CHECK_TITLE, check, next);
   const document = failure ? { ...report, lead: [text('{0}', failure), ...report.lead] } : report;
   const result = plainClusterCheck(check);
-  const verdict = failure && result.verdict !== 'failed' ? 'incomplete' : verdictOf(check);
+  const verdict = failure && result.verdict !== 'failed' ? 'incomplete' : clusterCheckVerdict(check);
   const fails = verdict === 'failed' || (strict && verdict !== 'passed');
-  const summary = document.lead.map(say).join(' ');
-  const sign = fails ? SIGNS.error : verdict === 'passed' ? SIGNS.ok : SIGNS.warning;
-  const unseen = check.missed.length > 0 ? `Not recorded: ${check.missed.join(', ')}` : undefined;
-  const recorded: TestCase =
-    failure || strict || !unseen
-      ? { what: RECORDED, failure: failure ?? unseen }
-      : { what: RECORDED, skipped: unseen };
-  await writeReports(request, at, document, [
-    recorded,
-    ...result.findings.map((one) => testCase(one, strict)),
+  const summary = document.lead.map(renderForCli).join(' ');
+  const sign = fails
+    ? STATUS_SYMBOLS.error
+    : verdict === 'passed'
+      ? STATUS_SYMBOLS.ok
+      : STATUS_SYMBOLS.warning;
+  const notRecordedMessage = check.missed.length > 0 ? `Not recorded: ${check.missed.join(', ')}` : undefined;
+  const recordedCase: JunitCase =
+    failure || strict || !notRecordedMessage
+      ? { what: RECORDED_CASE_NAME, failure: failure ?? notRecordedMessage }
+      : { what: RECORDED_CASE_NAME, skipped: notRecordedMessage };
+  await writeReports(request, startedAt, document, [
+    recordedCase,
+    ...result.findings.map((one) => junitCaseOf(one, strict)),
   ]);
-  out.result({ ...result, verdict, summary, refusedCommands: check.refused, programExitCode: code, next }, [
-    '',
-    `${sign} ${summary}`,
-    ...(fails && result.findings.some(({ accepted }) => !accepted)
-      ? ['  To accept a finding, list it in a JSON file, as in ["FLUSHDB"], and add --accept FILE.']
-      : []),
-    ...sectionLines(document),
-  ]);
-  return code || (fails ? FAILED : OK);
+  out.result(
+    { ...result, verdict, summary, refusedCommands: check.refused, programExitCode: exitCode, next },
+    [
+      '',
+      `${sign} ${summary}`,
+      ...(fails && result.findings.some(({ accepted }) => !accepted)
+        ? ['  To accept a finding, list it in a JSON file, as in ["FLUSHDB"], and add --accept FILE.']
+        : []),
+      ...sectionLines(document),
+    ],
+  );
+  return exitCode || (fails ? EXIT_FAILED : EXIT_OK);
 }
 
 /** What does not fail the command must neither fail the suite nor look as if it had passed. */
-function testCase(
+function junitCaseOf(
   { id, rule, outcome, accepted, what, fix }: ClusterCheckFinding,
   strict: boolean,
-): TestCase {
+): JunitCase {
   const name = `${id} (${rule}, ${accepted ? 'accepted' : outcome})`;
   const message = `${what} ${fix}`;
   return accepted || (outcome === 'depends' && !strict)
@@ -157,21 +169,21 @@ function testCase(
 }
 
 async function writeReports(
-  { junit, markdown }: CheckRequest,
-  at: number,
-  document: Document,
-  cases: readonly TestCase[],
+  { junit, markdown }: ClusterCheckRequest,
+  startedAt: number,
+  document: ReportDocument,
+  cases: readonly JunitCase[],
 ): Promise<void> {
-  const output = [...document.lead.map(say), ...sectionLines(document)];
-  if (markdown) await writeText(markdown, markdownText(document, say));
-  if (junit) await writeText(junit, junitXml({ name: SUITE_NAME, at, cases, output }));
+  const output = [...document.lead.map(renderForCli), ...sectionLines(document)];
+  if (markdown) await writeTextFile(markdown, renderMarkdown(document, renderForCli));
+  if (junit) await writeTextFile(junit, junitXml({ name: SUITE_NAME, at: startedAt, cases, output }));
 }
 
 /** Without the escapes of Markdown, so that names can be copied. */
-function sectionLines({ sections }: Document): string[] {
+function sectionLines({ sections }: ReportDocument): string[] {
   const linesOf = (part: SectionPart): string[] => {
-    if (part.kind === 'note') return [`    ${say(part.note)}`];
+    if (part.kind === 'note') return [`    ${renderForCli(part.note)}`];
     return part.kind === 'commands' ? part.lines.map((line) => `  ${line}`) : [];
   };
-  return sections.flatMap(({ title, parts }) => ['', say(title), ...parts.flatMap(linesOf)]);
+  return sections.flatMap(({ title, parts }) => ['', renderForCli(title), ...parts.flatMap(linesOf)]);
 }

@@ -8,51 +8,56 @@ import {
 } from '../../drills/drill/with-programs/drill-program';
 import { SPRING_BOOT } from '../../drills/programs/advice/spring-boot-advice';
 import { commandLabel } from '../../drills/programs/child-program';
-import type { ForwardedNodes } from '../../drills/programs/forward-nodes';
+import type { ForwardedAccess } from '../../drills/programs/forward-nodes';
 import type { OpenEndpoint } from '../../drills/programs/master-endpoint';
 import { openTopology } from '../../topologies/find-topologies';
 import type { TemporaryTopology } from '../../topologies/temporary/temporary-topology';
-import type { Invocation } from '../core/invocation';
+import type { CliInvocation } from '../core/invocation';
 import type { RequestFlags } from '../topologies/arguments/request-options';
-import { type OutputOptions, startInBackground } from '../topologies/run/run-program';
-import { type SpringOptions, withSpring } from '../topologies/run/spring-variables';
+import { type ProgramOutputOptions, startInBackground } from '../topologies/run/run-program';
+import { type SpringOptions, withSpringVariables } from '../topologies/run/spring-variables';
 import { composeHint } from './compose-hint';
-import { runExpectations } from './drill-expectations';
-import { drillOperation, faultMsOf, giveFailoverVerdict, giveVerdict } from './drill-verdict';
+import { programRunExpectations } from './drill-expectations';
+import {
+  drillOperationContext,
+  faultDurationMsOf,
+  reportDrillVerdict,
+  reportFailoverVerdict,
+} from './drill-verdict';
 import { PLANNED_FAILOVER, type VerdictOptions } from './verdict-options';
 
-export type DrillOptions = VerdictOptions & SpringOptions & RequestFlags & OutputOptions;
+export type RunDrillOptions = VerdictOptions & SpringOptions & RequestFlags & ProgramOutputOptions;
 
 /**
  * Starts a program, runs a drill once it works with the topology, stops it, and prints the verdict.
- * @param front what the program is to connect to instead of the nodes, if anything
+ * @param proxy what the program is to connect to instead of the nodes, if anything
  * @returns whether everything was as expected
  * @throws Failure, Cancelled
  */
 export async function runWithDrill(
-  invocation: Invocation,
+  invocation: CliInvocation,
   { id, access }: TemporaryTopology,
-  words: readonly string[],
+  programArgs: readonly string[],
   fault: string,
-  options: DrillOptions,
-  front: OpenEndpoint | ForwardedNodes | undefined,
+  options: RunDrillOptions,
+  proxy: OpenEndpoint | ForwardedAccess | undefined,
 ): Promise<boolean> {
   const { app, out, operation } = invocation;
-  const [file = '', ...args] = words;
+  const [file = '', ...args] = programArgs;
   const topology = await openTopology(app, id, operation);
   const limits = { maxProgramOutage: Number.POSITIVE_INFINITY, ...options, beganAt: Date.now() };
-  const holdMs = faultMsOf(options);
-  const work = { ...drillOperation(invocation, limits), isDisposable: true };
-  const command = commandLabel(words);
-  const variables = withSpring((front ?? access).variables, options);
+  const holdMs = faultDurationMsOf(options);
+  const drillContext = { ...drillOperationContext(invocation, limits), isDisposable: true };
+  const command = commandLabel(programArgs);
+  const variables = withSpringVariables((proxy ?? access).variables, options);
   const program: ProgramToDrill = {
     command,
     start: () => startInBackground(file, args, variables, options.outputFd),
     hint: async () =>
-      (await composeHint(process.argv.slice(2), words, variables, app.log)) ??
+      (await composeHint(process.argv.slice(2), programArgs, variables, app.log)) ??
       connectionHint(command, variables),
-    warn: (what) => out.warn(what),
-    front,
+    warn: (message) => out.warn(message),
+    proxy,
     builtWith: options.spring && SPRING_BOOT.title,
     url: options.request,
     requestOptions: {
@@ -64,16 +69,25 @@ export async function runWithDrill(
       'If your program is a web server, add --request with a URL that makes your program use Redis.',
     ),
   };
-  if (fault !== PLANNED_FAILOVER || !front || !('endpoint' in front)) {
-    const report = await drillProgram(app, topology, program, { fault, holdMs }, work, operation.step);
-    const more = report.run ? runExpectations(file, report.run, limits.maxProgramOutage) : [];
-    return giveVerdict(invocation, topology, report, limits, more);
+  if (fault !== PLANNED_FAILOVER || !proxy || !('endpoint' in proxy)) {
+    const report = await drillProgram(
+      app,
+      topology,
+      program,
+      { fault, holdMs },
+      drillContext,
+      operation.step,
+    );
+    const extraExpectations = report.run
+      ? programRunExpectations(file, report.run, limits.maxProgramOutage)
+      : [];
+    return reportDrillVerdict(invocation, topology, report, limits, extraExpectations);
   }
-  const report = await withWorkingProgram(app, topology, program, work, async (working) => {
-    await working.steady;
-    const through = { ...working.through, endpoint: front.endpoint };
-    return working.finish(await drillFailover(app, topology, through, holdMs, work));
+  const report = await withWorkingProgram(app, topology, program, drillContext, async (runningProgram) => {
+    await runningProgram.steady;
+    const route = { ...runningProgram.through, endpoint: proxy.endpoint };
+    return runningProgram.finish(await drillFailover(app, topology, route, holdMs, drillContext));
   });
-  const more = runExpectations(file, report.run, limits.maxProgramOutage);
-  return giveFailoverVerdict(invocation, topology.name, report, limits, more);
+  const more = programRunExpectations(file, report.run, limits.maxProgramOutage);
+  return reportFailoverVerdict(invocation, topology.name, report, limits, more);
 }

@@ -1,11 +1,11 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { exactDuration } from '../../core/model/format';
-import { MAX_FAULT_MS } from '../../drills/faults/fault-options';
-import { duration, whole } from '../core/options';
-import type { Limits } from './drill-expectations';
+import { formatExactDuration } from '../../core/model/format';
+import { MAX_HOLD_DURATION_MS } from '../../drills/faults/fault-options';
+import { parseDuration, parseWholeNumber } from '../core/options';
+import type { DrillLimits } from './drill-expectations';
 
 /** The options of every command that runs a drill. */
-export interface VerdictOptions extends Limits {
+export interface VerdictOptions extends DrillLimits {
   /** ms */
   readonly hold?: number;
   /** ms */
@@ -16,14 +16,15 @@ export interface VerdictOptions extends Limits {
   readonly compare?: true;
 }
 
-export interface TimedOptions extends VerdictOptions {
+export interface TimedVerdictOptions extends VerdictOptions {
   /** When the drill began, ms since 1970. */
   readonly beganAt: number;
 }
 
-export function faultDuration(given: string): number {
-  const ms = duration(given);
-  if (ms > MAX_FAULT_MS) throw new InvalidArgumentError(`Use ${exactDuration(MAX_FAULT_MS)} at most.`);
+export function parseFaultDuration(input: string): number {
+  const ms = parseDuration(input);
+  if (ms > MAX_HOLD_DURATION_MS)
+    throw new InvalidArgumentError(`Use ${formatExactDuration(MAX_HOLD_DURATION_MS)} at most.`);
   return ms;
 }
 
@@ -32,20 +33,24 @@ export const withVerdictOptions = (command: Command): Command =>
     .option(
       '--max-program-outage <duration>',
       'fail unless every program of yours is back within this time, and loses no write',
-      duration,
+      parseDuration,
     )
     .option(
       '--hold <duration>',
       'how long your programs get to move to the new master before the fault is undone; 20s, or --max-program-outage if that is longer',
-      faultDuration,
+      parseFaultDuration,
     )
     .option(
       '--slow-jobs <duration>',
       'the interval of your slowest job; the drill watches that long after the failover, so that the job is judged too',
-      faultDuration,
+      parseFaultDuration,
     )
-    .option('--max-outage <duration>', 'how long the drill’s test clients may have to wait', duration)
-    .option('--max-lost <n>', 'how many acknowledged writes of the test clients may be lost', whole)
+    .option('--max-outage <duration>', 'how long the drill’s test clients may have to wait', parseDuration)
+    .option(
+      '--max-lost <n>',
+      'how many acknowledged writes of the test clients may be lost',
+      parseWholeNumber,
+    )
     .option('--junit <file>', 'write the result as JUnit XML')
     .option('--markdown <file>', 'write the whole report as Markdown');
 

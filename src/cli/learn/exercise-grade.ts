@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { stringify } from 'csv-stringify/sync';
-import { MISUSED } from '../core/exit-codes';
-import { writeText } from '../core/files';
-import type { CommonOptions } from '../core/invocation';
-import { sampleCommand } from '../core/options';
-import { Output, say } from '../core/output';
+import { EXIT_USAGE_ERROR } from '../core/exit-codes';
+import { writeTextFile } from '../core/files';
+import type { GlobalCliOptions } from '../core/invocation';
+import { addCommandWithExample } from '../core/options';
+import { Output, renderForCli } from '../core/output';
 import { type GradedExercise, type GradedReport, gradeFolder } from './grade-folder';
 
 export function addGradeCommand(exercise: Command): void {
-  sampleCommand(
+  addCommandWithExample(
     exercise,
     'exercise grade reports --output grades.csv',
     'print a CSV row for each HTML report and exercise; needs no engine',
@@ -17,14 +17,16 @@ export function addGradeCommand(exercise: Command): void {
     .argument('<folder>', 'what the students handed in; subfolders are read too')
     .option('--output <file>', 'write the CSV to this file; in Windows PowerShell, > would garble it')
     .action(async (folder: string, _, command: Command) => {
-      const { json, output } = command.optsWithGlobals<CommonOptions & { output?: string }>();
+      const { json, output } = command.optsWithGlobals<GlobalCliOptions & { output?: string }>();
       const out = new Output({ json: json === true, verbose: false });
       try {
         const reports = gradeFolder(resolve(folder), output && resolve(output));
-        if (output) await writeText(output, gradesCsv(reports));
+        if (output) await writeTextFile(output, gradesCsv(reports));
         if (json)
           out.result(
-            { reports: reports.map((one) => ({ ...one, problem: one.problem && say(one.problem) })) },
+            {
+              reports: reports.map((one) => ({ ...one, problem: one.problem && renderForCli(one.problem) })),
+            },
             '',
           );
         else if (output) out.note(`Saved ${output}`);
@@ -32,13 +34,13 @@ export function addGradeCommand(exercise: Command): void {
         else process.stdout.write(gradesCsv(reports));
       } catch (error) {
         out.failure(error, undefined);
-        process.exitCode = MISUSED;
+        process.exitCode = EXIT_USAGE_ERROR;
       }
     });
 }
 
 /** Counts have columns of their own, because Excel takes 3/4 for a date. */
-const COLUMNS = [
+const CSV_COLUMNS = [
   'file',
   'name',
   'exercise',
@@ -53,58 +55,60 @@ const COLUMNS = [
   'problem',
 ] as const;
 
-type Row = Partial<Record<(typeof COLUMNS)[number], string | number>>;
+type CsvRow = Partial<Record<(typeof CSV_COLUMNS)[number], string | number>>;
 
 /** For Excel, which needs the byte order mark to read UTF-8. */
 export function gradesCsv(reports: readonly GradedReport[]): string {
-  const rows = reports.flatMap(({ file, name = '', exercises, problem }): Row[] =>
-    problem ? [{ file, problem: say(problem) }] : exercises.map((one) => ({ file, name, ...cellsOf(one) })),
+  const rows = reports.flatMap(({ file, name = '', exercises, problem }): CsvRow[] =>
+    problem
+      ? [{ file, problem: renderForCli(problem) }]
+      : exercises.map((one) => ({ file, name, ...cellsOf(one) })),
   );
   return stringify(rows, {
-    columns: COLUMNS,
+    columns: CSV_COLUMNS,
     header: true,
     bom: true,
     record_delimiter: 'windows',
     escape_formulas: true,
-    cast: { string: asText },
+    cast: { string: forceExcelText },
   });
 }
 
-const HELP: Readonly<Record<string, string>> = { solution: 'commands', doItForMe: 'do it for me' };
+const HELP_LABELS: Readonly<Record<string, string>> = { solution: 'commands', doItForMe: 'do it for me' };
 
-function cellsOf(one: GradedExercise): Row {
-  const { answers, sameOrigin } = one;
+function cellsOf(exercise: GradedExercise): CsvRow {
+  const { answers, sameOrigin } = exercise;
   const verdict = (isRight?: boolean): string =>
     isRight ? 'right' : isRight === false ? 'wrong' : 'not judged';
-  const more = one.sameOriginCount - sameOrigin.length;
+  const unlistedCount = exercise.sameOriginCount - sameOrigin.length;
   return {
-    exercise: one.exercise,
-    'steps done': one.done,
-    steps: one.steps,
+    exercise: exercise.exercise,
+    'steps done': exercise.done,
+    steps: exercise.steps,
     'right answers': answers.filter(({ isRight }) => isRight).length,
     questions: answers.filter(({ isRight }) => isRight !== undefined).length,
     choices: answers
       .map(({ step, choice, isRight }) => `step ${step}: ${choice} (${verdict(isRight)})`)
       .join(', '),
-    'help used': one.help
-      .map(({ step, help }) => `step ${step}: ${Object.hasOwn(HELP, help) ? HELP[help] : help}`)
+    'help used': exercise.help
+      .map(({ step, help }) => `step ${step}: ${Object.hasOwn(HELP_LABELS, help) ? HELP_LABELS[help] : help}`)
       .join(', '),
-    attempts: one.attempts,
-    'same origin as': sameOrigin.join(', ') + (more > 0 ? ` and ${more} more` : ''),
+    attempts: exercise.attempts,
+    'same origin as': sameOrigin.join(', ') + (unlistedCount > 0 ? ` and ${unlistedCount} more` : ''),
   };
 }
 
 /** The words that Excel accepts in a number, a date or a time. */
-const IN_VALUES =
+const EXCEL_VALUE_WORDS =
   /jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?|sep(t|tember)?|oct(ober)?|(nov|dec)(ember)?|[ap]m?|[et年月日时分秒上下午]/gi;
 
 /** The library guards only the start of a cell, and only against formulas. */
-function asText(cell: string): string {
-  const plain = cell
+function forceExcelText(cell: string): string {
+  const cleaned = cell
     .replace(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, ' ')
     .trim()
     // Where lists are separated by semicolons, Excel begins a cell after each.
     .replace(/;(?=[\s"]*[=+\-@])/g, ";'");
-  const isValue = /\p{Nd}/u.test(plain) && !/\p{L}/u.test(plain.replace(IN_VALUES, ''));
-  return isValue || /^(true|false|#.*)$/i.test(plain) ? `'${plain}` : plain;
+  const isValue = /\p{Nd}/u.test(cleaned) && !/\p{L}/u.test(cleaned.replace(EXCEL_VALUE_WORDS, ''));
+  return isValue || /^(true|false|#.*)$/i.test(cleaned) ? `'${cleaned}` : cleaned;
 }

@@ -1,5 +1,9 @@
 import type { Command } from 'commander';
-import { type ExercisePlan, nameNodes, wordsText } from '../../core/model/exercise-plan';
+import {
+  type ExercisePlan,
+  localizedStringToText,
+  mapRolesToNodeNames,
+} from '../../core/model/exercise-plan';
 import { Failure, onFailure } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
@@ -9,11 +13,11 @@ import { EXERCISE_FORMAT } from '../../learn/exercises/file/exercise-file';
 import { type TestedStep, testExercise } from '../../learn/exercises/test-exercise';
 import { nodeSpecs } from '../../topologies/create/plan-topology';
 import { withPortsForRun } from '../../topologies/create/wanted-ports';
-import { loadFile } from '../../topologies/topology-file/load-topology-file';
+import { loadJsonFile } from '../../topologies/topology-file/load-topology-file';
 import { failureLines } from '../core/advice';
-import { type Invocation, perform } from '../core/invocation';
-import { sampleCommand } from '../core/options';
-import { SIGNS, say } from '../core/output';
+import { type CliInvocation, runCliCommand } from '../core/invocation';
+import { addCommandWithExample } from '../core/options';
+import { renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { randomName } from '../topologies/arguments/spec-options';
 
 interface ExerciseFile {
@@ -29,7 +33,7 @@ interface StepResult {
   readonly tookMs: number | undefined;
 }
 
-interface ExerciseResult {
+interface ExerciseTestResult {
   readonly file: string;
   readonly title: string;
   readonly image: string;
@@ -40,7 +44,7 @@ interface ExerciseResult {
 }
 
 export function addTestCommand(exercise: Command): void {
-  sampleCommand(
+  addCommandWithExample(
     exercise,
     'exercise test quorum.redis-exercise.json',
     'prove on real servers that each step begins unsolved, and that its actions and solution solve it',
@@ -48,25 +52,31 @@ export function addTestCommand(exercise: Command): void {
     .argument('<file...>', 'a *.redis-exercise.json; each gets a topology, which is removed afterwards')
     .option('--image <image>', 'use this image, whatever the files say')
     .action((files: string[], { image }: { image?: string }, command: Command) =>
-      perform(command, undefined, (invocation) => testFiles(invocation, files, image), { discovery: false }),
+      runCliCommand(command, undefined, (invocation) => testFiles(invocation, files, image), {
+        discovery: false,
+      }),
     );
 }
 
-async function testFiles(invocation: Invocation, files: readonly string[], image?: string): Promise<boolean> {
+async function testFiles(
+  invocation: CliInvocation,
+  files: readonly string[],
+  image?: string,
+): Promise<boolean> {
   const { app, out, options } = invocation;
-  const read: ExerciseFile[] = [];
+  const exerciseFiles: ExerciseFile[] = [];
   for (const file of files) {
-    const written = await loadFile(EXERCISE_FORMAT, file);
-    const plan = image === undefined ? written : { ...written, topology: { ...written.topology, image } };
-    read.push({ file, plan, spec: exerciseSpec(plan, randomName('exercise'), DEFAULT_IMAGE) });
+    const filePlan = await loadJsonFile(EXERCISE_FORMAT, file);
+    const plan = image === undefined ? filePlan : { ...filePlan, topology: { ...filePlan.topology, image } };
+    exerciseFiles.push({ file, plan, spec: exerciseSpec(plan, randomName('exercise'), DEFAULT_IMAGE) });
   }
   // Without an engine, no exercise is to blame.
   await app.monitor.connect();
-  const exercises: ExerciseResult[] = [];
-  for (const one of read) {
-    const result = await testFile(invocation, one);
+  const exercises: ExerciseTestResult[] = [];
+  for (const exerciseFile of exerciseFiles) {
+    const result = await testFile(invocation, exerciseFile);
     exercises.push(result);
-    if (!options.json) out.partialResult(result, resultLines(result));
+    if (!options.json) out.partialResult(result, exerciseTestLines(result));
   }
   const passed = exercises.every((one) => one.passed);
   out.result({ passed, exercises }, '');
@@ -74,33 +84,38 @@ async function testFiles(invocation: Invocation, files: readonly string[], image
 }
 
 /** Another process may take a port between its choice and the start of its node. */
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
-async function testFile(invocation: Invocation, read: ExerciseFile, attempt = 1): Promise<ExerciseResult> {
+async function testFile(
+  invocation: CliInvocation,
+  exerciseFile: ExerciseFile,
+  attempt = 1,
+): Promise<ExerciseTestResult> {
   const { app, out, operation } = invocation;
-  const spec = await withPortsForRun(app, read.spec, {}, []);
-  const tested = await out
-    .showSlowSteps(() => testExercise(app, read.plan, spec, operation))
+  const spec = await withPortsForRun(app, exerciseFile.spec, {}, []);
+  const testedSteps = await out
+    .showSlowSteps(() => testExercise(app, exerciseFile.plan, spec, operation))
     .catch(onFailure((failure) => failure));
-  const isPortTaken = tested instanceof Failure && tested.remedies.includes('choosePorts');
-  if (isPortTaken && attempt < ATTEMPTS) return testFile(invocation, read, attempt + 1);
-  return resultOf({ ...read, spec }, tested);
+  const isPortTaken = testedSteps instanceof Failure && testedSteps.remedies.includes('choosePorts');
+  if (isPortTaken && attempt < MAX_ATTEMPTS) return testFile(invocation, exerciseFile, attempt + 1);
+  return exerciseTestResultOf({ ...exerciseFile, spec }, testedSteps);
 }
 
-export function resultOf(
+export function exerciseTestResultOf(
   { file, plan, spec }: ExerciseFile,
-  tested: readonly TestedStep[] | Failure,
-): ExerciseResult {
-  const names = nameNodes(spec.shape, nodeSpecs(spec));
+  testedSteps: readonly TestedStep[] | Failure,
+): ExerciseTestResult {
+  const names = mapRolesToNodeNames(spec.shape, nodeSpecs(spec));
   // The author knows the nodes by the names in the file.
-  const inFile = new Map(Object.entries(names).map(([written, name]) => [name, written]));
-  const renamed = (words: string): string => words.replace(/[\w-]+/g, (word) => inFile.get(word) ?? word);
+  const fileNameByNode = new Map(Object.entries(names).map(([nameInFile, name]) => [name, nameInFile]));
+  const withNamesFromFile = (message: string): string =>
+    message.replace(/[\w-]+/g, (word) => fileNameByNode.get(word) ?? word);
   const steps = plan.steps.map(({ title }, index): StepResult => {
-    const step = tested instanceof Failure ? undefined : tested[index];
+    const step = testedSteps instanceof Failure ? undefined : testedSteps[index];
     const outcome = step?.problem ? 'failed' : step ? 'passed' : 'skipped';
-    const problem = step?.problem && renamed(say(step.problem));
+    const problem = step?.problem && withNamesFromFile(renderForCli(step.problem));
     return {
-      title: renamed(say(wordsText(title, names))),
+      title: withNamesFromFile(renderForCli(localizedStringToText(title, names))),
       outcome,
       problem,
       tookMs: step && Math.round(step.ms),
@@ -108,18 +123,28 @@ export function resultOf(
   });
   return {
     file,
-    title: say(wordsText(plan.title, names)),
+    title: renderForCli(localizedStringToText(plan.title, names)),
     image: spec.image,
     passed: steps.every(({ outcome }) => outcome === 'passed'),
-    problem: tested instanceof Failure ? renamed(failureLines(tested, spec.name).join(' ')) : undefined,
+    problem:
+      testedSteps instanceof Failure
+        ? withNamesFromFile(failureLines(testedSteps, spec.name).join(' '))
+        : undefined,
     steps,
   };
 }
 
-const STEP_SIGNS = { passed: SIGNS.ok, failed: SIGNS.error, skipped: SIGNS.off };
+const STEP_SIGNS = { passed: STATUS_SYMBOLS.ok, failed: STATUS_SYMBOLS.error, skipped: STATUS_SYMBOLS.off };
 
-export const resultLines = ({ file, title, image, passed, problem, steps }: ExerciseResult): string[] => [
-  `${passed ? SIGNS.ok : SIGNS.error} ${title} (${file}, ${image})${problem ? `: ${problem}` : ''}`,
+export const exerciseTestLines = ({
+  file,
+  title,
+  image,
+  passed,
+  problem,
+  steps,
+}: ExerciseTestResult): string[] => [
+  `${passed ? STATUS_SYMBOLS.ok : STATUS_SYMBOLS.error} ${title} (${file}, ${image})${problem ? `: ${problem}` : ''}`,
   ...steps.map(({ title, outcome, problem, tookMs }, index) => {
     const detail = problem ?? (tookMs === undefined ? 'not reached' : formatDuration(tookMs));
     return `  ${STEP_SIGNS[outcome]} ${index + 1}. ${title}: ${detail}`;

@@ -4,19 +4,19 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { isServerCommand } from '../../core/redis/open-client';
 import { selectNode } from '../../core/select-node';
-import { type CliCall, keepingOnWrite } from '../../learn/redis-cli/on-leftover';
+import { type RedisCliRun, runKeepingTopologyOnWrite } from '../../learn/redis-cli/on-leftover';
 import { cliLoginOf, runRedisCli } from '../../learn/redis-cli/redis-cli';
 import { CliSession } from '../../learn/redis-cli/session';
 import { hasTopology } from '../../topologies/find-topologies';
-import { partsOf } from '../core/arguments/typed-line';
-import { FAILED } from '../core/exit-codes';
-import { type Invocation, perform } from '../core/invocation';
-import { orNode, readingCommand } from '../core/options';
-import { workOnNodes } from '../topologies/arguments/node-arguments';
+import { parseCommandLineParts } from '../core/arguments/typed-line';
+import { EXIT_FAILED } from '../core/exit-codes';
+import { type CliInvocation, runCliCommand } from '../core/invocation';
+import { addReadingCommand, allowNodeAsFirstArgument } from '../core/options';
+import { runOnNodes } from '../topologies/arguments/node-arguments';
 
 export function addCommands(program: Command): void {
-  orNode(
-    readingCommand(
+  allowNodeAsFirstArgument(
+    addReadingCommand(
       program,
       'cli shop --node replica INFO replication',
       'run redis-cli in a node’s container, logged in',
@@ -26,13 +26,13 @@ export function addCommands(program: Command): void {
     .option('--node <node>', 'its name, or master, replica or sentinel (default: the first master)')
     .allowUnknownOption()
     .action((name: string | undefined, args: string[], { node }: { node?: string }, command: Command) =>
-      perform(command, name, async (invocation) => {
-        const isCommand = name !== undefined && (await beginsCommand(invocation, name));
+      runCliCommand(command, name, async (invocation) => {
+        const isCommand = name !== undefined && (await isRedisCliOperand(invocation, name));
         const operands = { name: isCommand ? undefined : name, nodes: [node ?? []].flat() };
-        return workOnNodes(invocation, operands, (_, topology, [wanted]) => {
-          if (isCommand) invocation.adviseOn(topology.name);
-          const given = isCommand ? [name, ...args] : args;
-          return redisCli(invocation, topology, selectNode(topology, wanted), given);
+        return runOnNodes(invocation, operands, (_, topology, [nodeArg]) => {
+          if (isCommand) invocation.setAdviceTopology(topology.name);
+          const cliArgs = isCommand ? [name, ...args] : args;
+          return runCliOnNode(invocation, topology, selectNode(topology, nodeArg), cliArgs);
         });
       }),
     );
@@ -42,52 +42,55 @@ export function addCommands(program: Command): void {
  * Whether the first operand is meant for redis-cli, as in `cli --node NAME ROLE`. A mistyped topology must fail
  * instead: redis-cli would send it to the server, and exit with 0.
  */
-async function beginsCommand({ app, command }: Invocation, word: string): Promise<boolean> {
-  const first = partsOf(command).find(({ flag, option }) => flag === '--node' || !option);
-  if (first?.flag !== '--node' || (await hasTopology(app, word))) return false;
+async function isRedisCliOperand({ app, command }: CliInvocation, word: string): Promise<boolean> {
+  const firstPart = parseCommandLineParts(command).find(({ flag, option }) => flag === '--node' || !option);
+  if (firstPart?.flag !== '--node' || (await hasTopology(app, word))) return false;
   // The commands of modules are in no list.
   return /^-|^[A-Z]+\.[A-Z_]+$/.test(word) || isServerCommand(word);
 }
 
 /** @returns the exit code of redis-cli */
-async function redisCli(
-  invocation: Invocation,
+async function runCliOnNode(
+  invocation: CliInvocation,
   topology: TopologySnapshot,
   node: NodeSnapshot,
-  given: readonly string[],
+  cliArgs: readonly string[],
 ): Promise<number> {
   const { app, out, operation, options } = invocation;
   const { stdin, stdout, stderr } = process;
   if (node.container?.state !== 'running')
     throw new Failure(text('{0} is not running', node.name), { why: node.container?.state });
-  const args = options.json ? ['--json', ...given] : given;
+  const args = options.json ? ['--json', ...cliArgs] : cliArgs;
   const isTerminal = stdin.isTTY && stdout.isTTY;
   // A plain command must not consume the input of the shell loop that it runs in.
-  const mayRead = !isTerminal && (given[0]?.startsWith('-') ?? true);
+  const mayRead = !isTerminal && (cliArgs[0]?.startsWith('-') ?? true);
   const call = { topology, node, args, input: mayRead ? stdin : undefined };
-  return keepingOnWrite(app, call, operation, (input) => {
-    out.allowSilence();
-    out.clear();
-    if (isTerminal) return onTerminal(invocation, call);
+  return runKeepingTopologyOnWrite(app, call, operation, (input) => {
+    out.stopHeartbeat();
+    out.clearProgress();
+    if (isTerminal) return runInteractiveCli(invocation, call);
     const streams = { stdin: input, stdout, stderr, signal: AbortSignal.any([operation.signal, out.closed]) };
     return runRedisCli(app.monitor, topology, node, stdout.isTTY ? ['--no-raw', ...args] : args, streams);
   });
 }
 
-async function onTerminal({ app: { monitor, log }, operation }: Invocation, call: CliCall): Promise<number> {
+async function runInteractiveCli(
+  { app: { monitor, log }, operation }: CliInvocation,
+  call: RedisCliRun,
+): Promise<number> {
   const { stdin, stdout } = process;
   const engine = await monitor.connect();
-  const entrance = await cliLoginOf(monitor, call.topology, call.node);
+  const cliLogin = await cliLoginOf(monitor, call.topology, call.node);
   const { promise: ended, resolve: onEnd } = Promise.withResolvers<number | undefined>();
   const onData = (data: string) => stdout.write(data);
-  const session = new CliSession({ ...call, engine, log, entrance, onData, onEnd });
+  const session = new CliSession({ ...call, engine, log, cliLogin, onData, onEnd });
   const size = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
   stdin.setRawMode(true);
   try {
     await session.open(size());
     stdout.on('resize', () => session.setDimensions(size()));
     stdin.setEncoding('utf8').on('data', (data: string) => session.handleInput(data));
-    return (await unlessCancelled(ended, operation.signal)) ?? FAILED;
+    return (await unlessCancelled(ended, operation.signal)) ?? EXIT_FAILED;
   } finally {
     stdin.setRawMode(false).pause();
     await session.close();

@@ -1,16 +1,22 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { CANCEL, deepClone, type KeeperMessage, type PlainError, type Reply } from './messages';
+import {
+  CANCEL_CREATION,
+  deepClone,
+  type KeeperMessage,
+  type KeeperReply,
+  type PlainError,
+} from './messages';
 
 /** The process that runs a topology (keeper.ts). It keeps this one alive only while a call is waiting for it. */
 export class KeeperProcess {
   readonly #child: ChildProcess;
-  readonly #waiting = new Map<number, (reply: Reply) => void>();
+  readonly #pendingCalls = new Map<number, (reply: KeeperReply) => void>();
   readonly #closed: Promise<void>;
-  #calls = 0;
-  #holds = 0;
-  #lost: PlainError | undefined;
+  #nextCallId = 0;
+  #refCount = 0;
+  #exitError: PlainError | undefined;
 
   constructor(onStep: ((step: string) => void) | undefined) {
     this.#child = fork(join(__dirname, 'keeper.js'), {
@@ -26,46 +32,46 @@ export class KeeperProcess {
         NODE_OPTIONS: process.env.NODE_OPTIONS?.replace(/--inspect\S*/g, ''),
       },
     });
-    this.#child.stderr?.setEncoding('utf8').on('data', (said: string) => process.stderr.write(said));
+    this.#child.stderr?.setEncoding('utf8').on('data', (output: string) => process.stderr.write(output));
     this.#child.on('message', (message: KeeperMessage) =>
-      'step' in message ? onStep?.(message.step) : this.#waiting.get(message.id)?.(message),
+      'step' in message ? onStep?.(message.step) : this.#pendingCalls.get(message.id)?.(message),
     );
     this.#closed = new Promise<string>((resolve) => {
       this.#child.on('error', ({ message }) => resolve(message));
       this.#child.on('close', (code, signal) => resolve(signal ?? `exit code ${code}`));
-    }).then((why) => {
+    }).then((reason) => {
       const error = {
         name: 'Error',
-        message: `The process that runs the topology has ended (${why}). The next run removes what it left behind.`,
+        message: `The process that runs the topology has ended (${reason}). The next run removes what it left behind.`,
       };
-      this.#lost = error;
-      for (const [id, answer] of this.#waiting) answer({ id, error });
+      this.#exitError = error;
+      for (const [id, resolveCall] of this.#pendingCalls) resolveCall({ id, error });
     });
   }
 
   async call<T>(method: string, ...args: readonly unknown[]): Promise<T> {
     // Made now, so that its stack leads to the test.
-    const failure = new Error();
-    const id = this.#calls++;
-    const reply = await this.#holding(
-      new Promise<Reply>((resolve) => {
-        if (this.#lost) return resolve({ id, error: this.#lost });
+    const callSiteError = new Error();
+    const id = this.#nextCallId++;
+    const reply = await this.#keepAliveDuring(
+      new Promise<KeeperReply>((resolve) => {
+        if (this.#exitError) return resolve({ id, error: this.#exitError });
         this.#send({ id, method, args: deepClone(args) });
-        this.#waiting.set(id, resolve);
+        this.#pendingCalls.set(id, resolve);
       }),
     );
-    this.#waiting.delete(id);
+    this.#pendingCalls.delete(id);
     if ('result' in reply) return deepClone(reply.result) as T;
-    throw restored(failure, reply.error);
+    throw restoreError(callSiteError, reply.error);
   }
 
   cancelCreation(): void {
-    this.#send(CANCEL);
+    this.#send(CANCEL_CREATION);
   }
 
   /** Waits for its end, which follows a removal or a failed creation. */
   closed(): Promise<void> {
-    return this.#holding(this.#closed);
+    return this.#keepAliveDuring(this.#closed);
   }
 
   #send(message: object | string): void {
@@ -73,20 +79,20 @@ export class KeeperProcess {
     this.#child.send(message, () => {});
   }
 
-  async #holding<T>(work: Promise<T>): Promise<T> {
+  async #keepAliveDuring<T>(work: Promise<T>): Promise<T> {
     const handles = [this.#child, this.#child.channel, this.#child.stderr as Socket | null];
-    if (this.#holds++ === 0) for (const handle of handles) handle?.ref();
+    if (this.#refCount++ === 0) for (const handle of handles) handle?.ref();
     try {
       return await work;
     } finally {
-      if (--this.#holds === 0) for (const handle of handles) handle?.unref();
+      if (--this.#refCount === 0) for (const handle of handles) handle?.unref();
     }
   }
 }
 
-function restored(error: Error, { name, message, stack, cause }: PlainError): Error {
-  const callers = error.stack?.replace(/^.*/, '') ?? '';
-  Object.assign(error, { name, message, stack: (stack ?? `${name}: ${message}`) + callers });
+function restoreError(error: Error, { name, message, stack, cause }: PlainError): Error {
+  const callerStack = error.stack?.replace(/^.*/, '') ?? '';
+  Object.assign(error, { name, message, stack: (stack ?? `${name}: ${message}`) + callerStack });
   if (cause) error.cause = Object.assign(new Error(), deepClone(cause));
   return error;
 }

@@ -1,30 +1,36 @@
 import { Failure } from '../../core/model/failure';
 import type { ClusterRecording, TestTopology } from '../library-types';
-import { CANCEL, type Call, deepClone, type KeeperMessage, type PlainError } from './messages';
-import { startTopology } from './start-topology';
+import { CANCEL_CREATION, deepClone, type KeeperCall, type KeeperMessage, type PlainError } from './messages';
+import { startTopologyInProcess } from './start-topology';
 
 type Method = (...args: readonly unknown[]) => Promise<unknown>;
 
 /** Runs one topology for the parent process, and removes it when that process asks for it or ends in any way. */
-export function keep(): void {
-  const creation = new AbortController();
+export function runKeeper(): void {
+  const creationController = new AbortController();
   const recordings: ClusterRecording[] = [];
-  let started: Promise<TestTopology> | undefined;
+  let topologyPromise: Promise<TestTopology> | undefined;
 
-  const perform = async ({ method, args }: Call): Promise<unknown> => {
-    if (!started) {
+  const executeCall = async ({ method, args }: KeeperCall): Promise<unknown> => {
+    if (!topologyPromise) {
       const onStep = (step: string): void => void send({ step });
-      started = startTopology({ ...(args[0] as object), signal: creation.signal, onStep });
-      return Object.fromEntries(Object.entries(await started).filter(([, one]) => typeof one !== 'function'));
+      topologyPromise = startTopologyInProcess({
+        ...(args[0] as object),
+        signal: creationController.signal,
+        onStep,
+      });
+      return Object.fromEntries(
+        Object.entries(await topologyPromise).filter(([, one]) => typeof one !== 'function'),
+      );
     }
     if (method === 'stopRecording') return recordings[Number(args[0])]?.stop();
-    const result = await ((await started)[method as keyof TestTopology] as Method)(...args);
+    const result = await ((await topologyPromise)[method as keyof TestTopology] as Method)(...args);
     return method === 'checkCluster' ? recordings.push(result as ClusterRecording) - 1 : result;
   };
 
-  const answer = async (call: Call): Promise<void> => {
+  const onCall = async (call: KeeperCall): Promise<void> => {
     const { id, method } = call;
-    const reply = await perform(call).then(
+    const reply = await executeCall(call).then(
       (result) => ({ id, result: deepClone(result) }),
       (error: unknown) => ({ id, error: plainError(error) }),
     );
@@ -34,20 +40,20 @@ export function keep(): void {
     if (method === 'remove' || (method === 'create' && 'error' in reply)) process.exit();
   };
 
-  const end = async (): Promise<void> => {
-    creation.abort();
+  const shutDown = async (): Promise<void> => {
+    creationController.abort();
     // Nobody is left to hear of a failure. What it leaves behind, the next run removes.
-    await Promise.allSettled([started?.then((topology) => topology.remove())]);
+    await Promise.allSettled([topologyPromise?.then((topology) => topology.remove())]);
     process.exit();
   };
 
-  process.on('message', (message: Call | typeof CANCEL) =>
-    message === CANCEL ? creation.abort() : answer(message),
+  process.on('message', (message: KeeperCall | typeof CANCEL_CREATION) =>
+    message === CANCEL_CREATION ? creationController.abort() : onCall(message),
   );
-  for (const event of ['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP']) process.on(event, end);
+  for (const event of ['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP']) process.on(event, shutDown);
   process.on('uncaughtException', (error) => {
     process.stderr.write(`${error.stack}\n`);
-    void end();
+    void shutDown();
   });
   // The pipe breaks when the parent ends.
   process.stderr.on('error', () => {});

@@ -1,6 +1,6 @@
 /** What a test's process and the keeper of its topology send each other. */
 
-export interface Call {
+export interface KeeperCall {
   readonly id: number;
   /** A method of the topology, or one of the others in keeper.ts. */
   readonly method: string;
@@ -8,7 +8,7 @@ export interface Call {
 }
 
 /** Cancels the creation. */
-export const CANCEL = 'cancel';
+export const CANCEL_CREATION = 'cancel';
 
 export interface PlainError {
   readonly name: string;
@@ -18,10 +18,10 @@ export interface PlainError {
   readonly cause?: PlainError | undefined;
 }
 
-export type Reply =
+export type KeeperReply =
   { readonly id: number; readonly result: unknown } | { readonly id: number; readonly error: PlainError };
 
-export type KeeperMessage = Reply | { readonly step: string };
+export type KeeperMessage = KeeperReply | { readonly step: string };
 
 /** No option and no result is nested this deep. */
 const MAX_DEPTH = 32;

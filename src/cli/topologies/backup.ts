@@ -8,7 +8,7 @@ import { text } from '../../core/model/text';
 import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
 import { suggestedBackupName, totalBytes, totalKeys } from '../../topologies/backup/backup-layout';
 import { exportBackup } from '../../topologies/backup/export-backup';
-import { isOneShard } from '../../topologies/backup/one-shard';
+import { isOneShardBackup } from '../../topologies/backup/one-shard';
 import type { KeySelection } from '../../topologies/backup/partial-restore/choose-keys';
 import { proposeKeyRestore } from '../../topologies/backup/partial-restore/propose-key-restore';
 import {
@@ -18,12 +18,19 @@ import {
   selectBackup,
 } from '../../topologies/backup/propose-restore';
 import type { Proposal } from '../../topologies/proposal';
-import { nextCommand } from '../core/advice';
-import { performOn, topologyFor } from '../core/find-topology';
-import { type Invocation, isAgreed, perform, READS } from '../core/invocation';
-import { ACCEPT_LOSS, changingCommand, example, sampleCommand, topologyCommand, YES } from '../core/options';
-import { say, table } from '../core/output';
-import { checked, showPlans } from '../core/plans';
+import { nextCommandLines } from '../core/advice';
+import { openTopologyForCommand, runCliCommandOnTopology } from '../core/find-topology';
+import { type CliInvocation, isConfirmedByYes, READ_ONLY_TRAITS, runCliCommand } from '../core/invocation';
+import {
+  ACCEPT_LOSS_OPTION,
+  addChangingCommand,
+  addCommandWithExample,
+  addTopologyCommand,
+  exampleHelpText,
+  YES_OPTION,
+} from '../core/options';
+import { formatTable, renderForCli } from '../core/output';
+import { showPlans, withForeseenLoss } from '../core/plans';
 
 interface RestoreFlags {
   readonly create?: true;
@@ -32,19 +39,23 @@ interface RestoreFlags {
 }
 
 export function addCommands(program: Command): void {
-  topologyCommand(program, 'backup shop before-upgrade', 'back up the data of a topology on its engine')
+  addTopologyCommand(program, 'backup shop before-upgrade', 'back up the data of a topology on its engine')
     .argument('[name]', 'of the backup; by default named after the topology')
-    .action((wanted: string, name: string | undefined, _, command: Command) =>
-      performOn(command, wanted, (invocation, topology) => backUp(invocation, topology, name)),
+    .action((topologyName: string, name: string | undefined, _, command: Command) =>
+      runCliCommandOnTopology(command, topologyName, (invocation, topology) =>
+        backUp(invocation, topology, name),
+      ),
     );
 
   program
     .command('backups')
     .description('list all backups on the engine')
-    .addHelpText('after', example('backups --json'))
-    .action((_, command: Command) => perform(command, undefined, list, { ...READS, discovery: false }));
+    .addHelpText('after', exampleHelpText('backups --json'))
+    .action((_, command: Command) =>
+      runCliCommand(command, undefined, printBackups, { ...READ_ONLY_TRAITS, discovery: false }),
+    );
 
-  changingCommand(
+  addChangingCommand(
     program,
     'restore shop before-upgrade --yes',
     'replace the data of a topology with a backup, or bring back some of its keys',
@@ -65,46 +76,46 @@ export function addCommands(program: Command): void {
           yes: true,
         }),
     )
-    .option(...YES)
-    .option(...ACCEPT_LOSS)
-    .action((name: string, wanted: string, { create, missing, match }: RestoreFlags, command: Command) =>
-      perform(command, name, async (invocation) => {
+    .option(...YES_OPTION)
+    .option(...ACCEPT_LOSS_OPTION)
+    .action((name: string, backupName: string, { create, missing, match }: RestoreFlags, command: Command) =>
+      runCliCommand(command, name, async (invocation) => {
         const { app, login } = invocation;
         if (create && login)
           throw new Failure(text('--create generates the password, so you cannot specify one'), {
             next: text('To choose the password yourself, create the topology with “up”, then use “restore”.'),
           });
-        const backup = selectBackup((await backupsOf(invocation)).saved, wanted);
+        const backup = selectBackup((await readBackups(invocation)).saved, backupName);
         if (missing || match !== undefined)
-          return restoreKeys(invocation, await topologyFor(invocation, name), backup, {
+          return restoreKeys(invocation, await openTopologyForCommand(invocation, name), backup, {
             missing,
             pattern: match,
           });
         const proposal = create
           ? await proposeRestoreAsNew(app, name, backup)
-          : await proposeRestore(app, await topologyFor(invocation, name), backup);
+          : await proposeRestore(app, await openTopologyForCommand(invocation, name), backup);
         // A backup has no password in it.
         const hasNewPassword = create && backup.spec?.auth !== 'none';
-        const next = hasNewPassword ? nextCommand('It has a new password. To get it', 'env', name) : [];
+        const next = hasNewPassword ? nextCommandLines('It has a new password. To get it', 'env', name) : [];
         return replaceData(invocation, proposal, { restored: backup.name }, next);
       }),
     );
 
-  changingCommand(
+  addChangingCommand(
     program,
     'import shop dump.rdb --yes',
     'replace the data of a topology with that of RDB or append-only files',
   )
     .argument('<path...>', 'RDB or append-only files, also as .gz, or folders with them')
-    .option(...YES)
-    .option(...ACCEPT_LOSS)
+    .option(...YES_OPTION)
+    .option(...ACCEPT_LOSS_OPTION)
     .action((name: string, paths: string[], _, command: Command) =>
-      performOn(command, name, async (invocation, topology) =>
+      runCliCommandOnTopology(command, name, async (invocation, topology) =>
         replaceData(invocation, await proposeImport(invocation.app, topology, paths), { imported: paths }),
       ),
     );
 
-  sampleCommand(
+  addCommandWithExample(
     program,
     'export-backup before-upgrade dumps',
     'write a backup as RDB files, one for each master',
@@ -112,25 +123,29 @@ export function addCommands(program: Command): void {
     .argument('<backup>', 'its name or id')
     .argument('<folder>', 'created if necessary; no file is overwritten')
     .action((name: string, folder: string, _, command: Command) =>
-      perform(command, undefined, (invocation) => writeFiles(invocation, name, folder), { discovery: false }),
+      runCliCommand(command, undefined, (invocation) => exportBackupFiles(invocation, name, folder), {
+        discovery: false,
+      }),
     );
 
-  sampleCommand(program, 'remove-backup before-upgrade', 'delete backups')
+  addCommandWithExample(program, 'remove-backup before-upgrade', 'delete backups')
     .argument('<backup...>', 'names or ids')
     .action((names: string[], _, command: Command) =>
-      perform(command, undefined, (invocation) => remove(invocation, names), { discovery: false }),
+      runCliCommand(command, undefined, (invocation) => removeBackups(invocation, names), {
+        discovery: false,
+      }),
     );
 }
 
-const backupsOf = async ({ app, operation }: Invocation): Promise<BackupList> =>
+const readBackups = async ({ app, operation }: CliInvocation): Promise<BackupList> =>
   listBackups(await app.monitor.connect(), operation.signal);
 
-const plainBackup = (backup: Backup) => ({
+const backupToJson = (backup: Backup) => ({
   id: backup.id,
   name: backup.name,
   topology: backup.topology.name,
   shape: backup.shape,
-  oneShard: isOneShard(backup),
+  oneShard: isOneShardBackup(backup),
   server: backup.server,
   createdAt: new Date(backup.at).toISOString(),
   keys: totalKeys(backup),
@@ -138,24 +153,28 @@ const plainBackup = (backup: Backup) => ({
 });
 
 async function backUp(
-  invocation: Invocation,
+  invocation: CliInvocation,
   topology: TopologySnapshot,
-  wanted: string | undefined,
+  requestedName: string | undefined,
 ): Promise<void> {
   const { app, out, operation } = invocation;
-  const name = wanted?.trim() ?? suggestedBackupName(topology.name, (await backupsOf(invocation)).saved);
-  const summary = say(await backUpTopology(app, topology, name, operation));
-  out.result({ ...plainBackup(selectBackup((await backupsOf(invocation)).saved, name)), summary }, summary);
+  const name =
+    requestedName?.trim() ?? suggestedBackupName(topology.name, (await readBackups(invocation)).saved);
+  const summary = renderForCli(await backUpTopology(app, topology, name, operation));
+  out.result(
+    { ...backupToJson(selectBackup((await readBackups(invocation)).saved, name)), summary },
+    summary,
+  );
 }
 
-async function list(invocation: Invocation): Promise<void> {
+async function printBackups(invocation: CliInvocation): Promise<void> {
   const { out } = invocation;
-  const { saved, unfinished } = await backupsOf(invocation);
+  const { saved, unfinished } = await readBackups(invocation);
   for (const { id, name } of unfinished) {
     out.warn(text('The backup "{0}" is still being saved, or was interrupted.', name));
     out.note(`If it was interrupted, delete it with: redis-topology-lab remove-backup ${id}`);
   }
-  const backups = saved.map(plainBackup);
+  const backups = saved.map(backupToJson);
   const rows = backups.map(({ name, topology, oneShard, createdAt, keys, bytes }) => [
     name,
     oneShard ? `${topology} (one shard)` : topology,
@@ -167,41 +186,41 @@ async function list(invocation: Invocation): Promise<void> {
     backups,
     rows.length === 0
       ? 'There are no backups.'
-      : table(['Name', 'Topology', 'Created', 'Keys', 'Size'], rows),
+      : formatTable(['Name', 'Topology', 'Created', 'Keys', 'Size'], rows),
   );
 }
 
 /**
- * @param next the lines that follow the summary
+ * @param nextCommandLines the lines that follow the summary
  * @returns false without --yes, so that a script that forgot it does not go on with the old data
  */
 async function replaceData(
-  invocation: Invocation,
+  invocation: CliInvocation,
   proposal: Proposal<RestoreResult>,
   result: object,
-  next: readonly string[] = [],
+  nextCommandLines: readonly string[] = [],
 ): Promise<boolean> {
   const { out, operation, options } = invocation;
-  if (!isAgreed(invocation)) {
-    showPlans(invocation, await checked(invocation, proposal));
+  if (!isConfirmedByYes(invocation)) {
+    showPlans(invocation, await withForeseenLoss(invocation, proposal));
     return options.dryRun === true;
   }
   const { what, safetyBackup } = await proposal.run(operation);
-  const summary = say(what);
-  out.result({ ...result, safetyBackup, summary }, [summary, ...next]);
+  const summary = renderForCli(what);
+  out.result({ ...result, safetyBackup, summary }, [summary, ...nextCommandLines]);
   return true;
 }
 
 /** @returns false without --yes, like {@link replaceData} */
 async function restoreKeys(
-  invocation: Invocation,
+  invocation: CliInvocation,
   topology: TopologySnapshot,
   backup: Backup,
   selection: KeySelection,
 ): Promise<boolean> {
   const { app, out, operation, options } = invocation;
   const proposal = await proposeKeyRestore(app, topology, backup, selection);
-  if (!isAgreed(invocation)) {
+  if (!isConfirmedByYes(invocation)) {
     const { losses, ...plan } = await out.showSlowSteps(() => proposal.preview(operation));
     const isRefused = losses.length > 0 && !options.acceptLoss;
     const refusal = isRefused ? [text('This is refused without --accept-loss.')] : [];
@@ -211,7 +230,7 @@ async function restoreKeys(
   const { added, replaced, skipped, changedSince, expired, safetyBackup, what } = await out.showSlowSteps(
     () => proposal.run(operation),
   );
-  const summary = say(what);
+  const summary = renderForCli(what);
   out.result(
     { restored: backup.name, added, replaced, skipped, changedSince, expired, safetyBackup, summary },
     summary,
@@ -219,19 +238,19 @@ async function restoreKeys(
   return true;
 }
 
-async function writeFiles(invocation: Invocation, name: string, folder: string): Promise<void> {
+async function exportBackupFiles(invocation: CliInvocation, name: string, folder: string): Promise<void> {
   const { app, out, operation } = invocation;
-  const backup = selectBackup((await backupsOf(invocation)).saved, name);
+  const backup = selectBackup((await readBackups(invocation)).saved, name);
   const { files, what } = await exportBackup(app.monitor, backup, folder, operation);
-  out.result({ files }, say(what));
+  out.result({ files }, renderForCli(what));
 }
 
-async function remove(invocation: Invocation, names: readonly string[]): Promise<void> {
+async function removeBackups(invocation: CliInvocation, names: readonly string[]): Promise<void> {
   const { app, out, operation } = invocation;
-  const { saved, unfinished } = await backupsOf(invocation);
-  const chosen = [...new Set(names.map((name) => selectBackup([...saved, ...unfinished], name)))];
-  await deleteBackups(app.monitor, chosen, operation);
-  const removed = chosen.map(({ name }) => name);
+  const { saved, unfinished } = await readBackups(invocation);
+  const backups = [...new Set(names.map((name) => selectBackup([...saved, ...unfinished], name)))];
+  await deleteBackups(app.monitor, backups, operation);
+  const removed = backups.map(({ name }) => name);
   out.result(
     { removed },
     removed.map((name) => `The backup "${name}" was deleted.`),

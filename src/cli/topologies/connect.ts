@@ -1,18 +1,18 @@
 import { type Command, Option } from 'commander';
-import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { CA_FILE_VARIABLE, PASSWORD_VARIABLE } from '../../core/model/client-environment';
 import type { ClientLocation } from '../../core/model/connection-info';
-import { shellWord } from '../../core/model/quoting';
+import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { requiresClientCertificates } from '../../core/model/topology';
-import { CLIENTS_BY_ID, connectionCode } from '../../topologies/connection-code/clients';
-import { accessForPrograms } from '../../topologies/connection-code/program-access';
+import { CODE_GENERATORS_BY_ID, connectionCode } from '../../topologies/connection-code/clients';
+import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
 import { certificateFolder } from '../core/application';
-import { onTopology } from '../core/find-topology';
-import { type Invocation, READS } from '../core/invocation';
-import { readingCommand } from '../core/options';
+import { topologyCommandHandler } from '../core/find-topology';
+import { type CliInvocation, READ_ONLY_TRAITS } from '../core/invocation';
+import { addReadingCommand } from '../core/options';
 import { ENV_FORMATS, type EnvFormat, envLines, unsetLines } from './run/env-formats';
-import { SPRING, type SpringOptions, withSpring } from './run/spring-variables';
+import { SPRING_OPTION, type SpringOptions, withSpringVariables } from './run/spring-variables';
 import { staleVariables } from './run/stale-variables';
 
 interface EnvOptions extends SpringOptions {
@@ -25,19 +25,19 @@ interface CodeOptions {
 }
 
 export function addCommands(program: Command): void {
-  readingCommand(program, 'env shop --format dotenv > .env', 'print how programs on this machine connect')
+  addReadingCommand(program, 'env shop --format dotenv > .env', 'print how programs on this machine connect')
     .addOption(new Option('--format <format>', 'for which shell or file').choices(ENV_FORMATS).default('sh'))
-    .option(...SPRING)
-    .action(onTopology(env, READS));
+    .option(...SPRING_OPTION)
+    .action(topologyCommandHandler(printEnv, READ_ONLY_TRAITS));
 
-  readingCommand(
+  addReadingCommand(
     program,
     'code shop --library redis-py',
     'print code that connects to a topology, without its password',
   )
     .addOption(
       new Option('--library <library>', 'the client library')
-        .choices([...CLIENTS_BY_ID.keys()])
+        .choices([...CODE_GENERATORS_BY_ID.keys()])
         .default('ioredis'),
     )
     .addOption(
@@ -45,32 +45,32 @@ export function addCommands(program: Command): void {
         .choices(['host', 'containers'])
         .default('host'),
     )
-    .action(onTopology(printCode, READS));
+    .action(topologyCommandHandler(printCode, READ_ONLY_TRAITS));
 }
 
-async function env(
-  { app, out, options }: Invocation,
+async function printEnv(
+  { app, out, options }: CliInvocation,
   { id }: TopologySnapshot,
-  wanted: EnvOptions,
+  envOptions: EnvOptions,
 ): Promise<void> {
-  const access = await accessForPrograms(app.monitor, id, certificateFolder());
-  const variables = withSpring(access.variables, wanted);
-  const unset = unsetLines(staleVariables(variables), wanted.format);
-  out.result(variables, options.json ? [] : [...unset, ...envLines(variables, wanted.format)]);
+  const access = await prepareProgramAccess(app.monitor, id, certificateFolder());
+  const variables = withSpringVariables(access.variables, envOptions);
+  const unsetCommands = unsetLines(staleVariables(variables), envOptions.format);
+  out.result(variables, options.json ? [] : [...unsetCommands, ...envLines(variables, envOptions.format)]);
 }
 
 async function printCode(
-  { app, out }: Invocation,
+  { app, out }: CliInvocation,
   topology: TopologySnapshot,
   { library, clients }: CodeOptions,
 ): Promise<void> {
-  const client = CLIENTS_BY_ID.get(library);
+  const client = CODE_GENERATORS_BY_ID.get(library);
   if (!client) throw new Error(`unknown library ${library}`);
   const { code, info } = await connectionCode(app, topology, client, clients);
-  const variables = [PASSWORD_VARIABLE, CA_VARIABLE].filter((name) => code.includes(name));
+  const variables = [PASSWORD_VARIABLE, CA_FILE_VARIABLE].filter((name) => code.includes(name));
   out.result({ language: client.language, code, variables }, code.trimEnd());
   if (variables.length > 0)
-    out.note(`For ${variables.join(' and ')}: redis-topology-lab env ${shellWord(topology.name)}`);
+    out.note(`For ${variables.join(' and ')}: redis-topology-lab env ${quoteShellArg(topology.name)}`);
   const { sharedNetwork, networkName } = topology.nodes[0]?.container ?? {};
   const network = sharedNetwork ? `container:${sharedNetwork.holder}` : networkName;
   if (clients === 'containers' && network) out.note(`Run it in a container with --network ${network}`);

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { listBackups } from '../../core/docker/volumes/volumes';
-import { shellWord } from '../../core/model/quoting';
+import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import {
   describeValue,
@@ -15,21 +15,21 @@ import {
   DIFFERENCE_KINDS,
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
-import { isOneShard, oneShardRemarks } from '../../topologies/backup/one-shard';
+import { isOneShardBackup, oneShardRemarks } from '../../topologies/backup/one-shard';
 import { selectBackup } from '../../topologies/backup/propose-restore';
 import { printableBytes } from '../../topologies/compare-data/printable-bytes';
 import type { ValuePreview } from '../../topologies/compare-data/value-previews';
-import { nextCommand } from '../core/advice';
-import { performOn } from '../core/find-topology';
-import type { Invocation } from '../core/invocation';
-import { topologyCommand, whole } from '../core/options';
-import { say } from '../core/output';
+import { nextCommandLines } from '../core/advice';
+import { runCliCommandOnTopology } from '../core/find-topology';
+import type { CliInvocation } from '../core/invocation';
+import { addTopologyCommand, parseWholeNumber } from '../core/options';
+import { renderForCli } from '../core/output';
 
-const TEXT_LIMIT = 20;
-const JSON_LIMIT = 10_000;
+const DEFAULT_TEXT_KEY_LIMIT = 20;
+const DEFAULT_JSON_KEY_LIMIT = 10_000;
 
 export function addCommands(program: Command): void {
-  topologyCommand(
+  addTopologyCommand(
     program,
     'diff shop before-upgrade',
     'show the keys in which a topology and a backup differ',
@@ -37,39 +37,41 @@ export function addCommands(program: Command): void {
     .argument('<backup>', 'its name or id')
     .option(
       '--limit <n>',
-      `list this many keys of each kind; all are counted (default: ${TEXT_LIMIT}, or ${JSON_LIMIT} with --json)`,
-      whole,
+      `list this many keys of each kind; all are counted (default: ${DEFAULT_TEXT_KEY_LIMIT}, or ${DEFAULT_JSON_KEY_LIMIT} with --json)`,
+      parseWholeNumber,
     )
-    .action((name: string, wanted: string, { limit }: { limit?: number }, command: Command) =>
-      performOn(command, name, (invocation, topology) => showDiff(invocation, topology, wanted, limit)),
+    .action((name: string, backupName: string, { limit }: { limit?: number }, command: Command) =>
+      runCliCommandOnTopology(command, name, (invocation, topology) =>
+        showDiff(invocation, topology, backupName, limit),
+      ),
     );
 }
 
 async function showDiff(
-  { app, out, operation, options }: Invocation,
+  { app, out, operation, options }: CliInvocation,
   topology: TopologySnapshot,
-  wanted: string,
-  limit = options.json ? JSON_LIMIT : TEXT_LIMIT,
+  backupName: string,
+  limit = options.json ? DEFAULT_JSON_KEY_LIMIT : DEFAULT_TEXT_KEY_LIMIT,
 ): Promise<void> {
   const { saved } = await listBackups(await app.monitor.connect(), operation.signal);
-  const backup = selectBackup(saved, wanted);
+  const backup = selectBackup(saved, backupName);
   const diff = await out.showSlowSteps(() => diffBackup(app, topology, backup, limit, operation));
   const { counts, keys } = diff;
-  const summary = say(diffSummary(diff, backup, topology));
+  const summary = renderForCli(diffSummary(diff, backup, topology));
   const omitted = DIFFERENCE_KINDS.reduce((sum, kind) => sum + counts[kind], -keys.length);
-  const about = { topology: topology.name, backup: backup.name, oneShard: isOneShard(backup) };
-  if (options.json) out.result({ ...about, counts, keys: keys.map(plainDifference), omitted, summary }, []);
+  const header = { topology: topology.name, backup: backup.name, oneShard: isOneShardBackup(backup) };
+  if (options.json) out.result({ ...header, counts, keys: keys.map(differenceToJson), omitted, summary }, []);
   else
     out.result(undefined, [
       ...keyLines(diff, topology),
-      ...oneShardRemarks(backup).map((remark) => `${say(remark)} Only its slots were compared.`),
+      ...oneShardRemarks(backup).map((remark) => `${renderForCli(remark)} Only its slots were compared.`),
       summary,
       ...(omitted > 0 ? ['To list more, use --limit.'] : []),
-      ...restoreCommands(diff, topology, wanted),
+      ...restoreCommands(diff, topology, backupName),
     ]);
 }
 
-const plainValue = (value: ValuePreview | undefined) =>
+const valuePreviewToJson = (value: ValuePreview | undefined) =>
   value && {
     type: value.type,
     size: value.size,
@@ -77,31 +79,31 @@ const plainValue = (value: ValuePreview | undefined) =>
     expiresAt: value.expiresAt === undefined ? undefined : expiryDate(value.expiresAt),
   };
 
-const plainDifference = ({ kind, db, key, inBackup, inTopology }: KeyDifference) => ({
+const differenceToJson = ({ kind, db, key, inBackup, inTopology }: KeyDifference) => ({
   kind,
   db,
   key: printableBytes(key),
-  backup: plainValue(inBackup),
-  topology: plainValue(inTopology),
+  backup: valuePreviewToJson(inBackup),
+  topology: valuePreviewToJson(inTopology),
 });
 
 function keyLines(diff: BackupDiff, { name }: TopologySnapshot): string[] {
-  const linesOf = (one: KeyDifference): string[] => {
-    const saved = say(describeValue(one.inBackup));
-    const live = say(describeValue(one.inTopology));
-    if (one.kind === 'onlyInBackup') return [`  ${keyLabel(one)}  ${saved}`];
-    if (one.kind === 'onlyInTopology') return [`  ${keyLabel(one)}  ${live}`];
-    return [`  ${keyLabel(one)}`, `    backup: ${saved}`, `    now:    ${live}`];
+  const linesOf = (difference: KeyDifference): string[] => {
+    const backupValue = renderForCli(describeValue(difference.inBackup));
+    const currentValue = renderForCli(describeValue(difference.inTopology));
+    if (difference.kind === 'onlyInBackup') return [`  ${keyLabel(difference)}  ${backupValue}`];
+    if (difference.kind === 'onlyInTopology') return [`  ${keyLabel(difference)}  ${currentValue}`];
+    return [`  ${keyLabel(difference)}`, `    backup: ${backupValue}`, `    now:    ${currentValue}`];
   };
   return DIFFERENCE_KINDS.flatMap((kind) => {
     const lines = diff.keys.filter((one) => one.kind === kind).flatMap(linesOf);
-    return lines.length === 0 ? [] : [`${say(kindHeading(kind, diff, name))}:`, ...lines, ''];
+    return lines.length === 0 ? [] : [`${renderForCli(kindHeading(kind, diff, name))}:`, ...lines, ''];
   });
 }
 
 function restoreCommands({ counts }: BackupDiff, { name }: TopologySnapshot, backup: string): string[] {
-  const command = (lead: string, ...options: string[]): string[] =>
-    nextCommand(lead, 'restore', name, shellWord(backup), ...options).slice(1);
+  const command = (purpose: string, ...options: string[]): string[] =>
+    nextCommandLines(purpose, 'restore', name, quoteShellArg(backup), ...options).slice(1);
   const lines = [
     ...(counts.onlyInBackup > 0 ? command('To add the missing keys', '--missing', '--yes') : []),
     ...(counts.different > 0 ? command('To replace keys', '--match', "'PATTERN'", '--yes') : []),

@@ -2,25 +2,30 @@ import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { START_COMMAND } from '../../topologies/export/compose';
-import { blueprintNow, composeFolder, type ExportForm, specForFile } from '../../topologies/export/export';
+import { COMPOSE_UP_COMMAND } from '../../topologies/export/compose';
+import {
+  createComposeExport,
+  type ExportFormat,
+  readBlueprint,
+  specWithRunningSettings,
+} from '../../topologies/export/export';
 import { shellScript } from '../../topologies/export/shell-script';
-import { topologyFile } from '../../topologies/topology-file/topology-file';
+import { formatTopologyFile } from '../../topologies/topology-file/topology-file';
 import { toTopologyName } from '../../topologies/topology-file/topology-file-name';
-import { writeNewFolder, writeText } from '../core/files';
-import { onTopology } from '../core/find-topology';
-import type { Invocation } from '../core/invocation';
-import { readingCommand } from '../core/options';
-import { say } from '../core/output';
+import { writeFilesToNewFolder, writeTextFile } from '../core/files';
+import { topologyCommandHandler } from '../core/find-topology';
+import type { CliInvocation } from '../core/invocation';
+import { addReadingCommand } from '../core/options';
+import { renderForCli } from '../core/output';
 
 interface ExportOptions {
-  readonly format: ExportForm | 'topology';
+  readonly format: ExportFormat | 'topology';
   readonly output?: string;
   readonly withPassword?: true;
 }
 
 export function addCommands(program: Command): void {
-  readingCommand(
+  addReadingCommand(
     program,
     'export shop --output deploy/redis',
     'write files that create the same topology, without its data',
@@ -36,30 +41,30 @@ export function addCommands(program: Command): void {
     )
     .option('--with-password', 'put the passwords into the folder for Docker Compose')
     .action(
-      onTopology((invocation, topology, options: ExportOptions) =>
+      topologyCommandHandler((invocation, topology, options: ExportOptions) =>
         (options.format === 'compose' ? exportFolder : exportFile)(invocation, topology, options),
       ),
     );
 }
 
 async function exportFolder(
-  { app: { monitor }, out, operation }: Invocation,
+  { app: { monitor }, out, operation }: CliInvocation,
   topology: TopologySnapshot,
   { output, withPassword }: ExportOptions,
 ): Promise<void> {
-  const blueprint = await blueprintNow(monitor, topology.id, operation.signal);
+  const blueprint = await readBlueprint(monitor, topology.id, operation.signal);
   for (const remark of blueprint.remarks) out.warn(remark);
   const withSecrets = blueprint.password && withPassword === true;
-  const files = await composeFolder(monitor, topology, blueprint, withSecrets);
+  const files = await createComposeExport(monitor, topology, blueprint, withSecrets);
   const folder = output ?? blueprint.name;
-  await writeNewFolder(folder, files);
-  const ports = blueprint.nodes.flatMap(({ published }) => published ?? []);
-  const first =
+  await writeFilesToNewFolder(folder, files);
+  const ports = blueprint.nodes.flatMap(({ publishedPort }) => publishedPort ?? []);
+  const instruction =
     blueprint.password && !withSecrets
       ? 'Replace @PASSWORD@ in the files in secrets/ with a password, then run'
       : 'Run';
   out.result({ files: files.map(({ path }) => join(folder, path)) }, [
-    `Exported to ${folder}. ${first} “${START_COMMAND}” in that folder.`,
+    `Exported to ${folder}. ${instruction} “${COMPOSE_UP_COMMAND}” in that folder.`,
     ...(ports.length > 0
       ? [`It publishes ports that are free now, so that it can run beside the original: ${ports.join(', ')}`]
       : []),
@@ -71,20 +76,20 @@ async function exportFolder(
 }
 
 async function exportFile(
-  { app, out, operation }: Invocation,
+  { app, out, operation }: CliInvocation,
   topology: TopologySnapshot,
   { format, output }: ExportOptions,
 ): Promise<void> {
   const isScript = format === 'script';
-  const made = isScript
-    ? await blueprintNow(app.monitor, topology.id, operation.signal, format)
-    : await specForFile(app.monitor, topology, operation);
-  for (const remark of made.remarks) out.warn(remark);
+  const exportSource = isScript
+    ? await readBlueprint(app.monitor, topology.id, operation.signal, format)
+    : await specWithRunningSettings(app.monitor, topology, operation);
+  for (const remark of exportSource.remarks) out.warn(remark);
   const content =
-    'spec' in made
-      ? topologyFile({ ...made.spec, name: toTopologyName(topology.name) })
-      : shellScript(made, say);
+    'spec' in exportSource
+      ? formatTopologyFile({ ...exportSource.spec, name: toTopologyName(topology.name) })
+      : shellScript(exportSource, renderForCli);
   if (output === undefined) return out.result({ content }, content.trimEnd());
-  await writeText(output, content, { flag: 'wx', mode: isScript ? 0o755 : 0o644 });
+  await writeTextFile(output, content, { flag: 'wx', mode: isScript ? 0o755 : 0o644 });
   out.result({ files: [output] }, `Exported to ${output}.`);
 }

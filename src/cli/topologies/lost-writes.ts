@@ -1,80 +1,87 @@
 import type { Command } from 'commander';
 import { plainLoss } from '../../api/core/plain-loss';
-import type { TimelineEntry } from '../../core/activity/entry';
+import type { ActivityEntry } from '../../core/activity/entry';
 import { formatCount } from '../../core/model/format';
-import { shellWord } from '../../core/model/quoting';
+import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { printableBytes } from '../../topologies/compare-data/printable-bytes';
-import { type LostWrites, listCurrentLosses } from '../../topologies/lost-writes/lost-writes';
-import { writeTable } from '../../topologies/lost-writes/write-table';
-import { inCommands, nextCommand } from '../core/advice';
-import { onTopology } from '../core/find-topology';
-import type { Invocation } from '../core/invocation';
-import { readingCommand } from '../core/options';
-import { SIGNS, say, table } from '../core/output';
+import { type LostWritesReport, listCurrentLosses } from '../../topologies/lost-writes/lost-writes';
+import { tableOfWrites } from '../../topologies/lost-writes/write-table';
+import { nextCommandLines, translateForCli } from '../core/advice';
+import { topologyCommandHandler } from '../core/find-topology';
+import type { CliInvocation } from '../core/invocation';
+import { addReadingCommand } from '../core/options';
+import { formatTable, renderForCli, STATUS_SYMBOLS } from '../core/output';
 import { sentenceLines } from '../core/wrap-lines';
 
-const SHOWN_WRITES = 10;
+const MAX_LISTED_WRITES = 10;
 
 export function addCommands(program: Command): void {
-  readingCommand(
+  addReadingCommand(
     program,
     'lost-writes shop',
     'list the writes that a replaced master has discarded, or will discard',
   )
     .option('--dismiss', 'instead, keep “status”, “report” and the dashboard from naming these losses again')
     .action(
-      onTopology((invocation, topology, { dismiss }: { readonly dismiss?: true }) =>
+      topologyCommandHandler((invocation, topology, { dismiss }: { readonly dismiss?: true }) =>
         (dismiss ? dismissLosses : showLostWrites)(invocation, topology),
       ),
     );
 }
 
-const isOpen = ({ loss }: TimelineEntry): boolean => loss === 'new';
+const isNewLoss = ({ loss }: ActivityEntry): boolean => loss === 'new';
 
-async function dismissLosses({ app, out }: Invocation, { id, name }: TopologySnapshot): Promise<void> {
-  const open = (await app.timeline.findLosses(id)).filter(isOpen);
-  app.timeline.dismiss(
+async function dismissLosses({ app, out }: CliInvocation, { id, name }: TopologySnapshot): Promise<void> {
+  const newLosses = (await app.activity.findLosses(id)).filter(isNewLoss);
+  app.activity.dismiss(
     id,
-    open.map((entry) => entry.id),
+    newLosses.map((entry) => entry.id),
   );
-  await app.sessions.of(id)?.flush();
-  const lines = open.map(({ what }) => `Dismissed: ${say(what)}.`);
+  await app.sessions.sessionOf(id)?.flush();
+  const lines = newLosses.map(({ what }) => `Dismissed: ${renderForCli(what)}.`);
   out.result(
-    { dismissed: open.map((entry) => plainLoss(entry, inCommands)) },
+    { dismissed: newLosses.map((entry) => plainLoss(entry, translateForCli)) },
     lines.length > 0 ? lines : `Nothing to do: ${name} has no loss to dismiss.`,
   );
 }
 
 async function showLostWrites(
-  { app, out, operation }: Invocation,
+  { app, out, operation }: CliInvocation,
   topology: TopologySnapshot,
 ): Promise<void> {
   const { name, partition } = topology;
   const { lost, atStake } = await listCurrentLosses(app, topology, operation);
   const lists = [...lost.map(([, list]) => list), ...atStake];
   // Where several backups have a missing key, the newest must come first.
-  const backups = lost.flatMap(([, { backup }]) => (backup ? shellWord(backup.name) : [])).toReversed();
+  const backups = lost.flatMap(([, { backup }]) => (backup ? quoteShellArg(backup.name) : [])).toReversed();
   const hasWritesAtStake = atStake.some(({ writes }) => writes?.length !== 0);
   const nextCommands = [
     ...backups.flatMap((backup) => [
-      nextCommand('To compare the backup with the present data', 'diff', name, backup),
-      nextCommand('To bring back the missing keys', 'restore', name, backup, '--missing', '--yes'),
+      nextCommandLines('To compare the backup with the present data', 'diff', name, backup),
+      nextCommandLines('To bring back the missing keys', 'restore', name, backup, '--missing', '--yes'),
     ]),
-    ...(lost.some(([entry]) => isOpen(entry))
-      ? [nextCommand('To dismiss', 'lost-writes', name, '--dismiss')]
+    ...(lost.some(([entry]) => isNewLoss(entry))
+      ? [nextCommandLines('To dismiss', 'lost-writes', name, '--dismiss')]
       : []),
     ...(partition && atStake.length > 0
-      ? [nextCommand(`To ${hasWritesAtStake ? 'back them up and ' : ''}end the partition`, 'heal', name)]
+      ? [nextCommandLines(`To ${hasWritesAtStake ? 'back them up and ' : ''}end the partition`, 'heal', name)]
       : []),
   ];
-  const paragraphs = [...lists.map(listLines), nextCommands.flat().filter(Boolean)].filter(
+  const paragraphs = [...lists.map(lostWritesLines), nextCommands.flat().filter(Boolean)].filter(
     (lines) => lines.length > 0,
   );
   out.result(
     {
-      losses: lost.map(([entry, list]) => ({ ...plainLoss(entry, inCommands), ...plainList(list) })),
-      atStake: atStake.map((list) => ({ node: list.node, what: say(list.what), ...plainList(list) })),
+      losses: lost.map(([entry, list]) => ({
+        ...plainLoss(entry, translateForCli),
+        ...lostWritesToJson(list),
+      })),
+      atStake: atStake.map((list) => ({
+        node: list.node,
+        what: renderForCli(list.what),
+        ...lostWritesToJson(list),
+      })),
     },
     lists.length > 0
       ? paragraphs.map((lines) => lines.join('\n')).join('\n\n')
@@ -85,8 +92,8 @@ async function showLostWrites(
   );
 }
 
-const plainList = ({ details, writes }: LostWrites) => ({
-  details: details.map(say),
+const lostWritesToJson = ({ details, writes }: LostWritesReport) => ({
+  details: details.map(renderForCli),
   writes: writes?.map(({ command, keys, database }) => ({
     command,
     keys: keys.map(printableBytes),
@@ -94,16 +101,19 @@ const plainList = ({ details, writes }: LostWrites) => ({
   })),
 });
 
-function listLines({ what, details, writes }: LostWrites): string[] {
-  const { head, rows } = writeTable(writes ?? [], SHOWN_WRITES);
-  const hidden = (writes?.length ?? 0) - rows.length;
+function lostWritesLines({ what, details, writes }: LostWritesReport): string[] {
+  const { head, rows } = tableOfWrites(writes ?? [], MAX_LISTED_WRITES);
+  const omittedCount = (writes?.length ?? 0) - rows.length;
   return [
-    ...sentenceLines(say(what), `${writes?.length === 0 ? SIGNS.ok : SIGNS.warning} `),
-    ...details.flatMap((detail) => sentenceLines(say(detail), '  ')),
-    ...(rows.length > 0 ? ['', ...table(head.map(say), rows)] : []),
-    ...(writes?.slice(0, SHOWN_WRITES).some(({ database }) => database === undefined)
+    ...sentenceLines(
+      renderForCli(what),
+      `${writes?.length === 0 ? STATUS_SYMBOLS.ok : STATUS_SYMBOLS.warning} `,
+    ),
+    ...details.flatMap((detail) => sentenceLines(renderForCli(detail), '  ')),
+    ...(rows.length > 0 ? ['', ...formatTable(head.map(renderForCli), rows)] : []),
+    ...(writes?.slice(0, MAX_LISTED_WRITES).some(({ database }) => database === undefined)
       ? ['? means that the backlog does not name the database.']
       : []),
-    ...(hidden > 0 ? [`… and ${formatCount(hidden)} more; --json lists all.`] : []),
+    ...(omittedCount > 0 ? [`… and ${formatCount(omittedCount)} more; --json lists all.`] : []),
   ];
 }

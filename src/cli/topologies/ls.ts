@@ -4,25 +4,25 @@ import { describeShape } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { surveyTopologies } from '../../diagnosis/findings/survey';
-import { unfinishedDiscovery } from '../../topologies/find-topologies';
+import { diagnoseAllTopologies } from '../../diagnosis/findings/survey';
+import { unfinishedDiscoveryWarning } from '../../topologies/find-topologies';
 import { temporaryLabel } from '../../topologies/temporary/temporary';
-import { inCommands } from '../core/advice';
-import { type Invocation, perform, READS } from '../core/invocation';
-import { example } from '../core/options';
-import { say, table } from '../core/output';
-import { withSentences } from '../core/wrap-lines';
-import { podQueryOf, withKubernetes, withPods } from '../diagnosis/kubernetes';
-import { headline } from './failover-lines';
+import { translateForCli } from '../core/advice';
+import { type CliInvocation, READ_ONLY_TRAITS, runCliCommand } from '../core/invocation';
+import { exampleHelpText } from '../core/options';
+import { formatTable, renderForCli } from '../core/output';
+import { appendSentenceColumn } from '../core/wrap-lines';
+import { podQueryOf, withKubernetesOptions, withPodTopologies } from '../diagnosis/kubernetes';
+import { healthHeadline } from './failover-lines';
 
 export function addCommands(program: Command): void {
-  withKubernetes(program.command('ls'))
+  withKubernetesOptions(program.command('ls'))
     .description('list all topologies on the engine, or in a Kubernetes namespace')
-    .addHelpText('after', example('ls --json'))
-    .action((_, command: Command) => perform(command, undefined, ls, READS));
+    .addHelpText('after', exampleHelpText('ls --json'))
+    .action((_, command: Command) => runCliCommand(command, undefined, listTopologies, READ_ONLY_TRAITS));
 }
 
-async function ls(invocation: Invocation): Promise<void> {
+async function listTopologies(invocation: CliInvocation): Promise<void> {
   const { command, app, out, operation, login } = invocation;
   const query = podQueryOf(command);
   if (login)
@@ -32,31 +32,31 @@ async function ls(invocation: Invocation): Promise<void> {
         'redis-topology-lab status NAME',
       ),
     );
-  const all = await (query
-    ? withPods(invocation, query, (found) => found.diagnoseAll(operation.signal))
-    : surveyTopologies(app, operation.signal));
-  for (const note of all.flatMap(({ notes }) => notes)) out.warn(note);
-  const unfinished = unfinishedDiscovery(app.sessions);
-  if (unfinished) out.warn(unfinished);
-  const rows = all.map(({ topology }) => [
+  const surveys = await (query
+    ? withPodTopologies(invocation, query, (pods) => pods.diagnoseAll(operation.signal))
+    : diagnoseAllTopologies(app, operation.signal));
+  for (const note of surveys.flatMap(({ notes }) => notes)) out.warn(note);
+  const discoveryWarning = unfinishedDiscoveryWarning(app.sessions);
+  if (discoveryWarning) out.warn(discoveryWarning);
+  const rows = surveys.map(({ topology }) => [
     topology.name,
     topology.nodes.some(({ pod }) => pod) && !topology.nodes.some(observedRole)
       ? 'unknown'
-      : say(describeShape(topology)),
+      : renderForCli(describeShape(topology)),
   ]);
-  const healths = all.map(
-    ({ topology, health, conditions }) => `${headline(health, conditions)}${temporaryNote(topology)}`,
+  const healthLines = surveys.map(
+    ({ topology, health, conditions }) => `${healthHeadline(health, conditions)}${temporarySuffix(topology)}`,
   );
   out.result(
-    all.map(({ topology, engine, health }) => ({
-      ...plainTopology(topology, engine, health, inCommands),
+    surveys.map(({ topology, engine, health }) => ({
+      ...plainTopology(topology, engine, health, translateForCli),
       temporary: topology.temporary,
     })),
-    all.length === 0
+    surveys.length === 0
       ? 'There are no topologies. Create one with: redis-topology-lab up --shape sentinel'
-      : withSentences(table(['Name', 'Shape'], rows), ['HEALTH', ...healths]),
+      : appendSentenceColumn(formatTable(['Name', 'Shape'], rows), ['HEALTH', ...healthLines]),
   );
 }
 
-const temporaryNote = ({ temporary }: TopologySnapshot): string =>
-  temporary ? ` (${say(temporaryLabel(temporary))})` : '';
+const temporarySuffix = ({ temporary }: TopologySnapshot): string =>
+  temporary ? ` (${renderForCli(temporaryLabel(temporary))})` : '';

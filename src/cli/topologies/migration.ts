@@ -1,22 +1,22 @@
 import type { Command } from 'commander';
 import { plainReshard } from '../../api/core/plain-topology';
 import { ownSlots } from '../../core/model/cluster-facts';
-import { nodesNamed } from '../../core/model/node-names';
+import { findNodesByName } from '../../core/model/node-names';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import { proposeReshard } from '../../topologies/slots/migration';
 import type { NamedMigrationRequest } from '../../topologies/slots/plans/plan-migration';
-import { inCommands } from '../core/advice';
-import { lineOf } from '../core/arguments/typed-line';
-import { theMasters, UsageError } from '../core/arguments/usage-error';
-import { exitCodeAfter, OK } from '../core/exit-codes';
-import { performOn } from '../core/find-topology';
-import { ACCEPT_LOSS, changingCommand, repeated, whole } from '../core/options';
-import { checked, showPlans } from '../core/plans';
-import { reporting, withClientReport } from '../drills/client-report';
-import { checkMasters } from './arguments/wrong-nodes';
+import { translateForCli } from '../core/advice';
+import { exampleArgsOf } from '../core/arguments/typed-line';
+import { listMastersSentence, UsageError } from '../core/arguments/usage-error';
+import { EXIT_OK, exitCodeAfter } from '../core/exit-codes';
+import { runCliCommandOnTopology } from '../core/find-topology';
+import { ACCEPT_LOSS_OPTION, addChangingCommand, collectRepeated, parseWholeNumber } from '../core/options';
+import { showPlans, withForeseenLoss } from '../core/plans';
+import { createClientReporter, withClientReportOptions } from '../drills/client-report';
+import { checkMasterOptions } from './arguments/wrong-nodes';
 
 interface ReshardOptions {
   readonly to?: string;
@@ -26,13 +26,16 @@ interface ReshardOptions {
 }
 
 export function addCommands(program: Command): void {
-  const moving = (sample: string, description: string): Command =>
-    withClientReport(changingCommand(program, sample, description)).option(...ACCEPT_LOSS);
+  const addSlotCommand = (sample: string, description: string): Command =>
+    withClientReportOptions(addChangingCommand(program, sample, description)).option(...ACCEPT_LOSS_OPTION);
 
-  moving('reshard shop --slots 1000 --to shop-7000', 'move slots of a cluster while clients keep working')
+  addSlotCommand(
+    'reshard shop --slots 1000 --to shop-7000',
+    'move slots of a cluster while clients keep working',
+  )
     .option('--to <master>', 'the master that receives slots')
-    .option('--slots <n>', 'how many', whole)
-    .option('--from <master>', 'take them from this master only; repeatable', repeated)
+    .option('--slots <n>', 'how many', parseWholeNumber)
+    .option('--from <master>', 'take them from this master only; repeatable', collectRepeated)
     .option('--drain <master>', 'move all slots away from this master')
     .action((name: string, { drain, to, slots, from }: ReshardOptions, command: Command) =>
       reshard(
@@ -42,53 +45,57 @@ export function addCommands(program: Command): void {
       ),
     );
 
-  moving('rebalance shop', 'give every master of a cluster its share of the slots').action(
+  addSlotCommand('rebalance shop', 'give every master of a cluster its share of the slots').action(
     (name: string, _, command: Command) => reshard(command, name, { how: 'rebalance' }),
   );
 }
 
 function reshard(command: Command, name: string, request: NamedMigrationRequest): Promise<void> {
-  return performOn(command, name, async (invocation, topology) => {
-    assertUsable(command, request, topology);
-    const proposal = await checked(invocation, proposeReshard(invocation.app, topology, request));
+  return runCliCommandOnTopology(command, name, async (invocation, topology) => {
+    assertValidReshardOptions(command, request, topology);
+    const proposal = await withForeseenLoss(invocation, proposeReshard(invocation.app, topology, request));
     if (invocation.options.dryRun)
       return showPlans(invocation, {
         ...proposal,
         remarks: [...proposal.remarks, ...(await proposal.estimate())],
       });
-    const { operation, print } = reporting(invocation, topology, command.opts());
+    const { operation, print } = createClientReporter(invocation, topology, command.opts());
     const result = await proposal.run(operation);
     const { method, longestCallMs, remarks, summary } = result;
-    print({ ...plainReshard(result, inCommands), method, longestCallMs }, [summary, ...remarks]);
+    print({ ...plainReshard(result, translateForCli), method, longestCallMs }, [summary, ...remarks]);
     if (result.outcome === 'cancelled') return exitCodeAfter(operation.signal);
-    return OK;
+    return EXIT_OK;
   });
 }
 
-const SAMPLE_SLOTS = 100;
+const EXAMPLE_SLOT_COUNT = 100;
 
 /** @throws UsageError whose example keeps what was given */
-function assertUsable(
+function assertValidReshardOptions(
   command: Command,
   { how, to, slots }: NamedMigrationRequest,
   topology: TopologySnapshot,
 ): void {
-  const { parts, error } = checkMasters(command, topology, how === 'move' ? ['--to', '--from'] : ['--drain']);
+  const { parts, error } = checkMasterOptions(
+    command,
+    topology,
+    how === 'move' ? ['--to', '--from'] : ['--drain'],
+  );
   const masters = mastersOf(topology);
   const sources = parts.flatMap(({ flag, value = '' }) =>
-    flag === '--from' ? nodesNamed(masters, value) : [],
+    flag === '--from' ? findNodesByName(masters, value) : [],
   );
-  const [poorest] = masters
+  const [masterWithFewestSlots] = masters
     .filter((node) => !sources.includes(node))
     .sort((a, b) => countSlots(ownSlots(a)) - countSlots(ownSlots(b)));
-  const missing = [
-    to === undefined ? { flag: '--to', value: poorest?.name ?? 'MASTER' } : [],
-    slots === undefined ? { flag: '--slots', value: `${SAMPLE_SLOTS}` } : [],
+  const missingOptions = [
+    to === undefined ? { flag: '--to', value: masterWithFewestSlots?.name ?? 'MASTER' } : [],
+    slots === undefined ? { flag: '--slots', value: `${EXAMPLE_SLOT_COUNT}` } : [],
   ].flat();
-  if (how === 'move' && missing.length > 0)
-    throw new UsageError(text('“reshard” needs {0}', missing.map(({ flag }) => flag).join(' and ')), {
-      choices: theMasters(masters),
-      example: lineOf(command, [...parts, ...missing]),
+  if (how === 'move' && missingOptions.length > 0)
+    throw new UsageError(text('“reshard” needs {0}', missingOptions.map(({ flag }) => flag).join(' and ')), {
+      choices: listMastersSentence(masters),
+      example: exampleArgsOf(command, [...parts, ...missingOptions]),
     });
   if (error) throw error;
 }

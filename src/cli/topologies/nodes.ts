@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
-import { assertPossible } from '../../core/model/conditions';
+import { assertActionPossible } from '../../core/model/conditions';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { waitReady } from '../../topologies/create/bring-up';
+import { waitUntilReady } from '../../topologies/create/bring-up';
 import { readTopology } from '../../topologies/find-topologies';
 import type { NodeActionName } from '../../topologies/start-stop/node-actions';
 import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
-import type { Invocation } from '../core/invocation';
-import { ACCEPT_LOSS, changingCommand, orNode } from '../core/options';
-import { say } from '../core/output';
+import type { CliInvocation } from '../core/invocation';
+import { ACCEPT_LOSS_OPTION, addChangingCommand, allowNodeAsFirstArgument } from '../core/options';
+import { renderForCli } from '../core/output';
 import { showPlans } from '../core/plans';
-import { onNodes, onSomeNodes } from './arguments/node-arguments';
+import { onNodes, onRequiredNodes } from './arguments/node-arguments';
 
 const ACTIONS: readonly (readonly [action: NodeActionName, description: string, sample: string])[] = [
   ['start', 'start nodes that were stopped or killed', 'shop --wait'],
@@ -22,37 +22,42 @@ const ACTIONS: readonly (readonly [action: NodeActionName, description: string, 
 
 export function addCommands(program: Command): void {
   for (const [action, description, sample] of ACTIONS) {
-    const added = orNode(changingCommand(program, `${action} ${sample}`, description));
-    const which =
+    const actionCommand = allowNodeAsFirstArgument(
+      addChangingCommand(program, `${action} ${sample}`, description),
+    );
+    const nodeHelp =
       'names of nodes, containers or Compose services, or master, replica or sentinel for the first with that role';
     const needsNode = action === 'kill' || action === 'pause';
-    const onWanted = needsNode ? onSomeNodes : onNodes;
-    added
-      .argument('[node...]', needsNode ? which : `${which}; all if omitted`)
+    const createAction = needsNode ? onRequiredNodes : onNodes;
+    actionCommand
+      .argument('[node...]', needsNode ? nodeHelp : `${nodeHelp}; all if omitted`)
       .option('--wait', 'then wait until clients can use the topology, for example after a failover')
-      .option(...ACCEPT_LOSS)
+      .option(...ACCEPT_LOSS_OPTION)
       .action(
-        onWanted(async (invocation, topology, wanted) => {
+        createAction(async (invocation, topology, nodeNames) => {
           const { app, out, operation, options } = invocation;
-          const proposal = await proposeNodeAction(app, topology, action, wanted, operation.signal);
+          const proposal = await proposeNodeAction(app, topology, action, nodeNames, operation.signal);
           if (options.dryRun) return showPlans(invocation, proposal);
           const { nodes, summary, remarks } = await out.showSlowSteps(() => proposal.run(operation));
-          if (added.opts().wait)
+          if (actionCommand.opts().wait)
             await out
               .showSlowSteps(() => waitUntilUsable(invocation, topology))
               .catch((error: unknown) => {
-                for (const done of [summary, ...remarks]) out.note(say(done));
+                for (const message of [summary, ...remarks]) out.note(renderForCli(message));
                 throw error;
               });
-          out.result({ action, nodes, notes: remarks.map(say) }, [summary, ...remarks].map(say));
+          out.result(
+            { action, nodes, notes: remarks.map(renderForCli) },
+            [summary, ...remarks].map(renderForCli),
+          );
         }),
       );
   }
 }
 
 /** Does not wait for what only another command can bring about. @throws Failure, Cancelled */
-async function waitUntilUsable({ app, operation }: Invocation, topology: TopologySnapshot): Promise<void> {
+async function waitUntilUsable({ app, operation }: CliInvocation, topology: TopologySnapshot): Promise<void> {
   // Whatever created the others may be about to start them.
-  if (topology.origin === 'created') assertPossible(await readTopology(app, topology.id), 'wait');
-  await waitReady(app, topology, operation, 'running');
+  if (topology.origin === 'created') assertActionPossible(await readTopology(app, topology.id), 'wait');
+  await waitUntilReady(app, topology, operation, 'running');
 }

@@ -1,21 +1,21 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { formatCount } from '../../core/model/format';
-import { DEFAULT_TRAFFIC, SAMPLE_PREFIX } from '../../core/model/sample-traffic';
+import { DEFAULT_TRAFFIC, SAMPLE_KEY_PREFIX } from '../../core/model/sample-traffic';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { MAX_TIMER_MS } from '../../core/wait';
+import { MAX_TIMER_DELAY_MS } from '../../core/wait';
 import {
-  describeRemoval,
+  describeSampleRemoval,
   describeTraffic,
   proposeTraffic,
-  rateProblem,
   removeTraffic,
+  validateRate,
 } from '../../topologies/traffic/traffic';
-import { exitCodeAfter, FAILED, OK } from '../core/exit-codes';
-import { onTopology } from '../core/find-topology';
-import { type Invocation, isAgreed } from '../core/invocation';
-import { changingCommand, duration } from '../core/options';
-import { say } from '../core/output';
+import { EXIT_FAILED, EXIT_OK, exitCodeAfter } from '../core/exit-codes';
+import { topologyCommandHandler } from '../core/find-topology';
+import { type CliInvocation, isConfirmedByYes } from '../core/invocation';
+import { addChangingCommand, parseDuration } from '../core/options';
+import { renderForCli } from '../core/output';
 import { showPlans } from '../core/plans';
 
 interface TrafficOptions {
@@ -27,29 +27,29 @@ interface TrafficOptions {
   readonly remove?: true;
 }
 
-const PROGRESS_MS = 1000;
+const PROGRESS_INTERVAL_MS = 1000;
 
-function parseRate(given: string): number {
-  const problem = rateProblem(Number(given));
-  if (problem) throw new InvalidArgumentError(say(problem));
-  return Number(given);
+function parseRate(value: string): number {
+  const problem = validateRate(Number(value));
+  if (problem) throw new InvalidArgumentError(renderForCli(problem));
+  return Number(value);
 }
 
-function parseTime(given: string): number {
-  const ms = duration(given);
-  if (ms > MAX_TIMER_MS) throw new InvalidArgumentError('To run for weeks, omit this option.');
+function parseTrafficDuration(value: string): number {
+  const ms = parseDuration(value);
+  if (ms > MAX_TIMER_DELAY_MS) throw new InvalidArgumentError('To run for weeks, omit this option.');
   return ms;
 }
 
 export function addCommands(program: Command): void {
-  changingCommand(
+  addChangingCommand(
     program,
     'traffic shop --rate 1000 --hot-key --for 5m',
-    `create sample keys under ${SAMPLE_PREFIX}*, read and write them until Ctrl-C, and remove them`,
+    `create sample keys under ${SAMPLE_KEY_PREFIX}*, read and write them until Ctrl-C, and remove them`,
   )
     .option('--rate <n>', 'commands per second', parseRate, DEFAULT_TRAFFIC.rate)
     .option('--hot-key', 'send half of the commands to one key')
-    .option('--for <duration>', 'stop after this time', parseTime)
+    .option('--for <duration>', 'stop after this time', parseTrafficDuration)
     .option('--keep', 'keep the keys afterwards')
     .addOption(
       new Option('--remove', 'stop sample traffic, wherever it was started, and remove its keys').conflicts([
@@ -61,13 +61,15 @@ export function addCommands(program: Command): void {
     )
     .option('--yes', 'needed to write to a topology that was created elsewhere')
     .action(
-      onTopology((invocation, topology, options: TrafficOptions) =>
-        options.remove ? remove(invocation, topology) : send(invocation, topology, options),
+      topologyCommandHandler((invocation, topology, options: TrafficOptions) =>
+        options.remove
+          ? removeSampleTraffic(invocation, topology)
+          : sendSampleTraffic(invocation, topology, options),
       ),
     );
 }
 
-async function remove(invocation: Invocation, topology: TopologySnapshot): Promise<void> {
+async function removeSampleTraffic(invocation: CliInvocation, topology: TopologySnapshot): Promise<void> {
   if (invocation.options.dryRun)
     return showPlans(invocation, {
       title: text('Remove the sample data from {0}?', topology.name),
@@ -75,43 +77,43 @@ async function remove(invocation: Invocation, topology: TopologySnapshot): Promi
       lines: [text('Stop the sample traffic and delete its keys')],
     });
   const removedKeys = await removeTraffic(invocation.app, topology);
-  invocation.out.result({ removedKeys }, `${say(describeRemoval(removedKeys))}.`);
+  invocation.out.result({ removedKeys }, `${renderForCli(describeSampleRemoval(removedKeys))}.`);
 }
 
 const describeCounts = ({ succeeded, failed }: { succeeded: number; failed: number }): Text =>
   text('Commands: {0} succeeded, {1} failed', formatCount(succeeded), formatCount(failed));
 
 /** @returns the exit code */
-async function send(
-  invocation: Invocation,
+async function sendSampleTraffic(
+  invocation: CliInvocation,
   topology: TopologySnapshot,
   options: TrafficOptions,
 ): Promise<number> {
   const { app, out, operation } = invocation;
   const traffic = { rate: options.rate, hotKey: options.hotKey === true };
   const proposal = proposeTraffic(app, topology, traffic);
-  if (invocation.options.dryRun || (topology.origin === 'discovered' && !isAgreed(invocation))) {
+  if (invocation.options.dryRun || (topology.origin === 'discovered' && !isConfirmedByYes(invocation))) {
     showPlans(invocation, proposal);
-    return OK;
+    return EXIT_OK;
   }
-  const running = await proposal.run(operation);
-  out.note(`Sending to ${topology.name}: ${say(describeTraffic(traffic))}. Press Ctrl-C to stop.`);
-  out.allowSilence();
-  const stop = (): void => void running.stop(options.keep ? 'keep' : 'remove');
+  const trafficRun = await proposal.run(operation);
+  out.note(`Sending to ${topology.name}: ${renderForCli(describeTraffic(traffic))}. Press Ctrl-C to stop.`);
+  out.stopHeartbeat();
+  const stop = (): void => void trafficRun.stop(options.keep ? 'keep' : 'remove');
   if (operation.signal.aborted) stop();
   operation.signal.addEventListener('abort', stop);
   const timer = options.for === undefined ? undefined : setTimeout(stop, options.for);
-  const progress = setInterval(() => out.step(describeCounts(running.counts)), PROGRESS_MS);
-  const { summary, ...result } = await running.ended.finally(() => {
+  const progressTimer = setInterval(() => out.step(describeCounts(trafficRun.counts)), PROGRESS_INTERVAL_MS);
+  const { summary, ...result } = await trafficRun.ended.finally(() => {
     clearTimeout(timer);
-    clearInterval(progress);
+    clearInterval(progressTimer);
   });
-  out.result({ ...traffic, ...result, summary: say(summary) }, [
-    `${say(summary)}.`,
-    `${say(describeCounts(result))}.`,
+  out.result({ ...traffic, ...result, summary: renderForCli(summary) }, [
+    `${renderForCli(summary)}.`,
+    `${renderForCli(describeCounts(result))}.`,
     ...(result.lastError === undefined ? [] : [`Last error: ${result.lastError}`]),
-    ...(result.removedKeys > 0 ? [`${say(describeRemoval(result.removedKeys))}.`] : []),
+    ...(result.removedKeys > 0 ? [`${renderForCli(describeSampleRemoval(result.removedKeys))}.`] : []),
   ]);
   if (operation.signal.aborted) return exitCodeAfter(operation.signal);
-  return result.reason === 'memory' || (result.succeeded === 0 && result.failed > 0) ? FAILED : OK;
+  return result.reason === 'memory' || (result.succeeded === 0 && result.failed > 0) ? EXIT_FAILED : EXIT_OK;
 }

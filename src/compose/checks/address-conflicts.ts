@@ -1,51 +1,57 @@
 /** Two nodes that want the same port or address, as happens when a service is copied. */
 import { isInSubnet } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/collections';
-import type { Span } from '../../core/startup/traced';
-import { hasGap } from '../read/interpolate';
-import { settingOf } from '../read/service-start';
-import { valueAt } from '../read/yaml-tree';
-import { isServer, type Member, nameOf, networksIn } from '../setup';
-import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
-import { isOnHost, networkOwner, portsOf } from './reach';
+import { memoizeByObject } from '../../core/model/util/collections';
+import type { SourceSpan } from '../../core/startup/traced';
+import { hasUnknownPart } from '../read/interpolate';
+import { effectiveSetting } from '../read/service-start';
+import { yamlNodeAt } from '../read/yaml-tree';
+import { type ComposeMember, isServer, networksIn, serviceNameOf } from '../setup';
+import {
+  type CheckContext,
+  type ComposeProblem,
+  checkEachMember,
+  type ProblemDetails,
+} from './check-context';
+import { isOnHost, listeningPortsOf, networkOwner } from './reach';
 
-interface Claim {
+interface AddressClaim {
   /** Equal for claims that exclude each other. */
   readonly key: string;
   /** The address on which a port is published; empty for all. */
   readonly hostIp?: string;
-  readonly shown: string;
-  readonly span: Span | undefined;
+  readonly label: string;
+  readonly span: SourceSpan | undefined;
 }
 
-const spanOfAddress = ({ service }: Member, key: string): Span | undefined =>
-  service.definitions.map((map) => valueAt(map, 'networks', key, 'ipv4_address')).findLast(Boolean)?.span;
+const spanOfAddress = ({ service }: ComposeMember, key: string): SourceSpan | undefined =>
+  service.definitions.map((map) => yamlNodeAt(map, 'networks', key, 'ipv4_address')).findLast(Boolean)?.span;
 
-function claimsOf(context: Pick<CheckContext, 'setup'>, member: Member): Claim[] {
+function claimsOf(context: Pick<CheckContext, 'setup'>, member: ComposeMember): AddressClaim[] {
   const { service } = member;
   const namespace = isOnHost(context, member) ? '' : networkOwner(context, service).name;
-  const listening = isServer(member) && !settingOf(member.start, 'bind') ? portsOf(member) : [];
+  const listeningPorts =
+    isServer(member) && !effectiveSetting(member.start, 'bind') ? listeningPortsOf(member) : [];
   return [
     ...(service.networkMode === 'host' ? [] : service.ports).flatMap(({ hostIp, published, node }) =>
-      published === undefined || hasGap(hostIp)
+      published === undefined || hasUnknownPart(hostIp)
         ? []
-        : { key: `published ${published}`, hostIp, shown: String(published), span: node.span },
+        : { key: `published ${published}`, hostIp, label: String(published), span: node.span },
     ),
     ...service.networks.flatMap(({ key, name, address }) =>
-      address && !hasGap(`${name} ${address}`)
-        ? { key: `address ${name} ${address}`, shown: address, span: spanOfAddress(member, key) }
+      address && !hasUnknownPart(`${name} ${address}`)
+        ? { key: `address ${name} ${address}`, label: address, span: spanOfAddress(member, key) }
         : [],
     ),
-    ...listening.map((port) => ({
+    ...listeningPorts.map((port) => ({
       key: `listening ${namespace} ${port}`,
-      shown: String(port),
-      span: isServer(member) ? settingOf(member.start, 'port')?.span : undefined,
+      label: String(port),
+      span: isServer(member) ? effectiveSetting(member.start, 'port')?.span : undefined,
     })),
   ];
 }
 
-const claimsByKey = oncePer((setup: CheckContext['setup']) => {
+const claimsByKey = memoizeByObject((setup: CheckContext['setup']) => {
   const claims = setup.members
     .filter(({ service }) => service.scale > 0)
     .flatMap((member) => claimsOf({ setup }, member).map((claim) => ({ ...claim, member })));
@@ -53,47 +59,48 @@ const claimsByKey = oncePer((setup: CheckContext['setup']) => {
 });
 
 /** All addresses include each IPv4 address. Whether they include those of IPv6 depends on the engine. */
-const overlap = (a = '', b = ''): boolean => a === b || ((a === '' || b === '') && !`${a}${b}`.includes(':'));
+const hostIpsOverlap = (a = '', b = ''): boolean =>
+  a === b || ((a === '' || b === '') && !`${a}${b}`.includes(':'));
 
-export function addressConflicts(context: CheckContext): Problem[] {
-  return checkEach(context.group.members, (member) => [
-    ...claimsOf(context, member).map((claim) => conflict(context, member, claim)),
-    ...outsideSubnet(context, member),
+export function findAddressConflicts(context: CheckContext): ComposeProblem[] {
+  return checkEachMember(context.group.members, (member) => [
+    ...claimsOf(context, member).map((claim) => findConflict(context, member, claim)),
+    ...findAddressesOutsideSubnet(context, member),
   ]);
 }
 
-function conflict(
+function findConflict(
   context: CheckContext,
-  member: Member,
-  { key, hostIp, shown, span }: Claim,
-): Flaw | undefined {
-  const first =
+  member: ComposeMember,
+  { key, hostIp, label, span }: AddressClaim,
+): ProblemDetails | undefined {
+  const firstClaimant =
     claimsByKey(context.setup)
       .get(key)
-      ?.find((other) => overlap(hostIp, other.hostIp))?.member ?? member;
+      ?.find((other) => hostIpsOverlap(hostIp, other.hostIp))?.member ?? member;
   const isScaled = member.service.scale > 1 && !key.startsWith('listening');
-  if (first === member && !isScaled) return undefined;
+  if (firstClaimant === member && !isScaled) return undefined;
   return {
     rule: 'address-conflict',
-    setting: shown,
+    setting: label,
     what: (names) =>
-      first === member
-        ? text('{0} would not start more than once, because only one container can have {1}', names, shown)
+      firstClaimant === member
+        ? text('{0} would not start more than once, because only one container can have {1}', names, label)
         : text(
             '{0} and {1} cannot both have {2}, so one of them would not start',
             names,
-            nameOf(first),
-            shown,
+            serviceNameOf(firstClaimant),
+            label,
           ),
     span,
     advice: text('Give each container a port or an address of its own.'),
   };
 }
 
-function outsideSubnet({ setup }: CheckContext, member: Member): Flaw[] {
-  return member.service.networks.flatMap(({ key, name, address }): Flaw | [] => {
+function findAddressesOutsideSubnet({ setup }: CheckContext, member: ComposeMember): ProblemDetails[] {
+  return member.service.networks.flatMap(({ key, name, address }): ProblemDetails | [] => {
     const network = networksIn(setup).find((one) => one.name === name);
-    if (hasGap(address) || hasGap(network?.subnet)) return [];
+    if (hasUnknownPart(address) || hasUnknownPart(network?.subnet)) return [];
     if (!address || !network || network.isExternal || (network.subnet && isInSubnet(address, network.subnet)))
       return [];
     return {

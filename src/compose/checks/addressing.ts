@@ -1,110 +1,130 @@
 /** Chooses addresses that still lead to a server after the next start. */
-import { hostAddresses, isAddress, isInSubnet, lastEighth } from '../../core/model/addresses/addresses';
+import {
+  isInSubnet,
+  isIpAddress,
+  lastEighthOfSubnet,
+  subnetAddresses,
+} from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { getOrCreate, oncePer } from '../../core/model/util/collections';
-import type { Change } from '../change';
-import { isIgnored } from '../ignored';
+import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
+import type { ServiceChange } from '../change';
+import { isProblemIgnored } from '../ignored';
 import { allServices } from '../read/compare-readings';
-import { hasGap } from '../read/interpolate';
-import type { Machine, Network, Project, Service } from '../read/model';
-import { settingName, settingOf } from '../read/service-start';
-import { valueAt } from '../read/yaml-tree';
+import { hasUnknownPart } from '../read/interpolate';
+import type { ComposeMachine, ComposeNetwork, ComposeProject, ComposeService } from '../read/model';
+import { effectiveSetting, settingName } from '../read/service-start';
+import { yamlNodeAt } from '../read/yaml-tree';
 import { remembersCluster } from '../saved-data';
-import { isScaled, type Member, networksIn, projectOf, type Setup } from '../setup';
+import { type ComposeMember, type ComposeSetup, isScaled, networksIn, projectOfService } from '../setup';
 import type { CheckContext } from './check-context';
-import { areApart, isOnHost, networkOwner, portOf, reach, sharedNetworks, workingAddresses } from './reach';
+import {
+  isOnHost,
+  mainPortOf,
+  networkOwner,
+  resolveAddress,
+  sharedNetworks,
+  shareNoNetwork,
+  workingAddresses,
+} from './reach';
 
-export interface Address {
+export interface StableAddress {
   readonly host: string;
   readonly port: number;
   /** The changes that the address needs, such as a shared network or an `ipv4_address`. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly ServiceChange[];
 }
 
 /** The topologies of one reading of the files must not choose the same address. */
-const chosenIn = oncePer((_: Machine) => new Map<Service, string | undefined>());
+const chosenAddressesIn = memoizeByObject(
+  (_: ComposeMachine) => new Map<ComposeService, string | undefined>(),
+);
 
 /** All checks of a topology choose from the same addresses. */
-export const addressingOf = oncePer((context: CheckContext) => new Addressing(context));
+export const addressChooserOf = memoizeByObject((context: CheckContext) => new AddressChooser(context));
 
-class Addressing {
+class AddressChooser {
   /** Whether servers have saved the present addresses, which must then stay. */
-  readonly keepsAddresses: boolean;
+  readonly mustKeepAddresses: boolean;
   /** Whether the lookup of a stopped container's name is known to block, which keeps sentinels from failing over. */
-  readonly doNamesBlock: boolean;
+  readonly doLookupsBlock: boolean;
   /** Whether such a lookup may block. In a running project, a link that has to change anyway then gets a fixed address. */
   readonly avoidsNames: boolean;
   /** The hosts that replicas name. */
-  readonly #written: readonly string[];
-  readonly #chosen: Map<Service, string | undefined>;
+  readonly #masterHosts: readonly string[];
+  readonly #chosenAddresses: Map<ComposeService, string | undefined>;
 
   constructor(readonly context: CheckContext) {
-    const { shape, running, nodes, data } = context;
+    const { shape, runningNodes, nodes, data } = context;
     const savesAddresses =
       shape === 'cluster' ? data.some(remembersCluster) : nodes.some(({ start }) => start.file?.isSaved);
-    this.keepsAddresses = context.isLive && savesAddresses;
-    this.#chosen = context.isLive ? new Map() : chosenIn(context.setup.machine);
-    this.#written = [
-      ...new Set(nodes.flatMap(({ start }) => settingOf(start, 'replicaof')?.values[0]?.value ?? [])),
+    this.mustKeepAddresses = context.isLive && savesAddresses;
+    this.#chosenAddresses = context.isLive ? new Map() : chosenAddressesIn(context.setup.machine);
+    this.#masterHosts = [
+      ...new Set(nodes.flatMap(({ start }) => effectiveSetting(start, 'replicaof')?.values[0]?.value ?? [])),
     ];
-    const lookups = running.map(({ evidence }) => evidence?.lookup?.blocks);
+    const lookupsBlock = runningNodes.map(({ evidence }) => evidence?.lookup?.blocks);
     const hasBlocked =
-      context.hasSeen('slow-lookups') || (context.hasSeen('unresolved-name') && context.hasSeen('tilt'));
-    this.doNamesBlock = shape === 'sentinel' && (hasBlocked || lookups.includes(true));
+      context.hasOrHadFinding('slow-lookups') ||
+      (context.hasOrHadFinding('unresolved-name') && context.hasOrHadFinding('tilt'));
+    this.doLookupsBlock = shape === 'sentinel' && (hasBlocked || lookupsBlock.includes(true));
     const acceptsNames = context.sentinels.some((member) =>
-      isIgnored({ rule: 'hostname-lookup', member }, context.setup, context.live.ignored),
+      isProblemIgnored({ rule: 'hostname-lookup', member }, context.setup, context.live.ignored),
     );
     this.avoidsNames =
-      this.doNamesBlock || (shape === 'sentinel' && !lookups.includes(false) && !acceptsNames);
+      this.doLookupsBlock || (shape === 'sentinel' && !lookupsBlock.includes(false) && !acceptsNames);
   }
 
   /** An address at which `from` still reaches `to` after the next start; undefined if the files cannot provide one. */
-  of(
-    from: Member,
-    to: Member,
+  findAddress(
+    from: ComposeMember,
+    to: ComposeMember,
     { needsIp = false, avoidsName = this.context.isLive } = {},
-  ): Address | undefined {
+  ): StableAddress | undefined {
     const { context } = this;
-    const inUse = [from.node ?? [], context.running].flat().flatMap(workingAddresses);
+    const addressesInUse = [from.node ?? [], context.runningNodes].flat().flatMap(workingAddresses);
     // Prefer a host that the files already name, if it leads to `to` once the port is corrected.
-    const lasting = [...this.#written.map((host) => ({ host, port: portOf(to) })), ...inUse].find(
-      ({ host, port }) => {
-        const { kind, member } = reach(context, from, host, port);
-        return member === to && kind === 'fixed' && (!needsIp || isAddress(host));
-      },
-    );
-    if (lasting) return { ...lasting, changes: [] };
-    const owner = networkOwner(context, to.service);
-    const port = portOf(to);
-    if (networkOwner(context, from.service) === owner || [from, to].every((one) => isOnHost(context, one)))
+    const stableAddress = [
+      ...this.#masterHosts.map((host) => ({ host, port: mainPortOf(to) })),
+      ...addressesInUse,
+    ].find(({ host, port }) => {
+      const { kind, member } = resolveAddress(context, from, host, port);
+      return member === to && kind === 'fixed' && (!needsIp || isIpAddress(host));
+    });
+    if (stableAddress) return { ...stableAddress, changes: [] };
+    const targetOwner = networkOwner(context, to.service);
+    const port = mainPortOf(to);
+    if (
+      networkOwner(context, from.service) === targetOwner ||
+      [from, to].every((one) => isOnHost(context, one))
+    )
       return { host: '127.0.0.1', port, changes: [] };
     const joinChanges = this.joinNetwork(from, to);
-    const network = joinChanges?.length ? owner.networks[0] : sharedNetworks(context, from, to)[0];
+    const network = joinChanges?.length ? targetOwner.networks[0] : sharedNetworks(context, from, to)[0];
     if (!joinChanges || !network) return undefined;
-    if (network.address && !hasGap(network.address))
+    if (network.address && !hasUnknownPart(network.address))
       return { host: network.address, port, changes: joinChanges };
-    const mustBeIp = needsIp || isOnHost(context, from) || this.doNamesBlock;
-    const fixed =
+    const mustBeIp = needsIp || isOnHost(context, from) || this.doLookupsBlock;
+    const fixedAddress =
       mustBeIp || (avoidsName && this.avoidsNames) ? this.assignFixedAddress(to, network.name) : undefined;
-    const isForUser = fixed?.changes.some((change) => change.isForUser);
-    if (fixed && (mustBeIp || !isForUser))
-      return { host: fixed.host, port, changes: [...joinChanges, ...fixed.changes] };
+    const isManual = fixedAddress?.changes.some((change) => change.isForUser);
+    if (fixedAddress && (mustBeIp || !isManual))
+      return { host: fixedAddress.host, port, changes: [...joinChanges, ...fixedAddress.changes] };
     return mustBeIp || isScaled(to, context.setup)
       ? undefined
-      : { host: owner.name, port, changes: joinChanges };
+      : { host: targetOwner.name, port, changes: joinChanges };
   }
 
   /** The changes that put `from` on a network of `to`; empty if they share one, and undefined if its project has none. */
-  joinNetwork(from: Member, to: Member): Change[] | undefined {
-    if (!areApart(this.context, from, to)) return [];
+  joinNetwork(from: ComposeMember, to: ComposeMember): ServiceChange[] | undefined {
+    if (!shareNoNetwork(this.context, from, to)) return [];
     const service = networkOwner(this.context, from.service);
     const name = networkOwner(this.context, to.service).networks[0]?.name;
-    const key = projectOf(this.context.setup, service)?.networks.find((one) => one.name === name)?.key;
-    const written = service.definitions.map((map) => valueAt(map, 'networks')).findLast(Boolean);
+    const key = projectOfService(this.context.setup, service)?.networks.find((one) => one.name === name)?.key;
+    const networksNode = service.definitions.map((map) => yamlNodeAt(map, 'networks')).findLast(Boolean);
     if (key === undefined) return undefined;
-    if (written?.kind === 'map') return [{ kind: 'key', service, path: ['networks', key], value: null }];
-    return (written ? [key] : ['default', key]).map((value) => ({
+    if (networksNode?.kind === 'map') return [{ kind: 'key', service, path: ['networks', key], value: null }];
+    return (networksNode ? [key] : ['default', key]).map((value) => ({
       kind: 'item',
       service,
       key: 'networks',
@@ -113,31 +133,33 @@ class Addressing {
   }
 
   /** Gives a service a fixed address on a network. Undefined if the files do not define that, or it is scaled. */
-  assignFixedAddress(member: Member, networkName: string): Omit<Address, 'port'> | undefined {
+  assignFixedAddress(member: ComposeMember, networkName: string): Omit<StableAddress, 'port'> | undefined {
     const { setup } = this.context;
     const project = setup.projects.find(({ networks }) =>
       networks.some((one) => one.name === networkName && !one.isExternal),
     );
     const network = project?.networks.find(({ name }) => name === networkName);
-    const subnet = project && network && (network.subnet ?? this.#newSubnet(network));
+    const subnet = project && network && (network.subnet ?? this.#pickSubnet(network));
     // If the nodes save each other's addresses, all get a fixed one. Otherwise two of them could swap at the next start.
-    const members = this.keepsAddresses ? [member, ...this.context.group.members] : [member];
-    const loose = members.filter((one) =>
-      this.#isLoose(networkOwner(this.context, one.service), networkName),
+    const members = this.mustKeepAddresses ? [member, ...this.context.group.members] : [member];
+    const membersWithoutAddress = members.filter((one) =>
+      this.#lacksFixedAddress(networkOwner(this.context, one.service), networkName),
     );
-    const isUnknown = hasGap(subnet) || fixedAddressesIn(setup).some(hasGap);
+    const isUnknown = hasUnknownPart(subnet) || fixedAddressesIn(setup).some(hasUnknownPart);
     if (!project || !network || !subnet || isUnknown || isScaled(member, setup)) return undefined;
-    const changes = loose
+    const changes = membersWithoutAddress
       .filter((one) => !isScaled(one, setup))
-      .map((one): Change | undefined => {
-        const service = networkOwner(this.context, one.service);
+      .map((unaddressedMember): ServiceChange | undefined => {
+        const service = networkOwner(this.context, unaddressedMember.service);
         const { key = '' } = service.networks.find(({ name }) => name === networkName) ?? {};
-        const value = getOrCreate(this.#chosen, service, () => this.#choose(one, network, subnet));
+        const value = getOrCreate(this.#chosenAddresses, service, () =>
+          this.#pickAddress(unaddressedMember, network, subnet),
+        );
         return value ? { kind: 'key', service, path: ['networks', key, 'ipv4_address'], value } : undefined;
       });
-    const host = this.#chosen.get(networkOwner(this.context, member.service));
+    const host = this.#chosenAddresses.get(networkOwner(this.context, member.service));
     if (!host || !changes.every((change) => change !== undefined)) return undefined;
-    return { host, changes: [...this.#subnet(project, network, subnet), ...changes] };
+    return { host, changes: [...this.#subnetChanges(project, network, subnet), ...changes] };
   }
 
   /**
@@ -145,67 +167,74 @@ class Addressing {
    * `up` would then fail. This one is outside the usual pools of Docker, Podman and Kubernetes, and differs between projects.
    * Undefined if the files rely on the present one.
    */
-  #newSubnet({ name }: Network): string | undefined {
+  #pickSubnet({ name }: ComposeNetwork): string | undefined {
     const { setup, live } = this.context;
-    const present = live.networks.get(name);
-    if (present && isReliedOn(this.context, present.subnet, present.gateway)) return undefined;
-    const taken = [
+    const liveNetwork = live.networks.get(name);
+    if (liveNetwork && isSubnetReliedOn(this.context, liveNetwork.subnet, liveNetwork.gateway))
+      return undefined;
+    const takenSubnets = [
       ...live.hostInterfaces.map(({ subnet }) => subnet),
       ...networksIn(setup).flatMap(({ subnet }) => subnet ?? []),
     ];
-    const first = [...name].reduce((hash, char) => (hash * 31 + (char.codePointAt(0) ?? 0)) % SUBNETS, 0);
-    for (let i = 0; i < SUBNETS; i++) {
-      const n = (first + i) % SUBNETS;
-      const subnet = `10.${160 + Math.floor(n / 256)}.${n % 256}.0/24`;
-      if (!taken.some((other) => overlap(subnet, other))) return subnet;
+    const firstIndex = [...name].reduce(
+      (hash, char) => (hash * 31 + (char.codePointAt(0) ?? 0)) % SUBNET_COUNT,
+      0,
+    );
+    for (let i = 0; i < SUBNET_COUNT; i++) {
+      const index = (firstIndex + i) % SUBNET_COUNT;
+      const subnet = `10.${160 + Math.floor(index / 256)}.${index % 256}.0/24`;
+      if (!takenSubnets.some((other) => subnetsOverlap(subnet, other))) return subnet;
     }
     return undefined;
   }
 
-  #isLoose({ networks }: Service, networkName: string): boolean {
+  #lacksFixedAddress({ networks }: ComposeService, networkName: string): boolean {
     return networks.some(({ name, address }) => name === networkName && address === undefined);
   }
 
   /** The engine assigns addresses from the bottom of a subnet, and does not spare those of services that start later. */
-  #choose({ node }: Member, { name, range }: Network, subnet: string): string | undefined {
-    const present = this.context.live.networks.get(name);
-    const own = [
+  #pickAddress({ node }: ComposeMember, { name, range }: ComposeNetwork, subnet: string): string | undefined {
+    const liveNetwork = this.context.live.networks.get(name);
+    const currentAddress = [
       ...(node?.evidence?.container?.networks ?? []).map(({ address }) => address),
       ...(node?.addresses ?? []).map((address) => address.slice(0, address.lastIndexOf(':'))),
     ].find((address) => isInSubnet(address, subnet));
-    if (this.keepsAddresses && own) return own;
-    const taken = [
-      ...(present?.held ?? []),
-      ...this.#chosen.values(),
+    if (this.mustKeepAddresses && currentAddress) return currentAddress;
+    const takenAddresses = [
+      ...(liveNetwork?.addressesInUse ?? []),
+      ...this.#chosenAddresses.values(),
       ...fixedAddressesIn(this.context.setup),
     ];
     const size = Math.min(2 ** (32 - Number(subnet.split('/')[1])), 256);
-    const nth = hostAddresses(subnet, present?.gateway ?? '');
-    const from = Math.floor(size * 0.78) - 1;
-    return Array.from({ length: Math.max(0, size - 3 - from) }, (_, i) => nth(from + i)).find(
-      (address) => !taken.includes(address) && !(range && isInSubnet(address, range)),
-    );
+    const addressAt = subnetAddresses(subnet, liveNetwork?.gateway ?? '');
+    const firstIndex = Math.floor(size * 0.78) - 1;
+    return Array.from({ length: Math.max(0, size - 3 - firstIndex) }, (_, i) =>
+      addressAt(firstIndex + i),
+    ).find((address) => !takenAddresses.includes(address) && !(range && isInSubnet(address, range)));
   }
 
   /** The engine takes fixed addresses only on a network whose subnet is given. */
-  #subnet(project: Project, network: Network, subnet: string): Change[] {
+  #subnetChanges(project: ComposeProject, network: ComposeNetwork, subnet: string): ServiceChange[] {
     const [service] = project.services;
     const gateway = this.context.live.networks.get(network.name)?.gateway ?? '';
-    const hasOthers = this.context.setup.members.some(
-      ({ service: other }) => this.#isLoose(other, network.name) && !this.#chosen.has(other),
+    const hasDynamicServices = this.context.setup.members.some(
+      ({ service: other }) =>
+        this.#lacksFixedAddress(other, network.name) && !this.#chosenAddresses.has(other),
     );
-    const needsRange = this.keepsAddresses && hasOthers && !network.range && isInSubnet(gateway, subnet);
-    const range: Record<string, string> = needsRange ? { gateway, ip_range: lastEighth(subnet) } : {};
+    const needsRange =
+      this.mustKeepAddresses && hasDynamicServices && !network.range && isInSubnet(gateway, subnet);
+    const range: Record<string, string> = needsRange ? { gateway, ip_range: lastEighthOfSubnet(subnet) } : {};
     const path = ['networks', network.key, 'ipam', 'config'];
     if (!service) return [];
     // Servers that have saved their present addresses would not find each other in a new subnet.
-    const isForUser = this.keepsAddresses
+    const manualReason = this.mustKeepAddresses
       ? text(
           'This moves the nodes to a subnet of their own, because Docker may give the present one to another project. After “down” and “up”, use {0} once, so that they learn their new addresses.',
           userAction('repair'),
         )
       : undefined;
-    if (!network.subnet) return [{ kind: 'key', service, isTop: true, path, value: [{ subnet }], isForUser }];
+    if (!network.subnet)
+      return [{ kind: 'key', service, isTop: true, path, value: [{ subnet }], isForUser: manualReason }];
     return Object.entries(range).map(([key, value]) => ({
       kind: 'key',
       service,
@@ -216,29 +245,35 @@ class Addressing {
   }
 }
 
-const fixedAddressesIn = oncePer(({ projects }: Setup): readonly string[] =>
+const fixedAddressesIn = memoizeByObject(({ projects }: ComposeSetup): readonly string[] =>
   projects.flatMap(allServices).flatMap(({ networks }) => networks.flatMap(({ address }) => address ?? [])),
 );
 
 /** From 10.160.0.0/24 to 10.199.255.0/24. */
-const SUBNETS = 40 * 256;
+const SUBNET_COUNT = 40 * 256;
 
-const overlap = (a: string, b: string): boolean =>
+const subnetsOverlap = (a: string, b: string): boolean =>
   isInSubnet(a.split('/')[0] ?? '', b) || isInSubnet(b.split('/')[0] ?? '', a);
 
 /** Whether the files name an address in a subnet, apart from the links between nodes, which are checked and corrected. */
-function isReliedOn({ setup, nodes }: CheckContext, subnet: string, gateway: string): boolean {
+function isSubnetReliedOn({ setup, nodes }: CheckContext, subnet: string, gateway: string): boolean {
   const directives = nodes.flatMap(({ start }) => start.directives);
-  const valuesIn = (some: typeof directives) => some.flatMap(({ words }) => words.map(({ value }) => value));
-  const links = valuesIn(
+  const valuesIn = (lines: typeof directives) =>
+    lines.flatMap(({ words }) => words.map(({ value }) => value));
+  const linkValues = valuesIn(
     directives.filter((one) => /^(replicaof|sentinel (monitor|known-))/.test(settingName(one))),
   );
-  const ofNodes = [...nodes.flatMap(({ service }) => [...service.meaning.values()]), ...valuesIn(directives)];
-  const ofOthers = setup.members.flatMap(({ node, service }) => (node ? [] : [...service.meaning.values()]));
+  const nodeValues = [
+    ...nodes.flatMap(({ service }) => [...service.resolvedValues.values()]),
+    ...valuesIn(directives),
+  ];
+  const otherServiceValues = setup.members.flatMap(({ node, service }) =>
+    node ? [] : [...service.resolvedValues.values()],
+  );
   const addressesIn = (texts: readonly string[]) =>
     (texts.join(' ').match(/\d+(?:\.\d+){3}/g) ?? []).filter((address) => isInSubnet(address, subnet));
   return (
-    addressesIn(ofOthers).length > 0 ||
-    addressesIn(ofNodes).some((one) => one === gateway || !links.includes(one))
+    addressesIn(otherServiceValues).length > 0 ||
+    addressesIn(nodeValues).some((one) => one === gateway || !linkValues.includes(one))
   );
 }

@@ -1,85 +1,99 @@
 /** The invisible characters that break a command, a script or a configuration file. Those in comments and values may be meant. */
 import { KNOWN_SETTINGS } from '../../core/model/config/known-settings';
 import { isSecretName } from '../../core/model/mask';
-import { asSeen, hasInvisible, INVISIBLE, isInvisibleSpace, type Slip, slipsIn } from '../read/invisible';
+import {
+  hasInvisibleChar,
+  INVISIBLE_CHARS,
+  isInvisibleSpace,
+  type StrayChar,
+  strayCharsIn,
+  visibleTextOf,
+} from '../read/invisible';
 
-const PIECE = new RegExp(
-  String.raw`"(?:[^"\\]|\\[^])*"|'[^']*'|[\n;&|]|[ \t\r]+|[${INVISIBLE}]+|(?:\\[^]|[^ \t\r\n;&|"'${INVISIBLE}])+|[^]`,
+const TOKEN_PATTERN = new RegExp(
+  String.raw`"(?:[^"\\]|\\[^])*"|'[^']*'|[\n;&|]|[ \t\r]+|[${INVISIBLE_CHARS}]+|(?:\\[^]|[^ \t\r\n;&|"'${INVISIBLE_CHARS}])+|[^]`,
   'g',
 );
 
 /** A value that is free text reaches up to a plain space, or to what can only be the next option. */
-const VALUE = new RegExp(
-  String.raw`(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|(?![${INVISIBLE}]+--[a-z]|(?<=["'])[${INVISIBLE}])[^ \t\r\n])+`,
+const VALUE_PATTERN = new RegExp(
+  String.raw`(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|(?![${INVISIBLE_CHARS}]+--[a-z]|(?<=["'])[${INVISIBLE_CHARS}])[^ \t\r\n])+`,
   'y',
 );
 
 /** With another name of a file, a server would not find its data. */
-const FREE_TEXT =
+const FREE_TEXT_OPTION =
   /^(?:a|pass|password|sentinel-pass|dbfilename|append(?:file|dir)name|logfile|syslog-ident)$/;
 
 /** How many words after this one a password or another free text stands; 0 if none does. */
-function wordsToValue(word: string): number {
+function distanceToFreeText(word: string): number {
   const name = word.replace(/^-+/, '').toLowerCase();
   if (name === 'auth-pass' || name === 'rename-command') return 2;
-  return FREE_TEXT.test(name) || isSecretName(name) ? 1 : 0;
+  return FREE_TEXT_OPTION.test(name) || isSecretName(name) ? 1 : 0;
 }
 
 /** Whether quoted text is itself a script, or a line for a configuration file. */
-function isCode(quoted: string, previous: string, isPrinted: boolean): boolean {
-  const [first = ''] = asSeen(quoted).trim().split(/\s/, 1);
-  return /^-[a-z]*c$/.test(previous) || (isPrinted && (first === 'sentinel' || KNOWN_SETTINGS.has(first)));
+function isCode(quoted: string, previousWord: string, isPrinted: boolean): boolean {
+  const [first = ''] = visibleTextOf(quoted).trim().split(/\s/, 1);
+  return (
+    /^-[a-z]*c$/.test(previousWord) || (isPrinted && (first === 'sentinel' || KNOWN_SETTINGS.has(first)))
+  );
 }
 
-export function commandSlips(code: string): Slip[] {
-  if (!hasInvisible(code)) return [];
-  const slips: Slip[] = [];
-  const take = (pattern: RegExp, from: number): string => {
+export function strayCharsInCommand(code: string): StrayChar[] {
+  if (!hasInvisibleChar(code)) return [];
+  const strayChars: StrayChar[] = [];
+  const matchAt = (pattern: RegExp, from: number): string => {
     pattern.lastIndex = from;
     return pattern.exec(code)?.[0] ?? '';
   };
-  let previous = '';
-  let toValue = 0;
+  let previousWord = '';
+  let wordsUntilValue = 0;
   let isPrinted = false;
-  for (let at = 0, piece = ''; at < code.length; at += piece.length) {
-    piece = take(PIECE, at);
-    const before = code[at - 1] ?? ' ';
-    const isWordStart = /\s/.test(before) || hasInvisible(before);
-    if (/^[ \t\r]/.test(piece)) continue;
+  for (let offset = 0, token = ''; offset < code.length; offset += token.length) {
+    token = matchAt(TOKEN_PATTERN, offset);
+    const previousChar = code[offset - 1] ?? ' ';
+    const isWordStart = /\s/.test(previousChar) || hasInvisibleChar(previousChar);
+    if (/^[ \t\r]/.test(token)) continue;
     // An access rule gives a password after “>”.
-    const isValue = (toValue === 1 && /[ \t]/.test(before)) || /^(?:\w+=|[><][^\s/>])/.test(piece);
-    if (piece === '\n' || (/^[;&|]/.test(piece) && !isValue)) {
-      previous = '';
-      toValue = 0;
+    const isValue =
+      (wordsUntilValue === 1 && /[ \t]/.test(previousChar)) || /^(?:\w+=|[><][^\s/>])/.test(token);
+    if (token === '\n' || (/^[;&|]/.test(token) && !isValue)) {
+      previousWord = '';
+      wordsUntilValue = 0;
       isPrinted = false;
-    } else if (hasInvisible(piece[0] ?? '') && !isValue) slips.push(...runSlips(code, at, piece));
-    else if (isValue || toValue === 1) {
-      piece = take(VALUE, at) || piece;
-      toValue = 0;
-    } else if (piece.startsWith('#') && isWordStart) piece = take(/[^\n]*/y, at);
-    else if (/^["']/.test(piece)) {
-      const inner = piece.slice(1, -1);
-      if (isCode(inner, previous, isPrinted))
-        for (const { start, end, text } of commandSlips(inner))
-          slips.push({ start: at + 1 + start, end: at + 1 + end, text });
-      toValue = Math.max(0, toValue - 1);
+    } else if (hasInvisibleChar(token[0] ?? '') && !isValue)
+      strayChars.push(...strayCharsInRun(code, offset, token));
+    else if (isValue || wordsUntilValue === 1) {
+      token = matchAt(VALUE_PATTERN, offset) || token;
+      wordsUntilValue = 0;
+    } else if (token.startsWith('#') && isWordStart) token = matchAt(/[^\n]*/y, offset);
+    else if (/^["']/.test(token)) {
+      const inner = token.slice(1, -1);
+      if (isCode(inner, previousWord, isPrinted))
+        for (const { start, end, text } of strayCharsInCommand(inner))
+          strayChars.push({ start: offset + 1 + start, end: offset + 1 + end, text });
+      wordsUntilValue = Math.max(0, wordsUntilValue - 1);
     } else {
-      previous = piece;
-      toValue = toValue > 1 ? toValue - 1 : wordsToValue(piece);
-      if (!/^(?:echo|printf)$/.test(piece)) continue;
+      previousWord = token;
+      wordsUntilValue = wordsUntilValue > 1 ? wordsUntilValue - 1 : distanceToFreeText(token);
+      if (!/^(?:echo|printf)$/.test(token)) continue;
       isPrinted = true;
       // What goes to no file is only a message.
-      const message = take(/ (?:"[^"]*"|'[^']*'|[^\n;&|>"'])*(?=[\n;&]|>&2|$)/y, at + piece.length);
-      piece += message;
+      const message = matchAt(/ (?:"[^"]*"|'[^']*'|[^\n;&|>"'])*(?=[\n;&]|>&2|$)/y, offset + token.length);
+      token += message;
     }
   }
-  return slips;
+  return strayChars;
 }
 
 /** One space is meant where a run of them is all that parts two words. Inside text of another script, they are meant. */
-function runSlips(code: string, at: number, run: string): Slip[] {
-  const around = [code[at - 1] ?? ' ', code[at + run.length] ?? ' '];
-  if (around.some((char) => char > '~')) return [];
-  const isBetween = around.every((char) => /\S/.test(char)) && [...run].some(isInvisibleSpace);
-  return slipsIn(run, at).map((slip, i) => ({ ...slip, text: isBetween && i === 0 ? ' ' : '' }));
+function strayCharsInRun(code: string, offset: number, run: string): StrayChar[] {
+  const neighbors = [code[offset - 1] ?? ' ', code[offset + run.length] ?? ' '];
+  if (neighbors.some((char) => char > '~')) return [];
+  const separatesWords = neighbors.every((char) => /\S/.test(char)) && [...run].some(isInvisibleSpace);
+  return strayCharsIn(run, offset).map((strayChar, i) => ({
+    ...strayChar,
+    text: separatesWords && i === 0 ? ' ' : '',
+  }));
 }

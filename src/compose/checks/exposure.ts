@@ -2,23 +2,35 @@
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
 import { text } from '../../core/model/text';
-import { type Change, changeSetting } from '../change';
+import { changeSetting, type ServiceChange } from '../change';
 import type { ServicePort } from '../read/model';
-import { directivesNamed, settingOf } from '../read/service-start';
+import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { networksIn, type ServerMember, settingText } from '../setup';
-import { accessOf, type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
-import { linksIn } from './links';
+import {
+  accessOf,
+  type CheckContext,
+  type ComposeProblem,
+  checkEachMember,
+  type ProblemDetails,
+} from './check-context';
+import { configuredLinksIn } from './links';
 import { isOnHost, mappedPorts, networkOwner } from './reach';
 
-export const exposureProblems = (context: CheckContext): Problem[] =>
-  checkEach(context.nodes, (member) => [localOnly(member, context), openPort(member, context)]);
+export const exposureProblems = (context: CheckContext): ComposeProblem[] =>
+  checkEachMember(context.nodes, (member) => [
+    localOnlyProblem(member, context),
+    openPortProblem(member, context),
+  ]);
 
 /** The servers that other machines could use without a password. A patch must not add to them. */
-export function exposedServers(context: CheckContext): Problem[] {
+export function exposedServers(context: CheckContext): ComposeProblem[] {
   const exposed = context.nodes
-    .filter((member) => isOpen(member) && !isBound(member) && !isProtected(member, context))
+    .filter(
+      (member) =>
+        mayNeedNoPassword(member) && !bindsLoopbackOnly(member) && !isInProtectedMode(member, context),
+    )
     .filter((member) => isOnHost(context, member) || publicPorts(member, context).length > 0);
-  return checkEach(exposed, () => ({
+  return checkEachMember(exposed, () => ({
     rule: 'open-port',
     what: (names) => text('{0} would accept commands from other machines, without a password', names),
   }));
@@ -28,27 +40,27 @@ export function exposedServers(context: CheckContext): Problem[] {
  * Whether a server may admit a client without a password. Unless the files are plain about that, only the running
  * server knows.
  */
-function isOpen(member: ServerMember): boolean {
-  const password = settingOf(member.start, 'requirepass');
-  const [rules] = directivesNamed(member.start, 'user default').slice(-1);
+function mayNeedNoPassword(member: ServerMember): boolean {
+  const password = effectiveSetting(member.start, 'requirepass');
+  const [defaultUserLine] = directivesNamed(member.start, 'user default').slice(-1);
   const hasAclFile = settingText(member, 'aclfile') !== undefined;
   const access = accessOf(member);
   if (hasAclFile || password?.isKnown === false) return (access?.unnamed ?? 'open') === 'open';
-  if (!rules) return password === undefined;
-  const words = rules.words.map(({ value }) => value);
-  return words.includes('nopass') && !words.includes('off');
+  if (!defaultUserLine) return password === undefined;
+  const aclRules = defaultUserLine.words.map(({ value }) => value);
+  return aclRules.includes('nopass') && !aclRules.includes('off');
 }
 
-function isBound({ start }: ServerMember): boolean {
-  const bind = settingOf(start, 'bind');
+function bindsLoopbackOnly({ start }: ServerMember): boolean {
+  const bind = effectiveSetting(start, 'bind');
   return bind !== undefined && isBoundLocally(bind.values.map(({ value }) => value));
 }
 
 /** Before Redis 7, any bind line turns protected mode off. */
-const isProtected = (member: ServerMember, context: CheckContext): boolean =>
+const isInProtectedMode = (member: ServerMember, context: CheckContext): boolean =>
   settingText(member, 'protected-mode')?.toLowerCase() === 'yes' &&
-  isOpen(member) &&
-  (settingOf(member.start, 'bind') === undefined || context.isAtLeast(member, 7, 0));
+  mayNeedNoPassword(member) &&
+  (effectiveSetting(member.start, 'bind') === undefined || context.isAtLeast(member, 7, 0));
 
 /** Its ports that are published on any address but loopback, also by the service whose network it shares. */
 const publicPorts = (member: ServerMember, context: CheckContext): ServicePort[] =>
@@ -61,50 +73,59 @@ export const isOnExternalNetwork = ({ service }: ServerMember, context: CheckCon
   );
 
 /** Publishes a server's ports for this machine only. Undefined if the owner has chosen an address, or other nodes come that way. */
-function publishLocally(member: ServerMember, context: CheckContext): Change[] | undefined {
+function publishLocallyChanges(member: ServerMember, context: CheckContext): ServiceChange[] | undefined {
   const service = networkOwner(context, member.service);
   const addresses = service.networks.map(({ address }) => address);
-  const own = [...service.hostnames, ...service.networks.flatMap(({ aliases }) => aliases), ...addresses];
-  const isAnnounced = ['replica-announce-ip', 'cluster-announce-ip', 'sentinel announce-ip'].some((name) => {
-    const announced = settingText(member, name);
-    return announced && !own.includes(announced);
-  });
-  const isUsed = linksIn(context).some(
+  const ownHosts = [
+    ...service.hostnames,
+    ...service.networks.flatMap(({ aliases }) => aliases),
+    ...addresses,
+  ];
+  const announcesOtherHost = ['replica-announce-ip', 'cluster-announce-ip', 'sentinel announce-ip'].some(
+    (name) => {
+      const announced = settingText(member, name);
+      return announced && !ownHosts.includes(announced);
+    },
+  );
+  const isReachedByPublishedPort = configuredLinksIn(context).some(
     ({ destination, written }) =>
       destination?.member === member &&
       destination.kind === 'fixed' &&
       !addresses.includes(written?.values[0]?.value),
   );
   const ports = publicPorts(member, context);
-  const isChosen = ports.some(({ hostIp }) => hostIp !== '');
-  if (isOnHost(context, member) || (ports.length > 0 && (isAnnounced || isUsed || isChosen)))
+  const hasChosenHostIp = ports.some(({ hostIp }) => hostIp !== '');
+  if (
+    isOnHost(context, member) ||
+    (ports.length > 0 && (announcesOtherHost || isReachedByPublishedPort || hasChosenHostIp))
+  )
     return undefined;
   return ports.map((port) => ({ kind: 'localPort', service, port }));
 }
 
 /** The sample configuration, which many people copy, admits nobody from another container. */
-function localOnly(member: ServerMember, context: CheckContext): Flaw | undefined {
+function localOnlyProblem(member: ServerMember, context: CheckContext): ProblemDetails | undefined {
   const hasPeers = context.nodes.some(
     (other) =>
       networkOwner(context, other.service) !== networkOwner(context, member.service) &&
       ![member, other].every((one) => isOnHost(context, one)),
   );
-  const opening = [
-    ...(isBound(member) ? [changeSetting(member, 'bind', ['0.0.0.0'])] : []),
-    ...(isProtected(member, context) ? [changeSetting(member, 'protected-mode', ['no'])] : []),
+  const openingChanges = [
+    ...(bindsLoopbackOnly(member) ? [changeSetting(member, 'bind', ['0.0.0.0'])] : []),
+    ...(isInProtectedMode(member, context) ? [changeSetting(member, 'protected-mode', ['no'])] : []),
   ];
-  if (!hasPeers || opening.length === 0) return undefined;
-  const closed = isOpen(member) ? publishLocally(member, context) : [];
+  if (!hasPeers || openingChanges.length === 0) return undefined;
+  const restrictingChanges = mayNeedNoPassword(member) ? publishLocallyChanges(member, context) : [];
   // A replica connects by itself, and only sentinels and other replicas would connect to it.
-  const isAsked =
+  const getsConnections =
     context.shape !== 'replication' ||
-    linksIn(context).some(({ destination }) => destination?.member === member);
+    configuredLinksIn(context).some(({ destination }) => destination?.member === member);
   return {
-    rule: isBound(member) ? 'bind' : 'protected-mode',
-    isUncertain: !isAsked || member.start.isSentinel,
+    rule: bindsLoopbackOnly(member) ? 'bind' : 'protected-mode',
+    isUncertain: !getsConnections || member.start.isSentinel,
     what: (names) => text('{0} would refuse connections from other containers', names),
-    span: settingOf(member.start, isBound(member) ? 'bind' : 'protected-mode')?.span,
-    changes: closed ? [...opening, ...closed] : [],
+    span: effectiveSetting(member.start, bindsLoopbackOnly(member) ? 'bind' : 'protected-mode')?.span,
+    changes: restrictingChanges ? [...openingChanges, ...restrictingChanges] : [],
     advice: text('Set a password, and let it listen on an address that the other nodes can reach.'),
     causes: [
       'loopback-only',
@@ -117,13 +138,14 @@ function localOnly(member: ServerMember, context: CheckContext): Flaw | undefine
   };
 }
 
-function openPort(member: ServerMember, context: CheckContext): Flaw | undefined {
+function openPortProblem(member: ServerMember, context: CheckContext): ProblemDetails | undefined {
   const { answer } = member.node ?? {};
   // If a lone server has a former replication id (master_replid2), somebody has made it a replica at some time.
   const wasDemoted =
-    context.running.length === 1 && answer?.kind === 'data' && answer.replication.former !== undefined;
-  if (!(wasDemoted || context.hasSeen('demoted-master')) || !isOpen(member)) return undefined;
-  const changes = publishLocally(member, context) ?? [];
+    context.runningNodes.length === 1 && answer?.kind === 'data' && answer.replication.former !== undefined;
+  if (!(wasDemoted || context.hasOrHadFinding('demoted-master')) || !mayNeedNoPassword(member))
+    return undefined;
+  const changes = publishLocallyChanges(member, context) ?? [];
   if (changes.length === 0) return undefined;
   return {
     rule: 'open-port',

@@ -3,17 +3,24 @@
 import { groupBy } from '../../core/model/util/collections';
 import { imageNamed, isReplicaMode } from '../../core/startup/images';
 import { textOf } from '../../core/startup/traced';
-import { isSentinel, isServer, type Member, type ServerMember, type Setup, settingText } from '../setup';
-import { CheckContext, type Group, type LiveState } from './check-context';
-import { addressIn, isCreator, nodeWords } from './create-command';
-import { linksIn, type WrittenLink } from './links';
-import { areApart, portsOf, reach, serviceAt } from './reach';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  isSentinel,
+  isServer,
+  type ServerMember,
+  settingText,
+} from '../setup';
+import { CheckContext, type LiveState, type TopologyGroup } from './check-context';
+import { isClusterCreator, nodeAddressWords, parseNodeAddress } from './create-command';
+import { type ConfiguredLink, configuredLinksIn } from './links';
+import { findServiceByHost, listeningPortsOf, resolveAddress, shareNoNetwork } from './reach';
 
-const TOOL =
+const TOOL_NAME_PATTERN =
   /commander|insight|exporter|admin|browser|gui|[-_]ui|proxy|predixy|web|app|api|stat|monitor|test|bench/i;
 
 /** Whether a service seems to run a server or a client of Redis, whether or not its start is known. */
-export function isRedis(member: Member): boolean {
+export function seemsToRunRedis(member: ComposeMember): boolean {
   const { start, baseImage, service } = member;
   if (start.kind !== 'script' || imageNamed(baseImage)) return true;
   const command = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(({ value }) => value);
@@ -24,17 +31,17 @@ export function isRedis(member: Member): boolean {
       /(?:redis|valkey|keydb)-(?:server|sentinel|trib)|--(?:cluster|replicaof|slaveof|sentinel$)/.test(word),
     ) ||
     isTestImage(member) ||
-    (/redis|valkey|keydb|sentinel/i.test(names) && !TOOL.test(names))
+    (/redis|valkey|keydb|sentinel/i.test(names) && !TOOL_NAME_PATTERN.test(names))
   );
 }
 
 /** Client libraries test on images of their own, such as `redislabs/client-libs-test`, which variables turn into any shape. */
-const isTestImage = (member: Member): boolean =>
+const isTestImage = (member: ComposeMember): boolean =>
   /redis|valkey|\?/i.test(member.baseImage) &&
-  !TOOL.test(member.service.name.replace(/test/gi, '')) &&
+  !TOOL_NAME_PATTERN.test(member.service.name.replace(/test/gi, '')) &&
   (/cluster|sentinel|replica|slave/i.test(member.service.name) || hasRoleVariable(member));
 
-const hasRoleVariable = ({ service }: Member): boolean =>
+const hasRoleVariable = ({ service }: ComposeMember): boolean =>
   [...service.environment].some(
     ([name, value]) =>
       /^(?:REDIS|VALKEY)_(?:CLUSTER|NODES|REPLICATION_MODE)$/.test(name) &&
@@ -42,19 +49,19 @@ const hasRoleVariable = ({ service }: Member): boolean =>
   );
 
 /** Whether a service that is not known to be a server seems to set the others up. */
-export function isHelper(member: Member): boolean {
+export function isSetupHelper(member: ComposeMember): boolean {
   const { start, service } = member;
   if (start.kind !== 'script') return start.kind === 'creator';
   const words = [...(service.entrypoint ?? []), ...(service.command ?? [])].map(({ value }) => value);
-  const command = `${words.join(' ')} ${textOf(service.dropped?.chars ?? [])}`;
+  const command = `${words.join(' ')} ${textOf(service.droppedCommand?.chars ?? [])}`;
   if (/--cluster\s|redis-trib|addslots/.test(command)) return !/(?:redis|valkey)-server/.test(command);
   return (
     /init|creat|setup|trib|join|conf|form|boot|entry|cluster$|cli$/i.test(service.name) &&
-    (isRedis(member) || /cluster/i.test(service.name))
+    (seemsToRunRedis(member) || /cluster/i.test(service.name))
   );
 }
 
-export function groupsIn(setup: Setup, live: LiveState): Group[] {
+export function findTopologyGroups(setup: ComposeSetup, live: LiveState): TopologyGroup[] {
   const { members } = setup;
   if (live.topology)
     return [
@@ -64,28 +71,31 @@ export function groupsIn(setup: Setup, live: LiveState): Group[] {
         helpers: members.filter((one) => !one.node && !isServer(one) && one.start.kind !== 'unreadable'),
       },
     ];
-  const started = members.filter(({ service }) => service.scale > 0);
-  const helpers = started.filter(isHelper);
-  const servers = started.filter((one) => isRedis(one) && !helpers.includes(one));
-  const whole = new CheckContext(setup, live, { shape: 'none', members: servers, helpers });
-  const groups = [...clustersIn(whole), ...replicationsIn(whole)];
-  const placed = new Set(groups.flatMap((group) => [...group.members, ...group.helpers]));
-  const isPlain =
+  const startedMembers = members.filter(({ service }) => service.scale > 0);
+  const helpers = startedMembers.filter(isSetupHelper);
+  const servers = startedMembers.filter((one) => seemsToRunRedis(one) && !helpers.includes(one));
+  const projectContext = new CheckContext(setup, live, { shape: 'none', members: servers, helpers });
+  const groups = [...clustersIn(projectContext), ...replicationGroupsIn(projectContext)];
+  const groupedMembers = new Set(groups.flatMap((group) => [...group.members, ...group.helpers]));
+  const isSingleServer =
     groups.length === 0 &&
     servers.length + helpers.length < 2 &&
     ![...servers, ...helpers].some(mayBeTopology);
-  const rest = (all: readonly Member[]) => all.filter((one) => !placed.has(one));
-  return isPlain ? [] : [...groups, { shape: 'none', members: rest(servers), helpers: rest(helpers) }];
+  const ungrouped = (candidates: readonly ComposeMember[]) =>
+    candidates.filter((one) => !groupedMembers.has(one));
+  return isSingleServer
+    ? []
+    : [...groups, { shape: 'none', members: ungrouped(servers), helpers: ungrouped(helpers) }];
 }
 
 /** One container may run a whole topology. */
-function mayBeTopology(member: Member): boolean {
+function mayBeTopology(member: ComposeMember): boolean {
   const { start, service, baseImage } = member;
   if (start.kind === 'server') return start.isSentinel;
-  const written = `${service.name} ${baseImage} ${service.meaning.get('entrypoint')} ${service.meaning.get('command')}`;
+  const definitionText = `${service.name} ${baseImage} ${service.resolvedValues.get('entrypoint')} ${service.resolvedValues.get('command')}`;
   return (
     start.kind === 'script' &&
-    (/cluster|sentinel|replicaof|slaveof/i.test(written) || hasRoleVariable(member))
+    (/cluster|sentinel|replicaof|slaveof/i.test(definitionText) || hasRoleVariable(member))
   );
 }
 
@@ -93,82 +103,112 @@ export const isClusterNode = (member: ServerMember): boolean =>
   settingText(member, 'cluster-enabled')?.toLowerCase() === 'yes';
 
 /** Each service that creates a cluster has one of its own. The other nodes form one on each network. */
-function clustersIn(whole: CheckContext): Group[] {
-  const { helpers, members } = whole.group;
-  let left = whole.data.filter(isClusterNode);
-  const creators = helpers.filter(isCreator);
+function clustersIn(projectContext: CheckContext): TopologyGroup[] {
+  const { helpers, members } = projectContext.group;
+  let unassignedNodes = projectContext.data.filter(isClusterNode);
+  const creators = helpers.filter(isClusterCreator);
   // Any of these may be a node too.
-  const unknown = members.filter((one) => !isServer(one));
+  const unreadMembers = members.filter((one) => !isServer(one));
   if (
     creators.length === 1 ||
-    (creators.length === 0 && left.every((one) => !areApart(whole, one, left[0] ?? one)))
+    (creators.length === 0 &&
+      unassignedNodes.every((one) => !shareNoNetwork(projectContext, one, unassignedNodes[0] ?? one)))
   )
-    return left.length + creators.length === 0
+    return unassignedNodes.length + creators.length === 0
       ? []
-      : [{ shape: 'cluster', members: [...ownNodes(whole, left), ...unknown], helpers }];
-  const groups = creators.map((creator): Group => {
-    const named = namedBy(whole, creator);
-    const own = left.filter((one) => named.includes(one));
-    left = left.filter((one) => !own.includes(one));
-    return { shape: 'cluster', members: own, helpers: [creator] };
+      : [
+          {
+            shape: 'cluster',
+            members: [...withoutSpareNodes(projectContext, unassignedNodes), ...unreadMembers],
+            helpers,
+          },
+        ];
+  const groups = creators.map((creator): TopologyGroup => {
+    const listedNodes = nodesListedBy(projectContext, creator);
+    const clusterNodes = unassignedNodes.filter((one) => listedNodes.includes(one));
+    unassignedNodes = unassignedNodes.filter((one) => !clusterNodes.includes(one));
+    return { shape: 'cluster', members: clusterNodes, helpers: [creator] };
   });
-  const scripts = helpers.filter((one) => !isCreator(one));
-  const others = creators.length > 0 ? [] : groupBy(left, ({ service }) => service.networks[0]?.name);
-  return [...groups, ...others.map((own): Group => ({ shape: 'cluster', members: own, helpers: scripts }))];
+  const scripts = helpers.filter((one) => !isClusterCreator(one));
+  const nodesByNetwork =
+    creators.length > 0 ? [] : groupBy(unassignedNodes, ({ service }) => service.networks[0]?.name);
+  return [
+    ...groups,
+    ...nodesByNetwork.map(
+      (clusterNodes): TopologyGroup => ({ shape: 'cluster', members: clusterNodes, helpers: scripts }),
+    ),
+  ];
 }
 
-function namedBy(whole: CheckContext, creator: Member): (Member | undefined)[] {
-  if (!isCreator(creator)) return [];
-  return nodeWords(creator.start.launch)
-    .map(addressIn)
-    .map(({ host, port }) => reach(whole, creator, host, port).member ?? serviceAt(whole, creator, host));
+function nodesListedBy(projectContext: CheckContext, creator: ComposeMember): (ComposeMember | undefined)[] {
+  if (!isClusterCreator(creator)) return [];
+  return nodeAddressWords(creator.start.launch)
+    .map(parseNodeAddress)
+    .map(
+      ({ host, port }) =>
+        resolveAddress(projectContext, creator, host, port).member ??
+        findServiceByHost(projectContext, creator, host),
+    );
 }
 
 /** A node that its creator leaves out may be a spare one, to be added later. */
-function ownNodes(whole: CheckContext, nodes: readonly ServerMember[]): readonly Member[] {
-  const named = whole.group.helpers.flatMap((one) => namedBy(whole, one));
-  return named.length > 0 && !named.includes(undefined) ? nodes.filter((one) => named.includes(one)) : nodes;
+function withoutSpareNodes(
+  projectContext: CheckContext,
+  nodes: readonly ServerMember[],
+): readonly ComposeMember[] {
+  const listedNodes = projectContext.group.helpers.flatMap((one) => nodesListedBy(projectContext, one));
+  return listedNodes.length > 0 && !listedNodes.includes(undefined)
+    ? nodes.filter((one) => listedNodes.includes(one))
+    : nodes;
 }
 
 /** A master with its replicas and sentinels. Links that lead to no master form a group without one. */
-function replicationsIn(whole: CheckContext): Group[] {
-  const all = linksIn(whole).filter(({ member }) => !isClusterNode(member));
-  const masters = all.flatMap(({ member, written }) => (written || member.start.isSentinel ? [] : member));
-  const named = new Set(
-    all.flatMap(({ member, destination }) =>
+function replicationGroupsIn(projectContext: CheckContext): TopologyGroup[] {
+  const allLinks = configuredLinksIn(projectContext).filter(({ member }) => !isClusterNode(member));
+  const masters = allLinks.flatMap(({ member, written }) =>
+    written || member.start.isSentinel ? [] : member,
+  );
+  const linkedMembers = new Set(
+    allLinks.flatMap(({ member, destination }) =>
       destination?.member === member ? [] : (destination?.member ?? []),
     ),
   );
   // A script may connect the servers once they run.
-  const mayBeWired = whole.group.helpers.length > 0 || whole.group.members.some((one) => !isServer(one));
-  const isMeantReplica = (one: Member) =>
-    replicaVariable(one) !== undefined || (namesReplica(one) && !named.has(one) && !mayBeWired);
-  const links = all.filter(({ member, written }) => written || isMeantReplica(member));
+  const mayBeConnectedLater =
+    projectContext.group.helpers.length > 0 || projectContext.group.members.some((one) => !isServer(one));
+  const isIntendedReplica = (one: ComposeMember) =>
+    ignoredReplicaVariable(one) !== undefined ||
+    (isNamedLikeReplica(one) && !linkedMembers.has(one) && !mayBeConnectedLater);
+  const links = allLinks.filter(({ member, written }) => written || isIntendedReplica(member));
   const candidates = [
-    ...masters.filter((one) => !isMeantReplica(one) && (named.has(one) || !namesReplica(one))),
-    ...whole.group.members.filter((one) => !isServer(one) && namesMaster(one)),
+    ...masters.filter(
+      (one) => !isIntendedReplica(one) && (linkedMembers.has(one) || !isNamedLikeReplica(one)),
+    ),
+    ...projectContext.group.members.filter((one) => !isServer(one) && isNamedLikeMaster(one)),
   ];
-  const targets = new Map(links.map((link) => [link, targetOf(whole, link, candidates, named)]));
-  const upstream = new Map<Member, Member | undefined>(
+  const targets = new Map(
+    links.map((link) => [link, intendedTargetOf(projectContext, link, candidates, linkedMembers)]),
+  );
+  const upstream = new Map<ComposeMember, ComposeMember | undefined>(
     links.filter(({ member }) => !member.start.isSentinel).map((link) => [link.member, targets.get(link)]),
   );
-  const rootOf = (link: WrittenLink): Member | undefined => {
-    let at = targets.get(link);
-    for (let hops = 0; at && upstream.has(at) && upstream.get(at) !== at; hops++)
-      at = hops < upstream.size ? upstream.get(at) : undefined;
-    return at;
+  const rootOf = (link: ConfiguredLink): ComposeMember | undefined => {
+    let current = targets.get(link);
+    for (let hops = 0; current && upstream.has(current) && upstream.get(current) !== current; hops++)
+      current = hops < upstream.size ? upstream.get(current) : undefined;
+    return current;
   };
   // A service that is a replica by its name alone, such as `redis-replica`, counts only if a master is found for it.
-  const real = links.filter((link) => link.written || rootOf(link));
-  return groupBy(real, rootOf).map((same): Group => {
-    const master = rootOf(same[0]);
-    const monitors = same.filter(({ member }) => member.start.isSentinel);
+  const countedLinks = links.filter((link) => link.written || rootOf(link));
+  return groupBy(countedLinks, rootOf).map((groupLinks): TopologyGroup => {
+    const master = rootOf(groupLinks[0]);
+    const monitors = groupLinks.filter(({ member }) => member.start.isSentinel);
     return {
       shape: monitors.length > 0 ? 'sentinel' : 'replication',
       members: [
         ...new Set([
-          ...(master && whole.group.members.includes(master) ? [master] : []),
-          ...same.map(({ member }) => member),
+          ...(master && projectContext.group.members.includes(master) ? [master] : []),
+          ...groupLinks.map(({ member }) => member),
         ]),
       ],
       helpers: [],
@@ -178,19 +218,23 @@ function replicationsIn(whole: CheckContext): Group[] {
   });
 }
 
-/** The service that a link is meant to lead to. @param named those to which other links lead */
-function targetOf(
-  whole: CheckContext,
-  { member, written, destination }: WrittenLink,
-  candidates: readonly Member[],
-  named: ReadonlySet<Member>,
-): Member | undefined {
-  const isData = (one: Member | undefined) => one && !isSentinel(one);
-  const host = written ? written.values[0]?.value : masterInVariables(member);
-  const called = host ? serviceAt(whole, member, host) : undefined;
-  if (isData(destination?.member) && destination?.member !== member) return destination?.member;
+/** The service that a link is meant to lead to. @param linkedMembers those to which other links lead */
+function intendedTargetOf(
+  projectContext: CheckContext,
+  { member, written, destination }: ConfiguredLink,
+  candidates: readonly ComposeMember[],
+  linkedMembers: ReadonlySet<ComposeMember>,
+): ComposeMember | undefined {
+  const isDataNode = (one: ComposeMember | undefined) => one && !isSentinel(one);
+  const host = written ? written.values[0]?.value : masterHostInVariables(member);
+  const namedMember = host ? findServiceByHost(projectContext, member, host) : undefined;
+  if (isDataNode(destination?.member) && destination?.member !== member) return destination?.member;
   // A link may name its own service: say the master and its replicas mount one file with `replicaof redis-master 6379`.
-  if (isData(called) && (called !== member || named.has(member) || candidates.length === 0)) return called;
+  if (
+    isDataNode(namedMember) &&
+    (namedMember !== member || linkedMembers.has(member) || candidates.length === 0)
+  )
+    return namedMember;
   if (destination?.kind === 'outside') return undefined;
   const port = Number(written?.values[1]?.value);
   const choices = [
@@ -198,22 +242,22 @@ function targetOf(
     candidates.filter(
       ({ service }) => port !== 6379 && service.ports.some(({ published }) => published === port),
     ),
-    candidates.filter((one) => named.has(one)),
-    candidates.filter(namesMaster),
-    candidates.filter((one) => portsOf(one).includes(port)),
+    candidates.filter((one) => linkedMembers.has(one)),
+    candidates.filter(isNamedLikeMaster),
+    candidates.filter((one) => listeningPortsOf(one).includes(port)),
   ];
   return choices.find(({ length }) => length === 1)?.[0];
 }
 
 /** A name only hints at the role that a service is meant to have. No error rests on one. */
-export const namesReplica = ({ service }: Member): boolean =>
+export const isNamedLikeReplica = ({ service }: ComposeMember): boolean =>
   /slave|replica|follower|secondary/i.test(service.name);
 
-export const namesMaster = (member: Member): boolean =>
-  /master|primary|leader|main/i.test(member.service.name) && !namesReplica(member);
+export const isNamedLikeMaster = (member: ComposeMember): boolean =>
+  /master|primary|leader|main/i.test(member.service.name) && !isNamedLikeReplica(member);
 
 /** The variable of Bitnami's images by which a service is told to be a replica, if its own image ignores that. */
-export function replicaVariable(member: Member): string | undefined {
+export function ignoredReplicaVariable(member: ComposeMember): string | undefined {
   if (!isServer(member) || !member.start.command) return undefined;
   return ['REDIS_REPLICATION_MODE', 'VALKEY_REPLICATION_MODE'].find((name) =>
     isReplicaMode(textOf(member.service.environment.get(name) ?? [])),
@@ -221,7 +265,7 @@ export function replicaVariable(member: Member): string | undefined {
 }
 
 /** The master's host in the variables of Bitnami's images. */
-function masterInVariables({ service }: Member): string | undefined {
+function masterHostInVariables({ service }: ComposeMember): string | undefined {
   const chars =
     service.environment.get('REDIS_MASTER_HOST') ?? service.environment.get('VALKEY_PRIMARY_HOST');
   return chars && textOf(chars);

@@ -1,27 +1,27 @@
 /** Invisible characters that make Compose, a shell or a server read something else than the user sees. */
 
 import { type Text, text } from '../../core/model/text';
-import { firstOfEach, groupBy, oncePer } from '../../core/model/util/collections';
+import { firstOfEach, groupBy, memoizeByObject } from '../../core/model/util/collections';
 import {
   spanOf,
-  type Traced,
+  type TracedText,
   textOf,
   traceFile,
   untraced,
   type Word,
   withoutEmptyMarks,
 } from '../../core/startup/traced';
-import { rewrite } from '../change';
-import { type TextEdit, withEdits } from '../edit/text-edit';
-import { passwordsIn } from '../passwords';
-import { envSlips } from '../read/env-file';
-import { hasInvisible, nameOfInvisible, type Slip } from '../read/invisible';
-import { layoutSlips } from '../read/yaml-slips';
-import { entriesOf, listOf, valueAt, type YamlNode } from '../read/yaml-tree';
-import type { Member, Setup } from '../setup';
-import { type CheckContext, EXITS, isAnswering, type Problem } from './check-context';
-import { commandSlips } from './command-slips';
-import { isRedis } from './groups';
+import { rewriteChange } from '../change';
+import { applyTextEdits, type TextEdit } from '../edit/text-edit';
+import { passwordsInSetup } from '../passwords';
+import { strayCharsInEnvFile } from '../read/env-file';
+import { hasInvisibleChar, nameOfInvisible, type StrayChar } from '../read/invisible';
+import { strayCharsInYamlLayout } from '../read/yaml-slips';
+import { type YamlNode, yamlEntriesOf, yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
+import type { ComposeMember, ComposeSetup } from '../setup';
+import { type CheckContext, type ComposeProblem, EXIT_FINDINGS, isAnswering } from './check-context';
+import { strayCharsInCommand } from './command-slips';
+import { seemsToRunRedis } from './groups';
 
 /** The keys of a service in which only names, addresses and numbers stand. */
 const NAME_KEYS = [
@@ -39,178 +39,186 @@ const NAME_KEYS = [
 ];
 
 /** The variables of images that hold no free text. */
-const SETTING_VARIABLE =
+const SETTING_VARIABLE_PATTERN =
   /^(?:REDIS|VALKEY)_\w*(?:HOST|PORT|NUMBER|MODE|NODES|FLAGS|ARGS|SET|QUORUM|CREATOR|REPLICAS)$|^ALLOW_EMPTY_PASSWORD$/;
 
 /** Those for which Compose rejects the whole project, whichever service they are in. */
-export const rejectedSlips = oncePer(({ projects, contentOf }: Setup): TextEdit[] => {
-  const inFiles = (
+export const rejectedStrayChars = memoizeByObject(({ projects, contentOf }: ComposeSetup): TextEdit[] => {
+  const findInFiles = (
     files: readonly string[],
-    find: (content: string, file: string) => readonly Slip[],
-  ): TextEdit[] => files.flatMap((file) => find(contentOf(file), file).map((slip) => ({ ...slip, file })));
+    find: (content: string, file: string) => readonly StrayChar[],
+  ): TextEdit[] =>
+    files.flatMap((file) => find(contentOf(file), file).map((strayChar) => ({ ...strayChar, file })));
   return projects.flatMap(({ composeFiles, variableFiles }) => [
-    ...inFiles(composeFiles, layoutSlips),
-    ...inFiles(variableFiles, envSlips),
+    ...findInFiles(composeFiles, strayCharsInYamlLayout),
+    ...findInFiles(variableFiles, strayCharsInEnvFile),
   ]);
 });
 
-export const slipName = ({ file, start }: TextEdit, { machine }: Setup): string =>
+export const strayCharName = ({ file, start }: TextEdit, { machine }: ComposeSetup): string =>
   nameOfInvisible(machine.read(file)?.[start] ?? '');
 
-export const rejectedFor = (name: string): Text =>
+export const describeRejectedChar = (name: string): Text =>
   text('Compose would not read this file as it looks, because of the invisible character {0}', name);
 
-const LAYOUT = 'layout of ';
+const LAYOUT_PREFIX = 'layout of ';
 
 /** Whether a problem says that its service is not read as it looks. The layout of a file is. */
-export const isGarbled = ({ rule, setting }: Problem): boolean =>
-  rule === 'invisible-character' && !setting?.startsWith(LAYOUT);
+export const isGarbled = ({ rule, setting }: ComposeProblem): boolean =>
+  rule === 'invisible-character' && !setting?.startsWith(LAYOUT_PREFIX);
 
-export function invisibleCharacters({ setup, group }: CheckContext): Problem[] {
+export function invisibleCharacterProblems({ setup, group }: CheckContext): ComposeProblem[] {
   const members = [...group.members, ...group.helpers];
   const [first] = members;
-  const ofProject = first ? problemsOf(first, rejectedSlips(setup), setup, true) : [];
+  const projectProblems = first ? toProblems(first, rejectedStrayChars(setup), setup, true) : [];
   // A server that runs has accepted its command and its settings.
-  const doubtful = members.filter((one) => !isAnswering(one));
+  const silentMembers = members.filter((one) => !isAnswering(one));
   return [
-    ...ofProject,
-    ...doubtful.filter(isRedis).flatMap((one) => problemsOf(one, slipsOf(one, setup), setup, false)),
+    ...projectProblems,
+    ...silentMembers
+      .filter(seemsToRunRedis)
+      .flatMap((one) => toProblems(one, strayCharsOf(one, setup), setup, false)),
   ];
 }
 
 /** One problem for each file, at its first such character. */
-function problemsOf(
-  member: Member,
-  slips: readonly TextEdit[],
-  setup: Setup,
-  isOfProject: boolean,
-): Problem[] {
-  const distinct = firstOfEach(slips, ({ file, start }) => `${start} ${file}`);
+function toProblems(
+  member: ComposeMember,
+  strayChars: readonly TextEdit[],
+  setup: ComposeSetup,
+  affectsProject: boolean,
+): ComposeProblem[] {
+  const distinct = firstOfEach(strayChars, ({ file, start }) => `${start} ${file}`);
   return groupBy(
     distinct.sort((a, b) => a.start - b.start),
     ({ file }) => file,
-  ).map((same): Problem => {
-    const [first] = same;
+  ).map((charsInFile): ComposeProblem => {
+    const [first] = charsInFile;
     const { file, start } = first;
-    const end = same.at(-1)?.end ?? start;
-    const name = slipName(first, setup);
-    const corrected = withEdits(setup.contentOf(file).slice(0, end), same).slice(start);
-    const said =
-      same.length > 1
-        ? text('replace {0} invisible characters with plain spaces, or remove them', same.length)
+    const end = charsInFile.at(-1)?.end ?? start;
+    const name = strayCharName(first, setup);
+    const corrected = applyTextEdits(setup.contentOf(file).slice(0, end), charsInFile).slice(start);
+    const description =
+      charsInFile.length > 1
+        ? text('replace {0} invisible characters with plain spaces, or remove them', charsInFile.length)
         : first.text
           ? text('replace {0} with a plain space', name)
           : text('remove {0}', name);
     return {
       rule: 'invisible-character',
-      setting: `${isOfProject ? LAYOUT : ''}${file.replace(/.*[\\/]/, '')}`,
+      setting: `${affectsProject ? LAYOUT_PREFIX : ''}${file.replace(/.*[\\/]/, '')}`,
       what: (names) =>
-        isOfProject
-          ? rejectedFor(name)
+        affectsProject
+          ? describeRejectedChar(name)
           : text('{0} would not start as written, because of the invisible character {1}', names, name),
       member,
       span: { file, start, end: start + 1 },
-      changes: [rewrite(member, { file, start, end }, corrected, said)],
-      causes: EXITS,
+      changes: [rewriteChange(member, { file, start, end }, corrected, description)],
+      causes: EXIT_FINDINGS,
     };
   });
 }
 
-function slipsOf(member: Member, setup: Setup): TextEdit[] {
+function strayCharsOf(member: ComposeMember, setup: ComposeSetup): TextEdit[] {
   const { service, start } = member;
   const read = setup.contentOf;
-  const written = (key: string): YamlNode[] => service.definitions.flatMap((map) => valueAt(map, key) ?? []);
+  const nodesOfKey = (key: string): YamlNode[] =>
+    service.definitions.flatMap((map) => yamlNodeAt(map, key) ?? []);
   const directives = start.kind === 'server' ? start.directives : [];
-  const texts: Traced[] = [
-    ...commandsOf([...(service.entrypoint ?? []), ...(service.command ?? [])]),
+  const texts: TracedText[] = [
+    ...commandTextsOf([...(service.entrypoint ?? []), ...(service.command ?? [])]),
     // Such a character may keep Compose from finding the words of a command, so it is also read as it is written.
     ...['entrypoint', 'command']
-      .flatMap(written)
+      .flatMap(nodesOfKey)
       .flatMap((node) => (node.kind === 'scalar' ? [node.chars] : [])),
-    ...NAME_KEYS.flatMap(written).flatMap(scalarsIn),
-    ...written('healthcheck').flatMap(healthcheckTexts),
-    ...written('environment').flatMap((node) => variableNames(node, setup)),
-    ...[...service.environment].flatMap(([name, value]) => (SETTING_VARIABLE.test(name) ? [value] : [])),
+    ...NAME_KEYS.flatMap(nodesOfKey).flatMap(scalarsIn),
+    ...nodesOfKey('healthcheck').flatMap(healthcheckTexts),
+    ...nodesOfKey('environment').flatMap((node) => variableNames(node, setup)),
+    ...[...service.environment].flatMap(([name, value]) =>
+      SETTING_VARIABLE_PATTERN.test(name) ? [value] : [],
+    ),
     // A variable may bring one along from where it is defined.
     ...directives.flatMap(({ words }) =>
-      words.some(({ chars }) => chars.some(({ variable }) => variable)) ? commandsOf(words) : [],
+      words.some(({ chars }) => chars.some(({ variable }) => variable)) ? commandTextsOf(words) : [],
     ),
     ...service.mounts.flatMap(({ content, target }) =>
       content && /\.(?:conf|sh)$/.test(target) ? [content] : [],
     ),
   ];
-  const slips = [
-    ...texts.flatMap((chars) => placed(chars, commandSlips)),
+  const strayChars = [
+    ...texts.flatMap((chars) => locateStrayChars(chars, strayCharsInCommand)),
     // Inside a path, one may be meant.
-    ...written('volumes')
-      .flatMap(listOf)
-      .flatMap((node) => (node.kind === 'scalar' ? placed(node.chars, atEdges) : [])),
-    ...filesOf(member, setup).flatMap((file) => commandSlips(read(file)).map((slip) => ({ ...slip, file }))),
+    ...nodesOfKey('volumes')
+      .flatMap(yamlItemsOf)
+      .flatMap((node) => (node.kind === 'scalar' ? locateStrayChars(node.chars, strayCharsAtEdges) : [])),
+    ...filesReadBy(member, setup).flatMap((file) =>
+      strayCharsInCommand(read(file)).map((strayChar) => ({ ...strayChar, file })),
+    ),
   ];
-  if (slips.length === 0) return [];
-  const inPassword = new Set(
-    passwordsIn(setup).flatMap((chars) =>
+  if (strayChars.length === 0) return [];
+  const passwordPositions = new Set(
+    passwordsInSetup(setup).flatMap((chars) =>
       chars.flatMap(({ spans }) => spans.map(({ file, start }) => `${start} ${file}`)),
     ),
   );
-  return slips.filter(({ file, start: at }) => {
+  return strayChars.filter(({ file, start: offset }) => {
     const content = read(file);
-    const char = content.charAt(at);
+    const char = content.charAt(offset);
     // An escape is meant, and a byte order mark at the beginning has a check of its own.
-    if (!hasInvisible(char) || (at === 0 && char === '\ufeff')) return false;
+    if (!hasInvisibleChar(char) || (offset === 0 && char === '\ufeff')) return false;
     // What is glued to a password's option is taken for a part of the password, so that it is never shown.
     const isAtOption =
-      content.startsWith('--', at + 1) ||
-      /--(?:requirepass|masterauth)$/.test(content.slice(Math.max(0, at - 13), at));
-    const isAfterQuote = /^["'].(?:\s|$)/.test(content.slice(Math.max(0, at - 1), at + 2));
-    return isAtOption || isAfterQuote || !inPassword.has(`${at} ${file}`);
+      content.startsWith('--', offset + 1) ||
+      /--(?:requirepass|masterauth)$/.test(content.slice(Math.max(0, offset - 13), offset));
+    const isAfterQuote = /^["'].(?:\s|$)/.test(content.slice(Math.max(0, offset - 1), offset + 2));
+    return isAtOption || isAfterQuote || !passwordPositions.has(`${offset} ${file}`);
   });
 }
 
-const atEdges = (path: string): Slip[] =>
-  commandSlips(path).filter(({ start, end }) => start === 0 || end === path.length);
+const strayCharsAtEdges = (path: string): StrayChar[] =>
+  strayCharsInCommand(path).filter(({ start, end }) => start === 0 || end === path.length);
 
 /** The slips of some text, each in the place where it is written. */
-function placed(traced: Traced, find: (code: string) => Slip[]): TextEdit[] {
+function locateStrayChars(traced: TracedText, find: (code: string) => StrayChar[]): TextEdit[] {
   const chars = withoutEmptyMarks(traced);
-  return find(textOf(chars)).flatMap(({ start, text: meant }) => {
+  return find(textOf(chars)).flatMap(({ start, text: replacement }) => {
     const span = chars[start]?.spans.at(-1);
-    return span ? { file: span.file, start: span.start, end: span.end, text: meant } : [];
+    return span ? { file: span.file, start: span.start, end: span.end, text: replacement } : [];
   });
 }
 
 /** Words as a line, in which those that were quoted are so again. The script after `-c` is a text of its own. */
-function commandsOf(words: readonly Word[]): Traced[] {
-  if (!words.some(({ value }) => hasInvisible(value))) return [];
+function commandTextsOf(words: readonly Word[]): TracedText[] {
+  if (!words.some(({ value }) => hasInvisibleChar(value))) return [];
   const isScript = (i: number): boolean => /^-[a-z]*c$/.test(words[i - 1]?.value ?? '');
-  const line = words.flatMap(({ value, chars, outer, isItem }, i) => {
-    const isQuoted = value.includes(' ') || (!isItem && outer?.start !== spanOf(chars)?.start);
+  const line = words.flatMap(({ value, chars, outerSpan, isItem }, index) => {
+    const isQuoted = value.includes(' ') || (!isItem && outerSpan?.start !== spanOf(chars)?.start);
     const quote = untraced(isQuoted ? '"' : '');
-    return isScript(i) ? [] : [...quote, ...chars, ...quote, ...untraced(' ')];
+    return isScript(index) ? [] : [...quote, ...chars, ...quote, ...untraced(' ')];
   });
   return [line, ...words.filter((_, i) => isScript(i)).map(({ chars }) => chars)];
 }
 
-const scalarsIn = (node: YamlNode): Traced[] =>
+const scalarsIn = (node: YamlNode): TracedText[] =>
   node.kind === 'scalar' ? [node.chars] : node.items.flatMap(({ value }) => scalarsIn(value));
 
 /** An item of its command may be a password, unless the character has made its quotes a part of it. */
-const healthcheckTexts = (node: YamlNode): Traced[] =>
-  entriesOf(node).flatMap(({ value }) =>
+const healthcheckTexts = (node: YamlNode): TracedText[] =>
+  yamlEntriesOf(node).flatMap(({ value }) =>
     scalarsIn(value).filter((chars) => value.kind === 'scalar' || /^.["']/.test(textOf(chars))),
   );
 
-const variableNames = (node: YamlNode, { contentOf }: Setup): Traced[] => [
-  ...entriesOf(node).map(({ key, whole: { file, start } }) =>
+const variableNames = (node: YamlNode, { contentOf }: ComposeSetup): TracedText[] => [
+  ...yamlEntriesOf(node).map(({ key, whole: { file, start } }) =>
     traceFile(file, contentOf(file).slice(start, start + key.length), start),
   ),
-  ...listOf(node).flatMap((item) =>
+  ...yamlItemsOf(node).flatMap((item) =>
     item.kind === 'scalar' ? [item.chars.slice(0, item.text.search(/=|$/))] : [],
   ),
 ];
 
 /** The scripts and configuration files that a service is seen to read. */
-function filesOf({ start }: Member, { projects }: Setup): string[] {
+function filesReadBy({ start }: ComposeMember, { projects }: ComposeSetup): string[] {
   const words =
     start.kind === 'server'
       ? [start.command?.[0], ...start.directives.map(({ words: [name] }) => name)]

@@ -1,23 +1,49 @@
 /** Whether replicas and sentinels would find their master. */
 
-import { isAddress } from '../../core/model/addresses/addresses';
+import { isIpAddress } from '../../core/model/addresses/addresses';
 import { versionInTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { spanOf } from '../../core/startup/traced';
-import { type Change, changeSetting } from '../change';
-import { settingOf } from '../read/service-start';
-import { isScaled, isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';
-import { addressingOf } from './addressing';
-import { announcedHost, isWrongHost, wrongHostProblem } from './announcements';
-import { asProblems, type CheckContext, EXITS, type Flaw, type Problem } from './check-context';
+import { changeSetting, type ServiceChange } from '../change';
+import { effectiveSetting } from '../read/service-start';
+import {
+  type ComposeMember,
+  isScaled,
+  isServer,
+  type ServerMember,
+  serviceNameOf,
+  settingText,
+} from '../setup';
+import { addressChooserOf } from './addressing';
+import { announcedHost, isWrongMachineAddress, wrongMachineAddressProblem } from './announcements';
+import {
+  asProblems,
+  type CheckContext,
+  type ComposeProblem,
+  EXIT_FINDINGS,
+  type ProblemDetails,
+} from './check-context';
 import { isOnExternalNetwork } from './exposure';
-import { isClusterNode, isHelper, isRedis, namesMaster, replicaVariable } from './groups';
-import { isIncomplete, linksIn, type WrittenLink } from './links';
+import {
+  ignoredReplicaVariable,
+  isClusterNode,
+  isNamedLikeMaster,
+  isSetupHelper,
+  seemsToRunRedis,
+} from './groups';
+import { type ConfiguredLink, configuredLinksIn, isLinkIncomplete } from './links';
 import { mayFailOver } from './quorum';
-import { isDeadHost, isDecidedByFiles, portOf, serviceAt, sharedNetworks, workingAddresses } from './reach';
+import {
+  findServiceByHost,
+  isDecidedByFiles,
+  isUnresolvableHost,
+  mainPortOf,
+  sharedNetworks,
+  workingAddresses,
+} from './reach';
 import { whyUnknown } from './unset-variables';
 
 const LINK_FINDINGS = [
@@ -34,69 +60,80 @@ const LINK_FINDINGS = [
   'idle-sentinel',
 ] as const;
 
-export function linkProblems(context: CheckContext, master: Member): Problem[] {
-  const links = linksIn(context);
-  const addressing = addressingOf(context);
+export function linkProblems(context: CheckContext, master: ComposeMember): ComposeProblem[] {
+  const links = configuredLinksIn(context);
+  const addressChooser = addressChooserOf(context);
   const problems = links.flatMap((link) => asProblems(link.member, linkProblem(context, link, master)));
-  const isByName = ({ member, destination }: WrittenLink) =>
+  const isByName = ({ member, destination }: ConfiguredLink) =>
     destination?.kind === 'name' && destination.member === master && member !== master;
-  if (context.isLive && addressing.avoidsNames && !addressing.doNamesBlock && links.some(isByName))
+  if (context.isLive && addressChooser.avoidsNames && !addressChooser.doLookupsBlock && links.some(isByName))
     context.unchecked.push(
-      text('whether looking up “{0}” would block a failover once that service has stopped', nameOf(master)),
+      text(
+        'whether looking up “{0}” would block a failover once that service has stopped',
+        serviceNameOf(master),
+      ),
     );
-  const assignsFixedAddress = ({ changes }: Problem) =>
+  const assignsFixedAddress = ({ changes }: ComposeProblem) =>
     changes.some((change) => change.kind === 'key' && change.path.at(-1) === 'ipv4_address');
-  if (!addressing.avoidsNames || !problems.some(assignsFixedAddress)) return problems;
+  if (!addressChooser.avoidsNames || !problems.some(assignsFixedAddress)) return problems;
   // The master gets a fixed address so that no lookup of its name can block a failover. Any link that kept the name
   // would still block, so those change too.
-  const others = links
+  const nameLinkChanges = links
     .filter(isByName)
     .filter(({ member }) => !problems.some((one) => one.member === member))
-    .flatMap((link) => pointAt(context, link, master, true));
+    .flatMap((link) => repointChanges(context, link, master, true));
   return problems.map((one) =>
-    assignsFixedAddress(one) ? { ...one, changes: [...one.changes, ...others] } : one,
+    assignsFixedAddress(one) ? { ...one, changes: [...one.changes, ...nameLinkChanges] } : one,
   );
 }
 
-const missingValue = ({ name, written }: WrittenLink, master?: Member): Flaw => ({
+const missingValueProblem = ({ name, written }: ConfiguredLink, master?: ComposeMember): ProblemDetails => ({
   rule: 'missing-value',
   setting: name,
   what: (names) => text('{0} would exit, because a value is missing after “{1}”', names, name),
   span: written?.span,
-  causes: EXITS,
+  causes: EXIT_FINDINGS,
   advice:
     master &&
-    text('A variable may be empty. The master is {0}, on port {1}.', nameOf(master), portOf(master)),
+    text(
+      'A variable may be empty. The master is {0}, on port {1}.',
+      serviceNameOf(master),
+      mainPortOf(master),
+    ),
 });
 
 /** Whether the files do not tell where a link leads. That is noted as not checked. */
-function isUndecided(context: CheckContext, link: WrittenLink): boolean {
+function isUndecided(context: CheckContext, link: ConfiguredLink): boolean {
   const why = whyUndecided(context, link);
-  if (why) context.unchecked.push(text('the master of {0} ({1})', nameOf(link.member), why));
+  if (why) context.unchecked.push(text('the master of {0} ({1})', serviceNameOf(link.member), why));
   return why !== undefined;
 }
 
-function whyUndecided(context: CheckContext, link: WrittenLink): Text | undefined {
+function whyUndecided(context: CheckContext, link: ConfiguredLink): Text | undefined {
   const { member, written, host, destination, address } = link;
   const { isLive } = context;
   if (written && !destination) return whyUnknown(written.values);
   if (destination?.kind === 'unknown')
     return isServer(destination.service)
       ? text('a variable is not set')
-      : text('it is not known what {0} starts', nameOf(destination.service));
+      : text('it is not known what {0} starts', serviceNameOf(destination.service));
   const isUnknownName =
-    destination?.kind === 'nowhere' && !isAddress(host) && !isDecidedByFiles(context, member, host);
+    destination?.kind === 'nowhere' && !isIpAddress(host) && !isDecidedByFiles(context, member, host);
   if (!isLive && isUnknownName && isOnExternalNetwork(member, context))
     return text('{0} may belong to another project on the external network', host);
   return destination?.kind === 'outside' && !isLive ? text('{0} is outside the project', address) : undefined;
 }
 
 /** `extra_hosts` comes before the names of services. It is a warning, since the machine may run another server. */
-function hiddenName(context: CheckContext, link: WrittenLink, master: Member): Flaw | undefined {
+function shadowedNameProblem(
+  context: CheckContext,
+  link: ConfiguredLink,
+  master: ComposeMember,
+): ProblemDetails | undefined {
   const { member, name, written, host, destination } = link;
-  const isHidden =
+  const isShadowed =
     master.service.hostnames.includes(host) && member.service.extraHosts.get(host) === 'host-gateway';
-  if (context.isLive || !isHidden || destination?.kind !== 'outside') return undefined;
+  if (context.isLive || !isShadowed || destination?.kind !== 'outside') return undefined;
   return {
     rule: 'master-address',
     setting: name,
@@ -113,12 +150,15 @@ function hiddenName(context: CheckContext, link: WrittenLink, master: Member): F
 }
 
 /** A link among services of which none is evidently the master. */
-export function lostLink(context: CheckContext, link: WrittenLink): Flaw | undefined {
+export function masterlessLinkProblem(
+  context: CheckContext,
+  link: ConfiguredLink,
+): ProblemDetails | undefined {
   const { member, written, host, destination, address } = link;
-  if (isIncomplete(member, written)) return missingValue(link);
+  if (isLinkIncomplete(member, written)) return missingValueProblem(link);
   if (!written || isUndecided(context, link)) return undefined;
   const isInRing = context.data.every((one) =>
-    linksIn(context).some((other) => other.member === one && other.destination?.member),
+    configuredLinksIn(context).some((other) => other.member === one && other.destination?.member),
   );
   if (destination?.member && destination.member !== member && !isInRing) return undefined;
   return {
@@ -131,12 +171,16 @@ export function lostLink(context: CheckContext, link: WrittenLink): Flaw | undef
   };
 }
 
-function linkProblem(context: CheckContext, link: WrittenLink, master: Member): Flaw | undefined {
+function linkProblem(
+  context: CheckContext,
+  link: ConfiguredLink,
+  master: ComposeMember,
+): ProblemDetails | undefined {
   const { member, name, written, address, destination } = link;
   const common = { setting: name, span: written?.span, causes: LINK_FINDINGS };
-  if (isIncomplete(member, written)) return missingValue(link, master);
-  const hidden = hiddenName(context, link, master);
-  if (hidden) return hidden;
+  if (isLinkIncomplete(member, written)) return missingValueProblem(link, master);
+  const shadowProblem = shadowedNameProblem(context, link, master);
+  if (shadowProblem) return shadowProblem;
   if (isUndecided(context, link)) return undefined;
   if (member === master)
     return (
@@ -148,14 +192,19 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
         changes: isScaled(member, context.setup) ? [] : [changeSetting(member, name)],
       }
     );
-  const target = rightTarget(context, link, master);
+  const target = correctTargetOf(context, link, master);
   const [host, port] = written?.values ?? [];
-  const use = written && { member, name, written, port: Number(port?.value), target };
+  const addressSetting = written && { member, name, written, port: Number(port?.value), target };
   // A sentinel hands its master's address to clients, which a replica does not.
-  const isHandedOn = (): boolean =>
+  const isGivenToClients = (): boolean =>
     member.start.isSentinel || context.nodes.some((one) => announcedHost(one, context) === host?.value);
-  if (use && context.sentinels.length > 0 && isHandedOn() && isWrongHost(context, use))
-    return wrongHostProblem(context, use);
+  if (
+    addressSetting &&
+    context.sentinels.length > 0 &&
+    isGivenToClients() &&
+    isWrongMachineAddress(context, addressSetting)
+  )
+    return wrongMachineAddressProblem(context, addressSetting);
   const isMaster = member.node !== undefined && observedRole(member.node) === 'master';
   const connects = destination?.member === target && /^(name|fixed|assigned)$/.test(destination.kind);
   if (connects && isMaster && context.hasOwnData(member, target))
@@ -164,7 +213,11 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
       setting: name,
       span: written?.span,
       what: (names) =>
-        text('{0} would replicate {1} again, and lose the data that only it has', names, nameOf(target)),
+        text(
+          '{0} would replicate {1} again, and lose the data that only it has',
+          names,
+          serviceNameOf(target),
+        ),
       losesData: true,
       advice: text(
         'Use {0} before you stop the project. If it is meant to stay a master, remove its “replicaof”.',
@@ -173,20 +226,20 @@ function linkProblem(context: CheckContext, link: WrittenLink, master: Member): 
     };
   if (connects && destination.kind !== 'assigned' && !lookupMayStall(context, link, target)) return undefined;
   if (mayBeIntended(context, link)) return undefined;
-  return withCure(context, link, target, { ...common, ...wrongLink(context, link, target) });
+  return withLinkFix(context, link, target, { ...common, ...wrongLinkProblem(context, link, target) });
 }
 
 /** Whether the owner may want a link as it is: it leads to a server outside the project, or a second master has none. */
 function mayBeIntended(
   context: CheckContext,
-  { member, written, address, destination }: WrittenLink,
+  { member, written, address, destination }: ConfiguredLink,
 ): boolean {
   const { node } = member;
   if (!node) return false;
   const troubles = context.troublesOf(member);
-  const isUsed = workingAddresses(node).some(({ host, port }) => `${host}:${port}` === address);
-  const isIdle = node.answer.kind === 'notRunning' && troubles.length === 0;
-  if (destination?.kind === 'outside' && (isUsed || isIdle)) return true;
+  const isWorkingAddress = workingAddresses(node).some(({ host, port }) => `${host}:${port}` === address);
+  const isStoppedWithoutTrouble = node.answer.kind === 'notRunning' && troubles.length === 0;
+  if (destination?.kind === 'outside' && (isWorkingAddress || isStoppedWithoutTrouble)) return true;
   const shouldReplicate = troubles.some(
     ({ remedy }) => remedy.kind === 'action' && remedy.repair.kind === 'repoint',
   );
@@ -194,110 +247,141 @@ function mayBeIntended(
 }
 
 /** Adds the changes that correct a link, or only advice where they would lose data or rest on a guess. */
-function withCure(context: CheckContext, link: WrittenLink, target: Member, wrong: Flaw): Flaw {
+function withLinkFix(
+  context: CheckContext,
+  link: ConfiguredLink,
+  target: ComposeMember,
+  problem: ProblemDetails,
+): ProblemDetails {
   const { member, name, written, destination } = link;
-  const addressing = addressingOf(context);
+  const addressChooser = addressChooserOf(context);
   const host = written?.values[0];
   if (!member.start.isSentinel && context.hasOwnData(member, target))
-    return { ...wrong, advice: text('It has data of its own, so repair the running servers first.') };
+    return { ...problem, advice: text('It has data of its own, so repair the running servers first.') };
   const pointsAtTarget = destination?.member === target;
-  if (!context.isLive && wrong.isUncertain && !pointsAtTarget && !isEvidentMaster(context, link, target))
+  if (!context.isLive && problem.isUncertain && !pointsAtTarget && !isEvidentMaster(context, link, target))
     return {
-      ...wrong,
+      ...problem,
       advice: text(
         'If {0} is meant to be its master, use “{1} {0} {2}”.',
-        nameOf(target),
+        serviceNameOf(target),
         name,
-        portOf(target),
+        mainPortOf(target),
       ),
     };
   const joinChanges =
-    pointsAtTarget && destination.kind === 'apart' && host && !isAddress(host.value)
-      ? addressing.joinNetwork(member, target)
+    pointsAtTarget && destination.kind === 'apart' && host && !isIpAddress(host.value)
+      ? addressChooser.joinNetwork(member, target)
       : undefined;
   // A server that saves its state would write the address again.
   const network = sharedNetworks(context, member, target)[0]?.name ?? '';
   const addressAssignment =
-    pointsAtTarget && destination.kind === 'assigned' && addressing.keepsAddresses
-      ? addressing.assignFixedAddress(target, network)
+    pointsAtTarget && destination.kind === 'assigned' && addressChooser.mustKeepAddresses
+      ? addressChooser.assignFixedAddress(target, network)
       : undefined;
-  const fixedAddressCures =
+  const isFixedAddressEnough =
     addressAssignment?.host === host?.value || addressAssignment?.changes.some(({ isForUser }) => isForUser);
   const changes =
     joinChanges ??
-    (fixedAddressCures ? addressAssignment?.changes : undefined) ??
-    pointAt(context, link, target, context.isLive || wrong.rule === 'hostname-lookup');
+    (isFixedAddressEnough ? addressAssignment?.changes : undefined) ??
+    repointChanges(context, link, target, context.isLive || problem.rule === 'hostname-lookup');
   return {
-    ...wrong,
+    ...problem,
     changes,
     risk:
       context.isLive || isOnlyMaster(context, link, target)
         ? undefined
-        : text('Check that {0} is the master that you mean.', nameOf(target)),
+        : text('Check that {0} is the master that you mean.', serviceNameOf(target)),
     ...(lookupMayStall(context, link, target) && { causes: ['slow-lookups', 'unresolved-name'] }),
     advice:
       changes.length > 0
         ? undefined
         : text(
             'Give {0} a fixed address on a network that both are on, and use that address.',
-            nameOf(target),
+            serviceNameOf(target),
           ),
   };
 }
 
 /** Whether a link names a server, or no other could be meant. */
-function isOnlyMaster(context: CheckContext, { member, host }: WrittenLink, master: Member): boolean {
-  const mayBeMaster = (one: Member): boolean =>
+function isOnlyMaster(
+  context: CheckContext,
+  { member, host }: ConfiguredLink,
+  master: ComposeMember,
+): boolean {
+  const mayBeMaster = (one: ComposeMember): boolean =>
     isServer(one)
-      ? !one.start.isSentinel && !settingOf(one.start, 'replicaof') && !isClusterNode(one)
-      : isRedis(one) && !isHelper(one);
-  const { members, idle = [] } = context.setup;
+      ? !one.start.isSentinel && !effectiveSetting(one.start, 'replicaof') && !isClusterNode(one)
+      : seemsToRunRedis(one) && !isSetupHelper(one);
+  const { members, inactiveMembers = [] } = context.setup;
   return (
-    serviceAt(context, member, host) === master ||
-    ![...members, ...idle].some((one) => one !== master && one !== member && mayBeMaster(one))
+    findServiceByHost(context, member, host) === master ||
+    ![...members, ...inactiveMembers].some((one) => one !== master && one !== member && mayBeMaster(one))
   );
 }
 
-const lookupMayStall = (context: CheckContext, { member, destination }: WrittenLink, to: Member): boolean =>
-  destination?.kind === 'name' && (addressingOf(context).doNamesBlock || mayFailLookup(context, member, to));
+const lookupMayStall = (
+  context: CheckContext,
+  { member, destination }: ConfiguredLink,
+  target: ComposeMember,
+): boolean =>
+  destination?.kind === 'name' &&
+  (addressChooserOf(context).doLookupsBlock || mayFailLookup(context, member, target));
 
 /** Without servers, nobody can try a lookup. Before Redis 6.2, a sentinel makes only one, at its start. */
-function mayFailLookup(context: CheckContext, member: ServerMember, master: Member): boolean {
+function mayFailLookup(context: CheckContext, member: ServerMember, master: ComposeMember): boolean {
   if (context.isLive || !member.start.isSentinel) return false;
-  const { dependsOn, meaning } = member.service;
-  const waits = dependsOn.size > 0 || meaning.has('restart') || member.start.isBehindShell !== false;
-  return context.isAtLeast(member, 6, 2) ? mayFailOver(context) : !waits && member.service !== master.service;
+  const { dependsOn, resolvedValues } = member.service;
+  const mayWaitForMaster =
+    dependsOn.size > 0 || resolvedValues.has('restart') || member.start.isBehindShell !== false;
+  return context.isAtLeast(member, 6, 2)
+    ? mayFailOver(context)
+    : !mayWaitForMaster && member.service !== master.service;
 }
 
 /** Whether the files show that an address which depends on the machine was meant to lead to a service. */
-function isEvidentMaster(context: CheckContext, { member, written }: WrittenLink, master: Member): boolean {
-  if (!written) return replicaVariable(member) !== undefined;
+function isEvidentMaster(
+  context: CheckContext,
+  { member, written }: ConfiguredLink,
+  master: ComposeMember,
+): boolean {
+  if (!written) return ignoredReplicaVariable(member) !== undefined;
   const port = Number(written.values[1]?.value);
   const isPublished = master.service.ports.some(({ published }) => published === port);
-  const isLinked = linksIn(context).some(({ destination }) => destination?.member === master);
+  const isLinked = configuredLinksIn(context).some(({ destination }) => destination?.member === master);
   return (
-    (isPublished || port === portOf(master)) &&
-    (isLinked || namesMaster(master) || context.shape === 'sentinel')
+    (isPublished || port === mainPortOf(master)) &&
+    (isLinked || isNamedLikeMaster(master) || context.shape === 'sentinel')
   );
 }
 
 /** The master, unless a replica follows another replica on purpose. */
-function rightTarget(context: CheckContext, { member, destination }: WrittenLink, master: Member): Member {
-  const named = destination?.member;
-  const isOtherData = named !== member && context.data.some((one) => one === named);
-  if (!context.isLive) return named && isOtherData && !member.start.isSentinel ? named : master;
+function correctTargetOf(
+  context: CheckContext,
+  { member, destination }: ConfiguredLink,
+  master: ComposeMember,
+): ComposeMember {
+  const linkedMember = destination?.member;
+  const isOtherDataNode = linkedMember !== member && context.data.some((one) => one === linkedMember);
+  if (!context.isLive)
+    return linkedMember && isOtherDataNode && !member.start.isSentinel ? linkedMember : master;
   const upstream = context.upstreamOf(member);
-  const isChained = context.shape === 'replication' && master === context.present && context.isInSync(member);
+  const isChained =
+    context.shape === 'replication' && master === context.currentMaster && context.isInSync(member);
   return isChained && upstream && upstream === destination?.member ? upstream : master;
 }
 
-function wrongLink(context: CheckContext, link: WrittenLink, target: Member): Flaw {
+function wrongLinkProblem(
+  context: CheckContext,
+  link: ConfiguredLink,
+  target: ComposeMember,
+): ProblemDetails {
   const { member, written, host, address, destination } = link;
-  const name = nameOf(target);
+  const targetName = serviceNameOf(target);
   if (!written && member.start.isSentinel)
-    return { rule: 'master-address', what: (names) => text('{0} would not monitor {1}', names, name) };
+    return { rule: 'master-address', what: (names) => text('{0} would not monitor {1}', names, targetName) };
   if (!written) {
-    const variable = replicaVariable(member);
+    const variable = ignoredReplicaVariable(member);
     return variable
       ? {
           rule: 'missing-replicaof',
@@ -306,7 +390,7 @@ function wrongLink(context: CheckContext, link: WrittenLink, target: Member): Fl
             text(
               '{0} would not replicate {1}, because only Bitnami’s images read {2}',
               names,
-              name,
+              targetName,
               variable,
             ),
         }
@@ -314,7 +398,7 @@ function wrongLink(context: CheckContext, link: WrittenLink, target: Member): Fl
           rule: 'missing-replicaof',
           isUncertain: true,
           what: (names) =>
-            text('{0} would start as a second master, instead of replicating {1}', names, name),
+            text('{0} would start as a second master, instead of replicating {1}', names, targetName),
         };
   }
   if (destination?.member !== target)
@@ -326,14 +410,14 @@ function wrongLink(context: CheckContext, link: WrittenLink, target: Member): Fl
           '{0} would look for the master at {1}, which does not lead to the service {2}',
           names,
           address,
-          name,
+          targetName,
         ),
     };
-  if (lookupMayStall(context, link, target)) return blockingLookup(context, member, name);
+  if (lookupMayStall(context, link, target)) return blockingLookupProblem(context, member, targetName);
   if (destination.kind === 'apart')
     return {
       rule: 'no-shared-network',
-      what: (names) => text('{0} would share no network with {1}', names, name),
+      what: (names) => text('{0} would share no network with {1}', names, targetName),
     };
   return {
     rule: 'unstable-address',
@@ -342,20 +426,28 @@ function wrongLink(context: CheckContext, link: WrittenLink, target: Member): Fl
       text(
         '{0} would look for {1} at {2}, but Docker may give that address to another container',
         names,
-        name,
+        targetName,
         address,
       ),
   };
 }
 
 /** A link that names its master by a host name whose DNS lookup may fail or hang. */
-function blockingLookup(context: CheckContext, member: ServerMember, name: string): Flaw {
+function blockingLookupProblem(
+  context: CheckContext,
+  member: ServerMember,
+  masterName: string,
+): ProblemDetails {
   if (!context.isLive && !context.isAtLeast(member, 6, 2))
     return {
       rule: 'hostname-lookup',
       isUncertain: true,
       what: (names) =>
-        text('{0} may start before {1}, and would then exit because that name is not found', names, name),
+        text(
+          '{0} may start before {1}, and would then exit because that name is not found',
+          names,
+          masterName,
+        ),
     };
   return {
     rule: 'hostname-lookup',
@@ -365,42 +457,45 @@ function blockingLookup(context: CheckContext, member: ServerMember, name: strin
         ? text(
             '{0} would hang in DNS lookups of “{1}” when that service stops, which prevents a failover',
             names,
-            name,
+            masterName,
           )
         : text(
             '{0} would not fail over where the DNS lookup of “{1}” is slow once that service has stopped',
             names,
-            name,
+            masterName,
           ),
   };
 }
 
-function pointAt(
+function repointChanges(
   context: CheckContext,
-  { member, name, written, host }: WrittenLink,
-  target: Member,
+  { member, name, written, host }: ConfiguredLink,
+  target: ComposeMember,
   avoidsName: boolean,
-): Change[] {
-  const address = addressingOf(context).of(member, target, { avoidsName });
+): ServiceChange[] {
+  const address = addressChooserOf(context).findAddress(member, target, { avoidsName });
   if (!address) return [];
   const { answer } = member.node ?? {};
-  const running = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;
-  const quorum = written?.values[2]?.value ?? String(running ?? majorityOf(context.sentinels.length));
+  const runningQuorum = answer?.kind === 'sentinel' ? answer.views[0]?.quorum : undefined;
+  const quorum = written?.values[2]?.value ?? String(runningQuorum ?? majorityOf(context.sentinels.length));
   const values = [address.host, String(address.port), ...(member.start.isSentinel ? [quorum] : [])];
   if (address.changes.length === 0 && values.join(' ') === written?.text) return [];
-  const deadHost = isDeadHost(context, host) ? host : undefined;
+  const deadHost = isUnresolvableHost(context, host) ? host : undefined;
   return [...address.changes, { kind: 'setting', service: member.service, name, values, deadHost }];
 }
 
 /** Since Redis 6.2, a sentinel exits at once if it is given a host name without `sentinel resolve-hostnames yes`. */
-export function nameProblems(context: CheckContext): Problem[] {
-  const announced = context.nodes.flatMap(
+export function resolveHostnamesProblems(context: CheckContext): ComposeProblem[] {
+  const announcedHosts = context.nodes.flatMap(
     (one) => settingText(one, one.start.isSentinel ? 'sentinel announce-ip' : 'replica-announce-ip') ?? [],
   );
-  return linksIn(context).flatMap(({ member, written, destination }) => {
+  return configuredLinksIn(context).flatMap(({ member, written, destination }) => {
     // A name that leads nowhere has to change anyway.
-    const own = destination && destination.kind !== 'nowhere' ? written?.values[0]?.value : undefined;
-    const host = [own, ...announced].find((one) => one && !one.includes('?') && !isAddress(one));
+    const monitoredHost =
+      destination && destination.kind !== 'nowhere' ? written?.values[0]?.value : undefined;
+    const host = [monitoredHost, ...announcedHosts].find(
+      (one) => one && !one.includes('?') && !isIpAddress(one),
+    );
     const mayResolve =
       settingText(member, 'sentinel resolve-hostnames')?.toLowerCase() === 'yes' ||
       !context.isAtLeast(member, 6, 2);
@@ -411,7 +506,7 @@ export function nameProblems(context: CheckContext): Problem[] {
       what: (names) => text('{0} would not be allowed to resolve the host name “{1}”', names, host),
       span: written?.span,
       changes: [changeSetting(member, 'sentinel resolve-hostnames', ['yes'])],
-      causes: [...EXITS, 'unreachable-replica'],
+      causes: [...EXIT_FINDINGS, 'unreachable-replica'],
     });
   });
 }

@@ -1,16 +1,16 @@
-import { oncePer } from '../../core/model/util/collections';
-import { isKnown } from '../../core/startup/unknown-text';
-import { directivesNamed, type Setting, settingOf } from '../read/service-start';
-import { masterNames, type ServerMember } from '../setup';
+import { memoizeByObject } from '../../core/model/util/collections';
+import { isKnownWord } from '../../core/startup/unknown-text';
+import { directivesNamed, type EffectiveSetting, effectiveSetting } from '../read/service-start';
+import { monitoredMasterNames, type ServerMember } from '../setup';
 import type { CheckContext } from './check-context';
-import { type Reach, reach } from './reach';
+import { type AddressTarget, resolveAddress } from './reach';
 
 /** How a replica or a sentinel names its master. */
-export interface WrittenLink {
+export interface ConfiguredLink {
   readonly member: ServerMember;
   /** `replicaof`, or `sentinel monitor` with the master's name. */
   readonly name: string;
-  readonly written: Setting | undefined;
+  readonly written: EffectiveSetting | undefined;
   /** Empty if there is no such setting. */
   readonly host: string;
   readonly address: string;
@@ -18,33 +18,38 @@ export interface WrittenLink {
    * Where the address would lead after the next start; undefined if there is no such setting, or if a script decides
    * it.
    */
-  readonly destination: Reach | undefined;
+  readonly destination: AddressTarget | undefined;
 }
 
-export const isIncomplete = ({ start }: ServerMember, written: Setting | undefined): boolean =>
-  written !== undefined && written.values.length < (start.isSentinel ? 3 : 2) && written.isKnown;
+export const isLinkIncomplete = ({ start }: ServerMember, setting: EffectiveSetting | undefined): boolean =>
+  setting !== undefined && setting.values.length < (start.isSentinel ? 3 : 2) && setting.isKnown;
 
-export const linksIn = oncePer(readLinks);
+export const configuredLinksIn = memoizeByObject(readLinks);
 
-function readLinks(context: CheckContext): WrittenLink[] {
-  const linkOf = (member: ServerMember, name: string): WrittenLink => {
-    const written = settingOf(member.start, name);
-    const [host, port] = written?.values ?? [];
-    const isClear = host && port && isKnown(host) && isKnown(port) && !isIncomplete(member, written);
-    const destination = isClear ? reach(context, member, host.value, Number(port.value)) : undefined;
+function readLinks(context: CheckContext): ConfiguredLink[] {
+  const linkOf = (member: ServerMember, name: string): ConfiguredLink => {
+    const setting = effectiveSetting(member.start, name);
+    const [host, port] = setting?.values ?? [];
+    const isAddressKnown =
+      host && port && isKnownWord(host) && isKnownWord(port) && !isLinkIncomplete(member, setting);
+    const destination = isAddressKnown
+      ? resolveAddress(context, member, host.value, Number(port.value))
+      : undefined;
     const address = `${host?.value}:${port?.value}`;
-    return { member, name, written, host: host?.value ?? '', address, destination };
+    return { member, name, written: setting, host: host?.value ?? '', address, destination };
   };
-  const namesFor = ({ node, start }: ServerMember): readonly string[] => {
-    const written = directivesNamed(start, 'sentinel monitor').flatMap(({ words }) => words[2]?.value ?? []);
-    if (!node) return written.filter((name) => context.group.masterNames?.includes(name) ?? true);
-    const running = masterNames(node);
-    return running.length === 0 && written.length === 1 ? written : running;
+  const monitoredNamesOf = ({ node, start }: ServerMember): readonly string[] => {
+    const namesInFiles = directivesNamed(start, 'sentinel monitor').flatMap(
+      ({ words }) => words[2]?.value ?? [],
+    );
+    if (!node) return namesInFiles.filter((name) => context.group.masterNames?.includes(name) ?? true);
+    const runningNames = monitoredMasterNames(node);
+    return runningNames.length === 0 && namesInFiles.length === 1 ? namesInFiles : runningNames;
   };
   return [
     ...context.data.map((member) => linkOf(member, 'replicaof')),
     ...context.sentinels.flatMap((member) =>
-      namesFor(member).map((name) => linkOf(member, `sentinel monitor ${name}`)),
+      monitoredNamesOf(member).map((name) => linkOf(member, `sentinel monitor ${name}`)),
     ),
   ];
 }

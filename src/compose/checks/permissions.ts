@@ -2,19 +2,24 @@
  * On Linux, a mounted folder keeps its owner, so a server that is not root cannot write there. Docker Desktop lets it. A
  * running server shows which it is, so these are only for files that are judged by themselves.
  */
-import { isBelow } from '../../core/model/observed/evidence';
+import { isWithinPath } from '../../core/model/observed/evidence';
 import { type Text, text } from '../../core/model/text';
-import { baseName } from '../../core/startup/container';
+import { containerBaseName } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
-import { containerPath, mountAt, sourceOf } from '../read/container-files';
+import { bindSourceOf, resolveContainerPath, serviceMountAt } from '../read/container-files';
 import { dataFolder } from '../saved-data';
 import { isScaled, type ServerMember, settingText } from '../setup';
-import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
+import {
+  type CheckContext,
+  type ComposeProblem,
+  checkEachMember,
+  type ProblemDetails,
+} from './check-context';
 
-export const permissionProblems = (context: CheckContext): Problem[] =>
-  checkEach(context.nodes, (member) => [
-    member.start.isSentinel ? sentinelFolder(context, member) : bitnamiFolder(context, member),
-    ...foreignFolders(context, member),
+export const permissionProblems = (context: CheckContext): ComposeProblem[] =>
+  checkEachMember(context.nodes, (member) => [
+    member.start.isSentinel ? sentinelFolderProblem(context, member) : bitnamiFolderProblem(context, member),
+    ...unownedFolderProblems(context, member),
   ]);
 
 const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
@@ -24,7 +29,7 @@ const isRedis8 = (context: CheckContext, member: ServerMember): boolean =>
 function dropsRoot(context: CheckContext, member: ServerMember): boolean {
   const { service, baseImage } = member;
   if (imageNamed(baseImage)?.family !== 'official') return false;
-  if (service.entrypoint || service.build || service.meaning.has('user')) return false;
+  if (service.entrypoint || service.build || service.resolvedValues.has('user')) return false;
   const server = `${imageNamed(baseImage)?.product}-server`;
   const program = service.command?.[0]?.value ?? server;
   return (
@@ -35,48 +40,48 @@ function dropsRoot(context: CheckContext, member: ServerMember): boolean {
 }
 
 /** Whether a sentinel is left with a mounted file that it may not write. */
-export function mayBeDenied(context: CheckContext, member: ServerMember): boolean {
+export function mayBeDeniedWrite(context: CheckContext, member: ServerMember): boolean {
   const { file, folder } = member.start;
   const { machine } = context.setup;
   if (context.isLive || file?.mount?.kind !== 'bind' || !dropsRoot(context, member)) return false;
-  const source = sourceOf(file.mount, file.path, machine);
+  const source = bindSourceOf(file.mount, file.path, machine);
   if (machine.isOpenToAll?.(source) !== false) return false;
-  if (!isRedis8(context, member)) return !isBelow(file.path, folder);
+  if (!isRedis8(context, member)) return !isWithinPath(file.path, folder);
   // The image's entry point takes ownership of the folder of a sentinel's file, unless that has other files.
   return file.mount.target === file.path
-    ? ['/', '/etc'].includes(containerPath(file.path, '..'))
+    ? ['/', '/etc'].includes(resolveContainerPath(file.path, '..'))
     : machine.kindOf?.(machine.resolve(source, '..')) !== 'folderOfOne';
 }
 
 /** From Redis 8 on, the entry point leaves the working folder alone if that has anything but data in it. */
-function takesWorkingFolder(context: CheckContext, member: ServerMember): boolean {
+function takesOwnershipOfWorkingFolder(context: CheckContext, member: ServerMember): boolean {
   const { service } = member;
   const { folder } = member.start;
   const { machine } = context.setup;
-  const mount = mountAt(service, folder);
+  const mount = serviceMountAt(service, folder);
   if (mount?.kind !== 'bind' || !isRedis8(context, member)) return true;
-  const mounted = service.mounts
-    .filter(({ target }) => target !== folder && isBelow(target, folder))
-    .map(({ target }) => baseName(target));
-  return [...mounted, ...(machine.namesIn?.(sourceOf(mount, folder, machine)) ?? [])].every(
+  const mountedNames = service.mounts
+    .filter(({ target }) => target !== folder && isWithinPath(target, folder))
+    .map(({ target }) => containerBaseName(target));
+  return [...mountedNames, ...(machine.namesIn?.(bindSourceOf(mount, folder, machine)) ?? [])].every(
     (name) => name.endsWith('.rdb') || name === 'appendonlydir',
   );
 }
 
 /** The entry point makes its user the owner of the working folder, but of no other. */
-function foreignFolders(context: CheckContext, member: ServerMember): Flaw[] {
+function unownedFolderProblems(context: CheckContext, member: ServerMember): ProblemDetails[] {
   const { service, start } = member;
   const { machine } = context.setup;
   if (!dropsRoot(context, member)) return [];
-  const log = settingText(member, 'logfile');
+  const logfile = settingText(member, 'logfile');
   const folders = [
-    ...(log ? [containerPath(dataFolder(member), `${log}/..`)] : []),
+    ...(logfile ? [resolveContainerPath(dataFolder(member), `${logfile}/..`)] : []),
     ...(start.isSentinel ? [] : [dataFolder(member)]),
   ];
   const mounts = folders.flatMap((folder) =>
-    isBelow(folder, start.folder) && takesWorkingFolder(context, member)
+    isWithinPath(folder, start.folder) && takesOwnershipOfWorkingFolder(context, member)
       ? []
-      : (mountAt(service, folder) ?? []),
+      : (serviceMountAt(service, folder) ?? []),
   );
   return [...new Set(mounts)]
     .filter(({ kind, source }) => kind === 'bind' && machine.isOpenToAll?.(source) === false)
@@ -90,7 +95,7 @@ function foreignFolders(context: CheckContext, member: ServerMember): Flaw[] {
           mount.target,
         ),
       span: mount.span,
-      advice: isBelow(mount.target, start.folder)
+      advice: isWithinPath(mount.target, start.folder)
         ? text('Keep only data in that folder, use a named volume, or make the user 999 its owner.')
         : text(
             'Keep the data and the log in {0}, or make the user 999 the owner of the folder.',
@@ -99,20 +104,20 @@ function foreignFolders(context: CheckContext, member: ServerMember): Flaw[] {
     }));
 }
 
-export const deniedFile = (names: string): Text =>
+export const describeUnwritableFile = (names: string): Text =>
   text('{0} would exit on Linux, where the image’s user may not write the mounted file', names);
 
-function sentinelFolder(context: CheckContext, member: ServerMember): Flaw | undefined {
+function sentinelFolderProblem(context: CheckContext, member: ServerMember): ProblemDetails | undefined {
   const { file, command } = member.start;
   const { machine } = context.setup;
   if (!command || !file?.isSaved || file.mount?.kind !== 'bind') return undefined;
   const sourceFor = ({ start }: ServerMember) =>
-    start.file?.mount && sourceOf(start.file.mount, start.file.path, machine);
+    start.file?.mount && bindSourceOf(start.file.mount, start.file.path, machine);
   const source = sourceFor(member) ?? '';
   const isShared =
     isScaled(member, context.setup) ||
     context.sentinels.some((one) => one !== member && sourceFor(one) === source);
-  const isDenied = mayBeDenied(context, member);
+  const isDenied = mayBeDeniedWrite(context, member);
   if (!isShared && !isDenied) return undefined;
   // Servers that save their roles need sentinels that remember them too.
   const mayCopy = !context.data.some((one) => one.start.file?.isSaved && !isUnwritable(context, one));
@@ -121,7 +126,7 @@ function sentinelFolder(context: CheckContext, member: ServerMember): Flaw | und
     isUncertain: true,
     what: (names) =>
       isDenied
-        ? deniedFile(names)
+        ? describeUnwritableFile(names)
         : text('{0} would save to the same file as other sentinels, and so get their id at a restart', names),
     span: file.mount.span,
     changes: mayCopy ? [{ kind: 'copyFile', service: member.service }] : [],
@@ -134,16 +139,19 @@ const isUnwritable = (
   { start: { file, folder } }: ServerMember,
 ): boolean =>
   file?.mount?.kind === 'bind' &&
-  !isBelow(file.path, folder) &&
-  machine.isOpenToAll?.(sourceOf(file.mount, file.path, machine)) === false;
+  !isWithinPath(file.path, folder) &&
+  machine.isOpenToAll?.(bindSourceOf(file.mount, file.path, machine)) === false;
 
 /** The official images make their user the owner of the data folder. Bitnami's never run as root. */
-function bitnamiFolder({ setup: { machine } }: CheckContext, member: ServerMember): Flaw | undefined {
+function bitnamiFolderProblem(
+  { setup: { machine } }: CheckContext,
+  member: ServerMember,
+): ProblemDetails | undefined {
   const { service, start } = member;
   const folder = dataFolder(member);
-  const mount = mountAt(service, folder);
+  const mount = serviceMountAt(service, folder);
   const writesAtStart = ['appendonly', 'cluster-enabled'].some((name) => settingText(member, name) === 'yes');
-  if (!start.variables || mount?.kind !== 'bind' || service.meaning.has('user') || !writesAtStart)
+  if (!start.variables || mount?.kind !== 'bind' || service.resolvedValues.has('user') || !writesAtStart)
     return undefined;
   if (machine.isOpenToAll?.(mount.source) !== false) return undefined;
   return {

@@ -2,95 +2,101 @@
 
 import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
-import { getOrCreate, oncePer } from '../../core/model/util/collections';
+import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
-import { isKnown } from '../../core/startup/unknown-text';
+import { isKnownWord } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';
-import { settingOf } from '../read/service-start';
-import { isServer, type Member, nameOf, namesOf, type Setup } from '../setup';
-import type { CheckContext, Problem } from './check-context';
-import { isRedis, namesReplica } from './groups';
-import { linksIn, type WrittenLink } from './links';
+import { effectiveSetting } from '../read/service-start';
+import { type ComposeMember, type ComposeSetup, isServer, joinServiceNames, serviceNameOf } from '../setup';
+import type { CheckContext, ComposeProblem } from './check-context';
+import { isNamedLikeReplica, seemsToRunRedis } from './groups';
+import { type ConfiguredLink, configuredLinksIn } from './links';
 import { isOnHost } from './reach';
 
 /** Whether `--scale` can start several containers of it. */
-const canBeScaled = ({ service }: Member): boolean =>
-  !service.meaning.has('container_name') &&
+const canBeScaled = ({ service }: ComposeMember): boolean =>
+  !service.resolvedValues.has('container_name') &&
   service.networkMode === '' &&
   service.ports.every(({ published }) => published === undefined) &&
   service.networks.every(({ address }) => address === undefined);
 
 /** Libraries test discovery with sentinels that have no replica to promote. What would hinder a failover is no fault there. */
 export const mayFailOver = ({ data, setup }: CheckContext): boolean =>
-  data.some(({ start }) => settingOf(start, 'replicaof')) ||
+  data.some(({ start }) => effectiveSetting(start, 'replicaof')) ||
   data.length > 1 ||
-  setup.members.some((one) => !isServer(one) && isRedis(one) && namesReplica(one));
+  setup.members.some((one) => !isServer(one) && seemsToRunRedis(one) && isNamedLikeReplica(one));
 
-const sentinelsIn = oncePer(({ members }: Setup) =>
+const sentinelsIn = memoizeByObject(({ members }: ComposeSetup) =>
   members.filter(isServer).filter(({ start }) => start.isSentinel),
 );
 
-export function quorumProblems(context: CheckContext): Problem[] {
+export function quorumProblems(context: CheckContext): ComposeProblem[] {
   const { members } = context.setup;
   // If the sentinels are running, the live diagnosis reports a quorum that is too high, and its repair goes into the files.
   if (context.isLive || !mayFailOver(context)) return [];
   const sentinels = sentinelsIn(context.setup);
   const countFor = (name: string): number =>
-    sentinels.reduce((sum, { start, service }) => sum + (settingOf(start, name) ? service.scale : 0), 0);
+    sentinels.reduce(
+      (sum, { start, service }) => sum + (effectiveSetting(start, name) ? service.scale : 0),
+      0,
+    );
   const counts = new Map<string, number>();
-  const problems = linksIn(context)
+  const problems = configuredLinksIn(context)
     .filter(({ member, destination }) => member.start.isSentinel && destination?.kind !== 'outside')
-    .flatMap((link) => tooHigh(context, link, getOrCreate(counts, link.name, countFor)) ?? []);
+    .flatMap((link) => quorumTooHighProblem(context, link, getOrCreate(counts, link.name, countFor)) ?? []);
   if (problems.length === 0) return [];
   // Any service whose start is unknown may be another sentinel, and so may one of another profile.
-  const others = [
+  const possibleSentinels = [
     ...members.filter(
       (one) =>
         !isServer(one) &&
         ((imageNamed(one.baseImage) && one.service.unsetVariables.length > 0) ||
-          /sentinel/i.test(`${nameOf(one)} ${one.baseImage} ${one.service.meaning.get('command')}`)),
+          /sentinel/i.test(
+            `${serviceNameOf(one)} ${one.baseImage} ${one.service.resolvedValues.get('command')}`,
+          )),
     ),
-    ...(context.setup.idle ?? []).filter(
+    ...(context.setup.inactiveMembers ?? []).filter(
       (one) =>
         isServer(one) &&
         one.start.isSentinel &&
-        [...counts.keys()].some((name) => settingOf(one.start, name)),
+        [...counts.keys()].some((name) => effectiveSetting(one.start, name)),
     ),
   ];
-  if (others.length === 0) return problems;
+  if (possibleSentinels.length === 0) return problems;
   context.unchecked.push(
     text(
       'the quorum of {0} (it is too high, unless {1} adds sentinels)',
-      namesOf(problems.map(({ member }) => member)),
-      namesOf(others),
+      joinServiceNames(problems.map(({ member }) => member)),
+      joinServiceNames(possibleSentinels),
     ),
   );
   return [];
 }
 
-function tooHigh(
+function quorumTooHighProblem(
   context: CheckContext,
-  { member, name, written, destination }: WrittenLink,
-  count: number,
-): Problem | undefined {
+  { member, name, written, destination }: ConfiguredLink,
+  sentinelCount: number,
+): ComposeProblem | undefined {
   const [host, port, quorum] = written?.values ?? [];
-  if (!host || !port || !quorum || !isKnown(quorum) || !(Number(quorum.value) > count)) return undefined;
+  if (!host || !port || !quorum || !isKnownWord(quorum) || !(Number(quorum.value) > sentinelCount))
+    return undefined;
   const isScalable = context.sentinels.length === 1 && canBeScaled(member);
   // Sentinels on other machines can find a master by the address of its machine.
   const mayHaveOthers =
     isOnHost(context, member) ||
     (destination?.kind !== 'name' &&
       !destination?.member?.service.networks.some(({ address }) => address === host.value));
-  const majority = String(majorityOf(count));
+  const majority = String(majorityOf(sentinelCount));
   const scale = Math.max(3, Number(quorum.value));
-  const scaling = {
+  const scaleChange = {
     kind: 'key',
     service: member.service,
-    path: member.service.meaning.has('scale') ? ['scale'] : ['deploy', 'replicas'],
+    path: member.service.resolvedValues.has('scale') ? ['scale'] : ['deploy', 'replicas'],
     value: scale,
   } as const;
-  const lowering =
-    mayHaveOthers || !isKnown(host) || !isKnown(port)
+  const lowerQuorumChanges =
+    mayHaveOthers || !isKnownWord(host) || !isKnownWord(port)
       ? []
       : [changeSetting(member, name, [host.value, port.value, majority])];
   return {
@@ -102,11 +108,11 @@ function tooHigh(
         '{0} would never fail over, because the quorum is {1} and “up” starts only {2} sentinels',
         names,
         quorum.value,
-        count,
+        sentinelCount,
       ),
     member,
-    span: quorum.outer ?? written?.span,
-    changes: isScalable && !member.start.file?.isSaved ? [scaling] : lowering,
+    span: quorum.outerSpan ?? written?.span,
+    changes: isScalable && !member.start.file?.isSaved ? [scaleChange] : lowerQuorumChanges,
     advice: text('Start more sentinels, or lower the quorum to {0}.', majority),
   };
 }

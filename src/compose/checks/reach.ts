@@ -1,47 +1,47 @@
 /** Where an address in the user's files would lead after the next start. */
 
 import {
-  isAddress,
   isBoundLocally,
   isHostAlias,
   isInSubnet,
+  isIpAddress,
   isLocalhost,
-  isPublic,
+  isPublicAddress,
 } from '../../core/model/addresses/addresses';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { nodeAt } from '../../core/model/topology';
-import { oncePer } from '../../core/model/util/collections';
+import { findNodeAt } from '../../core/model/topology';
+import { memoizeByObject } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
 import { allServices } from '../read/compare-readings';
-import { hasGap } from '../read/interpolate';
-import type { Service, ServicePort } from '../read/model';
+import { hasUnknownPart } from '../read/interpolate';
+import type { ComposeService, ServicePort } from '../read/model';
 import {
+  type ComposeMember,
+  findMember,
+  indexMembersBy,
   isServer,
-  type Member,
-  memberOf,
-  membersBy,
   networksIn,
   type ServerMember,
   settingText,
 } from '../setup';
 import type { CheckContext } from './check-context';
 
-export type Reach =
+export type AddressTarget =
   /** `assigned`: by an address that the engine chose, and may give to another container. */
-  | { readonly kind: 'name' | 'fixed' | 'assigned'; readonly member: Member }
+  | { readonly kind: 'name' | 'fixed' | 'assigned'; readonly member: ComposeMember }
   /** The address names this service, but the two share no network. */
-  | { readonly kind: 'apart'; readonly member: Member }
+  | { readonly kind: 'apart'; readonly member: ComposeMember }
   /** `outside`: it may be a server that the files do not define. */
   | { readonly kind: 'nowhere' | 'outside'; readonly member?: undefined }
   /** The address is that of a service whose ports are not known, or may be one that a variable decides. */
-  | { readonly kind: 'unknown'; readonly service: Member; readonly member?: undefined };
+  | { readonly kind: 'unknown'; readonly service: ComposeMember; readonly member?: undefined };
 
-export const portsOf = oncePer(readPorts);
+export const listeningPortsOf = memoizeByObject(readPorts);
 
-function readPorts(member: Member): number[] {
+function readPorts(member: ComposeMember): number[] {
   if (!isServer(member)) return member.node ? [member.node.port] : [];
-  const plain = settingText(member, 'port') ?? (member.start.isSentinel ? '26379' : '6379');
-  const ports = [plain, settingText(member, 'tls-port')].map(Number).filter((port) => port > 0);
+  const plainPort = settingText(member, 'port') ?? (member.start.isSentinel ? '26379' : '6379');
+  const ports = [plainPort, settingText(member, 'tls-port')].map(Number).filter((port) => port > 0);
   // Bitnami's variables for TLS are not read.
   return member.node && (member.start.variables ? member.node.tls : ports.length === 0)
     ? [member.node.port]
@@ -49,35 +49,40 @@ function readPorts(member: Member): number[] {
 }
 
 /** The port by which the others know a server. */
-export function portOf(member: Member): number {
-  const ports = portsOf(member);
+export function mainPortOf(member: ComposeMember): number {
+  const ports = listeningPortsOf(member);
   return ports.find((port) => port === member.node?.port) ?? ports[0] ?? 6379;
 }
 
 export const busPortOf = (member: ServerMember): number =>
-  Number(settingText(member, 'cluster-port')) || portOf(member) + 10_000;
+  Number(settingText(member, 'cluster-port')) || mainPortOf(member) + 10_000;
 
 /** The entries of `ports` that lead to a server, which may be those of the service whose network it shares. */
-export const mappedPorts = (context: CheckContext, member: Member): ServicePort[] =>
-  networkOwner(context, member.service).ports.filter(({ target }) => portsOf(member).includes(target));
+export const mappedPorts = (context: CheckContext, member: ComposeMember): ServicePort[] =>
+  networkOwner(context, member.service).ports.filter(({ target }) =>
+    listeningPortsOf(member).includes(target),
+  );
 
 /** The service whose networks a service uses. */
-export function networkOwner({ setup }: Pick<CheckContext, 'setup'>, service: Service): Service {
+export function networkOwner(
+  { setup }: Pick<CheckContext, 'setup'>,
+  service: ComposeService,
+): ComposeService {
   const name = /^service:(.+)/.exec(service.networkMode)?.[1];
   if (name === undefined) return service;
-  return memberOf(setup, { project: service.project, name })?.service ?? service;
+  return findMember(setup, { project: service.project, name })?.service ?? service;
 }
 
-const namesOf = (owner: Service, { node }: Member): string[] => [
+const dnsNamesOf = (owner: ComposeService, { node }: ComposeMember): string[] => [
   ...owner.hostnames,
   ...owner.networks.flatMap(({ aliases }) => aliases),
   node?.container?.name ?? `${owner.project}-${owner.name}-1`,
 ];
 
-const membersAt = membersBy((member, setup) => {
+const membersByHost = indexMembersBy((member, setup) => {
   const owner = networkOwner({ setup }, member.service);
   return [
-    ...namesOf(owner, member).flatMap((name) => [
+    ...dnsNamesOf(owner, member).flatMap((name) => [
       name,
       ...owner.networks.map((one) => `${name}.${one.name}`),
     ]),
@@ -86,101 +91,115 @@ const membersAt = membersBy((member, setup) => {
   ].map((host) => host.toLowerCase());
 });
 
-const membersBeside = membersBy(({ service }, setup) => [networkOwner({ setup }, service).name]);
+const membersByNetworkOwner = indexMembersBy(({ service }, setup) => [networkOwner({ setup }, service).name]);
 
 /** The members that a name or an address may lead to. */
-const candidatesAt = (context: CheckContext, from: Member, host: string): readonly Member[] =>
+const candidatesAt = (context: CheckContext, from: ComposeMember, host: string): readonly ComposeMember[] =>
   networkOwner(context, from.service).links.has(host)
     ? context.setup.members
-    : membersAt(context.setup, host.toLowerCase());
+    : membersByHost(context.setup, host.toLowerCase());
 
-export const isOnHost = (context: Pick<CheckContext, 'setup'>, { service }: Member): boolean =>
+export const isOnHost = (context: Pick<CheckContext, 'setup'>, { service }: ComposeMember): boolean =>
   networkOwner(context, service).networkMode === 'host';
 
 /** The networks of `to` that `from` can use. The host reaches all of them. */
-export function sharedNetworks(context: CheckContext, from: Member, to: Member): Service['networks'] {
-  const own = networkOwner(context, from.service).networks;
+export function sharedNetworks(
+  context: CheckContext,
+  from: ComposeMember,
+  to: ComposeMember,
+): ComposeService['networks'] {
+  const sourceNetworks = networkOwner(context, from.service).networks;
   return networkOwner(context, to.service).networks.filter(
-    ({ name }) => isOnHost(context, from) || own.some((one) => one.name === name),
+    ({ name }) => isOnHost(context, from) || sourceNetworks.some((one) => one.name === name),
   );
 }
 
-export const areApart = (context: CheckContext, a: Member, b: Member): boolean =>
+export const shareNoNetwork = (context: CheckContext, a: ComposeMember, b: ComposeMember): boolean =>
   [a, b].every(({ service }) => networkOwner(context, service).networks.length > 0) &&
   sharedNetworks(context, a, b).length === 0;
 
-export function reach(context: CheckContext, from: Member, written: string, port: number): Reach {
-  const owner = (member: Member) => networkOwner(context, member.service);
-  const mapped = owner(from).extraHosts.get(written);
-  const host = mapped === 'host-gateway' ? 'host.docker.internal' : (mapped ?? written);
-  const listens = (one: Member): boolean => portsOf(one).includes(port);
+export function resolveAddress(
+  context: CheckContext,
+  from: ComposeMember,
+  writtenHost: string,
+  port: number,
+): AddressTarget {
+  const ownerOf = (member: ComposeMember) => networkOwner(context, member.service);
+  const extraHost = ownerOf(from).extraHosts.get(writtenHost);
+  const host = extraHost === 'host-gateway' ? 'host.docker.internal' : (extraHost ?? writtenHost);
+  const listensOnPort = (one: ComposeMember): boolean => listeningPortsOf(one).includes(port);
   const candidates = isLocalhost(host)
-    ? membersBeside(context.setup, owner(from).name)
+    ? membersByNetworkOwner(context.setup, ownerOf(from).name)
     : candidatesAt(context, from, host);
-  const first = (
+  const firstMatch = (
     kind: 'name' | 'fixed' | 'assigned',
-    test: (member: Member) => unknown,
-  ): Reach | undefined => {
-    const found = candidates.filter(listens).filter(test);
-    const member = found.find((one) => one.node && !areApart(context, from, one)) ?? found[0];
-    return member && { kind: areApart(context, from, member) ? 'apart' : kind, member };
+    test: (member: ComposeMember) => unknown,
+  ): AddressTarget | undefined => {
+    const matches = candidates.filter(listensOnPort).filter(test);
+    const member = matches.find((one) => one.node && !shareNoNetwork(context, from, one)) ?? matches[0];
+    return member && { kind: shareNoNetwork(context, from, member) ? 'apart' : kind, member };
   };
-  const onHost = (): Reach => {
-    const published = context.setup.members.find((one) =>
+  const resolveOnHost = (): AddressTarget => {
+    const publishingMember = context.setup.members.find((one) =>
       mappedPorts(context, one).some(
         ({ hostIp, published }) =>
           published === port && (isOnHost(context, from) || !isBoundLocally([hostIp]) || isHostAlias(host)),
       ),
     );
-    const member = context.setup.members.find((one) => listens(one) && isOnHost(context, one)) ?? published;
+    const member =
+      context.setup.members.find((one) => listensOnPort(one) && isOnHost(context, one)) ?? publishingMember;
     return member ? { kind: 'fixed', member } : { kind: 'outside' };
   };
   if (isLocalhost(host)) {
-    if (isOnHost(context, from)) return onHost();
-    const isBeside = (one: Member): boolean => owner(one) === owner(from);
-    const unread = candidates.find(
+    if (isOnHost(context, from)) return resolveOnHost();
+    const sharesNetworkStack = (one: ComposeMember): boolean => ownerOf(one) === ownerOf(from);
+    const unreadMember = candidates.find(
       (one) =>
         one !== from &&
         !context.isLive &&
         one.start.kind === 'script' &&
-        isBeside(one) &&
-        (hasGap(one.baseImage) || imageNamed(one.baseImage)),
+        sharesNetworkStack(one) &&
+        (hasUnknownPart(one.baseImage) || imageNamed(one.baseImage)),
     );
-    return first('fixed', isBeside) ?? (unread ? { kind: 'unknown', service: unread } : { kind: 'nowhere' });
+    return (
+      firstMatch('fixed', sharesNetworkStack) ??
+      (unreadMember ? { kind: 'unknown', service: unreadMember } : { kind: 'nowhere' })
+    );
   }
-  const isAlias = isHostAlias(host) && (mapped !== undefined || context.live.hasHostAlias);
-  if (isAlias || hostAddressesOf(context).includes(host)) return onHost();
-  const found = isAddress(host)
-    ? (first('fixed', (one) => owner(one).networks.some(({ address }) => address === host)) ??
-      first('assigned', ({ node }) =>
+  const isAlias = isHostAlias(host) && (extraHost !== undefined || context.live.hasHostAlias);
+  if (isAlias || hostAddressesOf(context).includes(host)) return resolveOnHost();
+  const match = isIpAddress(host)
+    ? (firstMatch('fixed', (one) => ownerOf(one).networks.some(({ address }) => address === host)) ??
+      firstMatch('assigned', ({ node }) =>
         node?.evidence?.container?.networks.some(({ address }) => address === host),
       ))
-    : first('name', (one) => isCalled(context, from, host, one));
-  if (found) return found;
+    : firstMatch('name', (one) => isKnownByName(context, from, host, one));
+  if (match) return match;
   // Whatever else works now, such as a link or a name of the host, is taken to go on working.
-  const member = context.memberOf(workingTarget(context, host, port));
+  const member = context.memberOf(nodeAtWorkingAddress(context, host, port));
   const isInternal = [...context.live.networks.values()].some(({ subnet }) => isInSubnet(host, subnet));
   if (member && !isInternal) return { kind: 'fixed', member };
-  const service = serviceAt(context, from, host);
+  const service = findServiceByHost(context, from, host);
   if (service && !isServer(service) && !service.node) return { kind: 'unknown', service };
-  const possible = service
+  const possibleMember = service
     ? undefined
-    : context.setup.members.find((one) => mayHave(one.service, host, context));
-  if (possible) return { kind: 'unknown', service: possible };
-  const mayBeOutside = isAddress(host) ? isPublic(host) : host.includes('.') && !isHostAlias(host);
+    : context.setup.members.find((one) => mayOwnHost(one.service, host, context));
+  if (possibleMember) return { kind: 'unknown', service: possibleMember };
+  const mayBeOutside = isIpAddress(host) ? isPublicAddress(host) : host.includes('.') && !isHostAlias(host);
   return { kind: mayBeOutside ? 'outside' : 'nowhere' };
 }
 
 /** Whether a variable that is not set may give a service a name or an address, or its network a gateway. */
-function mayHave(
-  { unsetVariables, hostnames, networks }: Service,
+function mayOwnHost(
+  { unsetVariables, hostnames, networks }: ComposeService,
   host: string,
   { setup }: CheckContext,
 ): boolean {
   if (unsetVariables.length === 0) return false;
-  const pools = networksIn(setup).flatMap(({ subnet, gateway }) => [subnet, gateway]);
-  if (isAddress(host)) return [...networks.map(({ address }) => address), ...pools].some(hasGap);
-  return [...hostnames, ...networks.flatMap(({ aliases }) => aliases)].filter(hasGap).some((name) =>
+  const networkValues = networksIn(setup).flatMap(({ subnet, gateway }) => [subnet, gateway]);
+  if (isIpAddress(host))
+    return [...networks.map(({ address }) => address), ...networkValues].some(hasUnknownPart);
+  return [...hostnames, ...networks.flatMap(({ aliases }) => aliases)].filter(hasUnknownPart).some((name) =>
     name
       .toLowerCase()
       .split('?')
@@ -190,63 +209,83 @@ function mayHave(
 
 /** The addresses at which a container finds the machine. */
 function hostAddressesOf({ live, setup, isLive }: CheckContext): string[] {
-  const declared = networksIn(setup).flatMap(
+  const declaredGateways = networksIn(setup).flatMap(
     ({ subnet, gateway }) => gateway ?? (subnet ? firstAddress(subnet) : []),
   );
   return [
     ...[...live.networks.values()].map(({ gateway }) => gateway),
     ...live.hostInterfaces.map(({ address }) => address),
-    ...(isLive ? [] : [DEFAULT_BRIDGE, ...declared]),
+    ...(isLive ? [] : [DEFAULT_BRIDGE_GATEWAY, ...declaredGateways]),
   ];
 }
 
-const DEFAULT_BRIDGE = '172.17.0.1';
+const DEFAULT_BRIDGE_GATEWAY = '172.17.0.1';
 
 const firstAddress = (subnet: string): string =>
   subnet.replace(/(\d+)\/\d+$/, (_, last: string) => String(Number(last) + 1));
 
 /** The service that has a name or a fixed address, on whichever port. */
-export const serviceAt = (context: CheckContext, from: Member, host: string): Member | undefined =>
+export const findServiceByHost = (
+  context: CheckContext,
+  from: ComposeMember,
+  host: string,
+): ComposeMember | undefined =>
   candidatesAt(context, from, host).find((one) =>
-    isAddress(host)
+    isIpAddress(host)
       ? one.service.networks.some(({ address }) => address === host)
-      : one.service === networkOwner(context, one.service) && isCalled(context, from, host, one),
+      : one.service === networkOwner(context, one.service) && isKnownByName(context, from, host, one),
   );
 
 /** Whether the files alone show where a host name leads, whichever machine runs them. */
-export function isDecidedByFiles(context: CheckContext, from: Member, host: string): boolean {
+export function isDecidedByFiles(context: CheckContext, from: ComposeMember, host: string): boolean {
   if (isLocalhost(host)) return !isOnHost(context, from);
-  if (serviceAt(context, from, host) || /^\$|[<>{}]/.test(host)) return true;
+  if (findServiceByHost(context, from, host) || /^\$|[<>{}]/.test(host)) return true;
   // The names of containers depend on the project's name, and on the version of Compose.
   const isContainerName = context.setup.members.some(
     ({ service }) =>
       host.replace(/[-_]\d+$/, '').endsWith(service.name) && host !== service.name && /[-_]\d+$/.test(host),
   );
-  return !isContainerName && isDeadHost(context, host);
+  return !isContainerName && isUnresolvableHost(context, host);
 }
 
 /** Whether a host name is one that only Docker could resolve, and that nothing in these projects has. */
-export function isDeadHost({ setup, running }: CheckContext, host: string): boolean {
+export function isUnresolvableHost({ setup, runningNodes }: CheckContext, host: string): boolean {
   if (!/^[a-z][\w-]+$/i.test(host) || isLocalhost(host)) return false;
   const services = setup.projects.flatMap(allServices);
-  const mayKnow = ({ hostnames, networks, extraHosts, networkMode, meaning }: Service): boolean =>
+  const mayDefineHost = ({
+    hostnames,
+    networks,
+    extraHosts,
+    networkMode,
+    resolvedValues,
+  }: ComposeService): boolean =>
     [...hostnames, ...networks.flatMap(({ aliases }) => aliases), ...extraHosts.keys()].includes(host) ||
     networkMode === 'host' ||
-    ['links', 'external_links'].some((key) => meaning.get(key)?.includes(host));
-  const hasOthers = networksIn(setup).some(({ isExternal }) => isExternal);
-  return !hasOthers && !services.some(mayKnow) && !running.some(({ container }) => container?.name === host);
+    ['links', 'external_links'].some((key) => resolvedValues.get(key)?.includes(host));
+  const hasExternalNetwork = networksIn(setup).some(({ isExternal }) => isExternal);
+  return (
+    !hasExternalNetwork &&
+    !services.some(mayDefineHost) &&
+    !runningNodes.some(({ container }) => container?.name === host)
+  );
 }
 
 /** Whether one service knows another by a name. The engine ignores the case of names. */
-function isCalled(context: CheckContext, from: Member, host: string, member: Member): boolean {
-  const asking = networkOwner(context, from.service);
+function isKnownByName(
+  context: CheckContext,
+  from: ComposeMember,
+  host: string,
+  member: ComposeMember,
+): boolean {
+  const caller = networkOwner(context, from.service);
   const service = networkOwner(context, member.service);
-  if (asking.links.get(host) === service.name) return true;
-  if (asking.networks.length === 0 || service.networks.length === 0) return false;
-  const wanted = host.toLowerCase();
-  return namesOf(service, member).some(
+  if (caller.links.get(host) === service.name) return true;
+  if (caller.networks.length === 0 || service.networks.length === 0) return false;
+  const lowerCaseHost = host.toLowerCase();
+  return dnsNamesOf(service, member).some(
     (name) =>
-      name.toLowerCase() === wanted || service.networks.some((network) => `${name}.${network.name}` === host),
+      name.toLowerCase() === lowerCaseHost ||
+      service.networks.some((network) => `${name}.${network.name}` === host),
   );
 }
 
@@ -269,7 +308,7 @@ export function workingAddresses({
     : [];
 }
 
-function workingTarget(
+function nodeAtWorkingAddress(
   { live: { topology } }: CheckContext,
   host: string,
   port: number,
@@ -277,5 +316,5 @@ function workingTarget(
   const isUsed = topology?.nodes
     .flatMap(workingAddresses)
     .some((one) => one.host === host && one.port === port);
-  return topology && isUsed ? nodeAt(topology, host, port) : undefined;
+  return topology && isUsed ? findNodeAt(topology, host, port) : undefined;
 }

@@ -1,116 +1,128 @@
 /** Who would be master at the next start, and whether that loses data. */
 
 import { type Text, text } from '../../core/model/text';
-import { keysOf } from '../../core/model/topology';
+import { keyCountOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { mostCommon, only } from '../../core/model/util/collections';
-import { settingOf } from '../read/service-start';
+import { mostCommon, onlyItem } from '../../core/model/util/collections';
+import { effectiveSetting } from '../read/service-start';
 import { dataFolder, keepsData, lacksAof } from '../saved-data';
-import { isServer, type Member, nameOf, namesOf } from '../setup';
-import { asProblems, type CheckContext, type Flaw, type Problem } from './check-context';
-import { linkProblems, lostLink } from './link-problems';
-import { linksIn, type WrittenLink } from './links';
+import { type ComposeMember, isServer, joinServiceNames, serviceNameOf } from '../setup';
+import { asProblems, type CheckContext, type ComposeProblem, type ProblemDetails } from './check-context';
+import { linkProblems, masterlessLinkProblem } from './link-problems';
+import { type ConfiguredLink, configuredLinksIn } from './links';
 
-export interface Roles {
-  readonly links: readonly WrittenLink[];
+export interface NextStartRoles {
+  readonly links: readonly ConfiguredLink[];
   /** The node that would be master at the next start, with the files as they are. */
-  readonly wouldBe: Member | undefined;
+  readonly predictedMaster: ComposeMember | undefined;
   /** The node that should be master. */
-  readonly master: Member | undefined;
+  readonly master: ComposeMember | undefined;
 }
 
-export function rolesIn(context: CheckContext): Roles {
-  const links = linksIn(context);
-  const { present } = context;
-  if (!context.isLive) return { links, wouldBe: context.group.master, master: context.group.master };
+export function predictRoles(context: CheckContext): NextStartRoles {
+  const links = configuredLinksIn(context);
+  const { currentMaster } = context;
+  if (!context.isLive) return { links, predictedMaster: context.group.master, master: context.group.master };
   // What a script starts is taken to keep its role.
-  const startsAsMaster = (member: Member): boolean =>
-    isServer(member) ? !member.start.isSentinel && !settingOf(member.start, 'replicaof') : member === present;
-  const named = links.flatMap(({ destination }) => destination?.member ?? []).filter(startsAsMaster);
+  const startsAsMaster = (member: ComposeMember): boolean =>
+    isServer(member)
+      ? !member.start.isSentinel && !effectiveSetting(member.start, 'replicaof')
+      : member === currentMaster;
+  const linkedMasters = links.flatMap(({ destination }) => destination?.member ?? []).filter(startsAsMaster);
   const masters = context.data.filter(startsAsMaster);
-  const wouldBe = mostCommon(named) ?? (present && startsAsMaster(present) ? present : only(masters));
-  if (!present || !wouldBe) return { links, wouldBe, master: present ?? wouldBe };
+  const predictedMaster =
+    mostCommon(linkedMasters) ??
+    (currentMaster && startsAsMaster(currentMaster) ? currentMaster : onlyItem(masters));
+  if (!currentMaster || !predictedMaster)
+    return { links, predictedMaster, master: currentMaster ?? predictedMaster };
   const isRemembered = links.some(
-    ({ member, destination }) => member.start.file?.isSaved && destination?.member === present,
+    ({ member, destination }) => member.start.file?.isSaved && destination?.member === currentMaster,
   );
-  const savesData = isServer(present) && keepsData(present) && isOutdated(context, wouldBe);
-  return { links, wouldBe, master: startsAsMaster(present) || isRemembered || savesData ? present : wouldBe };
+  const savesData =
+    isServer(currentMaster) && keepsData(currentMaster) && isOutdated(context, predictedMaster);
+  return {
+    links,
+    predictedMaster,
+    master: startsAsMaster(currentMaster) || isRemembered || savesData ? currentMaster : predictedMaster,
+  };
 }
 
 /** Whether a node would start without keys that the present master has. */
-function isOutdated(context: CheckContext, member: Member): boolean {
-  const hasKeys = context.present?.node !== undefined && keysOf(context.present.node) > 0;
+function isOutdated(context: CheckContext, member: ComposeMember): boolean {
+  const hasKeys = context.currentMaster?.node !== undefined && keyCountOf(context.currentMaster.node) > 0;
   return hasKeys && !(context.isInSync(member) && isServer(member) && keepsData(member));
 }
 
-export function roleProblems(context: CheckContext, roles: Roles): Problem[] {
-  const { links, wouldBe, master } = roles;
+export function roleProblems(context: CheckContext, roles: NextStartRoles): ComposeProblem[] {
+  const { links, predictedMaster, master } = roles;
   if (!master)
-    return context.isLive ? [] : links.flatMap((link) => asProblems(link.member, lostLink(context, link)));
+    return context.isLive
+      ? []
+      : links.flatMap((link) => asProblems(link.member, masterlessLinkProblem(context, link)));
   const problems = linkProblems(context, master);
-  if (!wouldBe || wouldBe === master)
-    return [...problems, ...asProblems(master, emptyStart(context, master))];
+  if (!predictedMaster || predictedMaster === master)
+    return [...problems, ...asProblems(master, emptyStartProblem(context, master))];
   // Swapping roles means removing `replicaof` from one service and adding it to another.
   // Doing only one of these would leave two masters or none, so every node has to be editable (see `isStuck`).
-  const losesData = isOutdated(context, wouldBe) && isServer(master) && keepsData(master);
-  const isUnread = context.running.some(
+  const losesData = isOutdated(context, predictedMaster) && isServer(master) && keepsData(master);
+  const hasUnreadNode = context.runningNodes.some(
     ({ id, container }) => container && !context.nodes.some(({ node }) => node?.id === id),
   );
-  const isStuck = isUnread || problems.some(({ changes }) => changes.length === 0);
-  return asProblems(wouldBe, {
+  const cannotEditAll = hasUnreadNode || problems.some(({ changes }) => changes.length === 0);
+  return asProblems(predictedMaster, {
     rule: losesData ? 'data-loss' : 'conflicting-master',
-    setting: nameOf(master),
+    setting: serviceNameOf(master),
     what: (names) =>
       losesData
-        ? outdatedMaster(names, [master])
+        ? describeOutdatedMaster(names, [master])
         : text(
             '{0} would start as master, although other nodes remember {1} as the master',
             names,
-            nameOf(master),
+            serviceNameOf(master),
           ),
     losesData,
     span: links.find(({ member }) => member === master)?.written?.span,
-    changes: isStuck ? [] : problems.flatMap(({ changes }) => changes),
-    advice: failBack(wouldBe),
+    changes: cannotEditAll ? [] : problems.flatMap(({ changes }) => changes),
+    advice: failBackAdvice(predictedMaster),
   });
 }
 
-const outdatedMaster = (names: string, losers: readonly Member[]): Text =>
+const describeOutdatedMaster = (names: string, replicasLosingData: readonly ComposeMember[]): Text =>
   text(
     '{0} would start as master without the latest data, and {1} would lose it by replicating {0}',
     names,
-    namesOf(losers),
+    joinServiceNames(replicasLosingData),
   );
 
-const failBack = (master: Member): Text =>
+const failBackAdvice = (master: ComposeMember): Text =>
   text(
     'Before you stop the project, make {0} a replica of the present master, and then use {1} to make it master again.',
-    nameOf(master),
+    serviceNameOf(master),
     userAction('failover'),
   );
 
 /** A master that starts empty empties its replicas. */
-function emptyStart(context: CheckContext, master: Member): Flaw | undefined {
-  const keepers = context.data.filter(
-    (one) => one !== master && keepsData(one) && (!context.isLive || (one.node && keysOf(one.node) > 0)),
+function emptyStartProblem(context: CheckContext, master: ComposeMember): ProblemDetails | undefined {
+  const replicasWithData = context.data.filter(
+    (one) => one !== master && keepsData(one) && (!context.isLive || (one.node && keyCountOf(one.node) > 0)),
   );
-  if (!isServer(master) || keepers.length === 0 || lacksAof(master)) return undefined;
-  const isBehind = context.present !== undefined && !context.isInSync(master);
+  if (!isServer(master) || replicasWithData.length === 0 || lacksAof(master)) return undefined;
+  const isBehind = context.currentMaster !== undefined && !context.isInSync(master);
   if (keepsData(master) && !isBehind) return undefined;
   return {
     rule: 'data-loss',
-    setting: namesOf(keepers),
+    setting: joinServiceNames(replicasWithData),
     isUncertain: !context.isLive,
-    what: (names) => outdatedMaster(names, keepers),
+    what: (names) => describeOutdatedMaster(names, replicasWithData),
     losesData: true,
     advice: !context.isLive
-      ? text('Let {0} save its data to a volume at {1}.', nameOf(master), dataFolder(master))
+      ? text('Let {0} save its data to a volume at {1}.', serviceNameOf(master), dataFolder(master))
       : keepsData(master)
-        ? failBack(master)
+        ? failBackAdvice(master)
         : text(
             'Use {0} first. Then let {1} save its data to a volume at {2}, and restore the backup.',
             userAction('backUp'),
-            nameOf(master),
+            serviceNameOf(master),
             dataFolder(master),
           ),
   };

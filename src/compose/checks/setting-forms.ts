@@ -2,64 +2,67 @@
 import {
   isModuleSetting,
   KNOWN_SETTINGS,
-  laterWords,
-  MANY,
-  TABLE_END,
+  MANY_VALUES,
+  NEWEST_KNOWN_VERSIONS,
+  valuesOfLaterReleases,
 } from '../../core/model/config/known-settings';
-import { atLeast, versionInTag } from '../../core/model/images/server-version';
+import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
 import { isSecretName } from '../../core/model/mask';
 import { type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';
 import { spanOf } from '../../core/startup/traced';
-import { BUS_PROTECTION } from '../../topologies/create/cluster-bus';
-import type { Change } from '../change';
-import { type Directive, directivesNamed, settingName } from '../read/service-start';
+import { BUS_PROTECTION_DIRECTIVE } from '../../topologies/create/cluster-bus';
+import type { ServiceChange } from '../change';
+import { directivesNamed, settingName, type TracedDirective } from '../read/service-start';
 import type { ServerMember } from '../setup';
-import { EXITS, type Flaw } from './check-context';
+import { EXIT_FINDINGS, type ProblemDetails } from './check-context';
 
 /** The name of a line's setting in lower case, such as `sentinel monitor`, and the values after it. */
-export function partsOf({ words }: Pick<Directive, 'words'>): {
+export function splitDirective({ words }: Pick<TracedDirective, 'words'>): {
   readonly name: string;
   readonly values: string[];
 } {
-  const all = words.map(({ value }) => value);
-  const length = all[0]?.toLowerCase() === 'sentinel' ? 2 : 1;
-  return { name: all.slice(0, length).join(' ').toLowerCase(), values: all.slice(length) };
+  const wordValues = words.map(({ value }) => value);
+  const nameLength = wordValues[0]?.toLowerCase() === 'sentinel' ? 2 : 1;
+  return {
+    name: wordValues.slice(0, nameLength).join(' ').toLowerCase(),
+    values: wordValues.slice(nameLength),
+  };
 }
 
 /** The known setting that an unknown name probably stands for. */
-export const meantSetting = (name: string): string | undefined =>
+export const closestKnownSetting = (name: string): string | undefined =>
   KNOWN_SETTINGS.has(name) ? name : closestWord(name, [...KNOWN_SETTINGS.keys()]);
 
 /** The table begins with Redis 6.2. Older servers have other names, and take any text for some numbers. */
 const isOlderThanTable = ({ baseImage }: ServerMember): boolean => (versionInTag(baseImage)?.major ?? 6) < 6;
 
 /** Where the table ends, such as `Redis 8.8`, if the image may be newer than that. */
-function passedTableEnd({ baseImage }: ServerMember): string | undefined {
+function tableEndIfImageNewer({ baseImage }: ServerMember): string | undefined {
   const version = versionInTag(baseImage);
   const product = version?.product ?? (/valkey[^/]*$/.test(baseImage) ? 'valkey' : 'redis');
-  const [major, minor] = TABLE_END[product];
-  if (version && !atLeast(version, major, minor + 1)) return undefined;
+  const [major, minor] = NEWEST_KNOWN_VERSIONS[product];
+  if (version && !isVersionAtLeast(version, major, minor + 1)) return undefined;
   return `${product === 'redis' ? 'Redis' : 'Valkey'} ${major}.${minor}`;
 }
 
-export const invalid = (
-  line: Directive | undefined,
+export const invalidSettingProblem = (
+  line: TracedDirective | undefined,
   why: Text,
   advice: Text | undefined,
-  changes: readonly Change[] = [],
-): Flaw => ({
+  changes: readonly ServiceChange[] = [],
+): ProblemDetails => ({
   rule: 'invalid-setting',
   // A line with too few or too many values may have a password where a name belongs.
-  setting: line && (/pass/.test(partsOf(line).name) ? partsOf(line).name : settingName(line)),
+  setting: line && (/pass/.test(splitDirective(line).name) ? splitDirective(line).name : settingName(line)),
   what: (names) => text('{0} would exit, because {1}', names, why),
   span: line && spanOf(line.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0)),
   changes,
   advice,
-  causes: EXITS,
+  causes: EXIT_FINDINGS,
 });
 
-const mayExit = (names: string, why: Text, tableEnd: string): Text =>
+const describePossibleExit = (names: string, why: Text, tableEnd: string): Text =>
   text(
     '{0} may exit, because {1}. Settings are known only up to {2}, and the image may be newer',
     names,
@@ -68,23 +71,26 @@ const mayExit = (names: string, why: Text, tableEnd: string): Text =>
   );
 
 /** Undefined if some version takes these values, or if the name is unknown. */
-export function wrongValues(member: ServerMember, line: Directive): Flaw | undefined {
-  const { name, values } = partsOf(line);
-  const { counts, words: listed, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
-  const words = listed && [...listed, ...laterWords(name, versionInTag(member.baseImage))];
-  const tableEnd = passedTableEnd(member);
+export function wrongValuesProblem(member: ServerMember, line: TracedDirective): ProblemDetails | undefined {
+  const { name, values } = splitDirective(line);
+  const { counts, words: listedWords, isNumber, range } = KNOWN_SETTINGS.get(name) ?? {};
+  const allowedWords = listedWords && [
+    ...listedWords,
+    ...valuesOfLaterReleases(name, versionInTag(member.baseImage)),
+  ];
+  const tableEnd = tableEndIfImageNewer(member);
   const [first = ''] = values;
   // Since Redis 7, several values may be quoted as one.
   const isQuoted =
     values.length === 1 && first.includes(' ') && counts?.join() !== '1' && !name.includes(' ');
   if (!counts || isQuoted) return undefined;
   /** A server after the end of the table, which the image may have, could take the values. */
-  const unlessNewer = (why: Text, advice: Text): Flaw => ({
-    ...invalid(line, why, advice),
-    ...(tableEnd && { isUncertain: true, what: (names) => mayExit(names, why, tableEnd) }),
+  const invalidUnlessNewer = (why: Text, advice: Text): ProblemDetails => ({
+    ...invalidSettingProblem(line, why, advice),
+    ...(tableEnd && { isUncertain: true, what: (names) => describePossibleExit(names, why, tableEnd) }),
   });
-  if (values.length > Math.max(...counts) && !counts.includes(MANY))
-    return unlessNewer(
+  if (values.length > Math.max(...counts) && !counts.includes(MANY_VALUES))
+    return invalidUnlessNewer(
       text('“{0}” has too many values', name),
       text('Put each setting on a line of its own, and quote a value that has spaces.'),
     );
@@ -96,40 +102,43 @@ export function wrongValues(member: ServerMember, line: Directive): Flaw | undef
       name.includes(' ') && Math.min(...counts) > 1
         ? text('It takes {0}, and the first is the name of the master.', Math.min(...counts))
         : text('Give the option a value. A variable may be empty.');
-    return values.length > 0 ? unlessNewer(why, advice) : invalid(line, why, advice);
+    return values.length > 0 ? invalidUnlessNewer(why, advice) : invalidSettingProblem(line, why, advice);
   }
   if (isOlderThanTable(member)) return undefined;
   const why = text('“{0}” does not take this value', name);
-  if (words && !words.some((word) => word.toLowerCase() === first.toLowerCase()))
-    return unlessNewer(why, text('Use one of these: {0}.', words.join(', ')));
+  if (allowedWords && !allowedWords.some((word) => word.toLowerCase() === first.toLowerCase()))
+    return invalidUnlessNewer(why, text('Use one of these: {0}.', allowedWords.join(', ')));
   // An empty value counts as 0 where a unit is allowed, and so does a unit alone.
   if (isNumber && !/^[-+]?\d*(?:[kmg]?b?|%)$/i.test(first))
-    return unlessNewer(why, text('Use a whole number. An amount of memory may have a unit, as in 100mb.'));
+    return invalidUnlessNewer(
+      why,
+      text('Use a whole number. An amount of memory may have a unit, as in 100mb.'),
+    );
   const [lowest = 0, highest = 0] = range ?? [];
   if (
     range &&
     /^-?\d+$/.test(first) &&
     (Number(first) < lowest || Math.min(Number(first), Number.MAX_SAFE_INTEGER) > highest)
   )
-    return unlessNewer(why, text('Use a number from {0} to {1}.', String(lowest), String(highest)));
-  const advice = OWN_FORMS[name]?.(values, member);
-  return advice && invalid(line, why, advice);
+    return invalidUnlessNewer(why, text('Use a number from {0} to {1}.', String(lowest), String(highest)));
+  const advice = SPECIAL_VALUE_CHECKS[name]?.(values, member);
+  return advice && invalidSettingProblem(line, why, advice);
 }
 
-const fileName = ([value = '']: readonly string[]): Text | undefined =>
+const checkFileName = ([value = '']: readonly string[]): Text | undefined =>
   value.includes('/') ? text('Give only the name of the file. Its folder belongs in “dir”.') : undefined;
 
-const sentinelTime = ([, value = '']: readonly string[]): Text | undefined =>
+const checkSentinelTime = ([, value = '']: readonly string[]): Text | undefined =>
   Number.parseInt(value, 10) > 0 ? undefined : text('Use a number of milliseconds above 0.');
 
 /** Common settings whose form a server's errors do not spell out. Each returns its advice if the values are wrong. */
-const OWN_FORMS: Readonly<
+const SPECIAL_VALUE_CHECKS: Readonly<
   Record<string, (values: readonly string[], member: ServerMember) => Text | undefined>
 > = {
-  dbfilename: fileName,
-  appendfilename: fileName,
-  'sentinel down-after-milliseconds': sentinelTime,
-  'sentinel failover-timeout': sentinelTime,
+  dbfilename: checkFileName,
+  appendfilename: checkFileName,
+  'sentinel down-after-milliseconds': checkSentinelTime,
+  'sentinel failover-timeout': checkSentinelTime,
   // Before Redis 7, a server skips such a line.
   save: (values, { baseImage }) =>
     values.join('') !== '' &&
@@ -140,11 +149,12 @@ const OWN_FORMS: Readonly<
 };
 
 /** A warning, because an image of that tag may have been built with more. */
-export function newerSetting(member: ServerMember, line: Directive): Flaw | undefined {
-  const { name } = partsOf(line);
+export function newerSettingProblem(member: ServerMember, line: TracedDirective): ProblemDetails | undefined {
+  const { name } = splitDirective(line);
   const [major = 0, minor = 0] = KNOWN_SETTINGS.get(name)?.after?.split('.').map(Number) ?? [];
   const version = versionInTag(member.baseImage);
-  if (version?.product !== 'redis' || atLeast(version, major, minor + 1) || major === 0) return undefined;
+  if (version?.product !== 'redis' || isVersionAtLeast(version, major, minor + 1) || major === 0)
+    return undefined;
   return {
     rule: 'unknown-setting',
     setting: name,
@@ -161,28 +171,31 @@ export function newerSetting(member: ServerMember, line: Directive): Flaw | unde
 }
 
 /** Only a warning, because a newer server or a module may have the setting. */
-export function unknownSetting(member: ServerMember, line: Directive): Flaw | undefined {
-  const { name, values } = partsOf(line);
-  const isKnown = KNOWN_SETTINGS.has(name) || name === 'sentinel' || name === BUS_PROTECTION;
+export function unknownSettingProblem(
+  member: ServerMember,
+  line: TracedDirective,
+): ProblemDetails | undefined {
+  const { name, values } = splitDirective(line);
+  const isKnown = KNOWN_SETTINGS.has(name) || name === 'sentinel' || name === BUS_PROTECTION_DIRECTIVE;
   if (isKnown || (isModuleSetting(name) && values.length > 0) || isOlderThanTable(member)) return undefined;
-  const meant = meantSetting(name);
-  if (!meant && directivesNamed(member.start, 'loadmodule').length > 0) return undefined;
+  const closestName = closestKnownSetting(name);
+  if (!closestName && directivesNamed(member.start, 'loadmodule').length > 0) return undefined;
   // A name that resembles none, or that of a password, may be or contain a password.
-  const isShown = meant !== undefined && !isSecretName(meant.replace(/^sentinel /, ''));
-  const tableEnd = passedTableEnd(member);
-  const why = isShown ? text('the setting “{0}” is unknown', name) : text('this setting is unknown');
+  const mayQuoteName = closestName !== undefined && !isSecretName(closestName.replace(/^sentinel /, ''));
+  const tableEnd = tableEndIfImageNewer(member);
+  const why = mayQuoteName ? text('the setting “{0}” is unknown', name) : text('this setting is unknown');
   return {
     rule: 'unknown-setting',
-    setting: meant,
+    setting: closestName,
     what: (names) =>
       tableEnd
-        ? mayExit(names, why, tableEnd)
-        : isShown
+        ? describePossibleExit(names, why, tableEnd)
+        : mayQuoteName
           ? text('{0} would probably exit, because no known version has the setting “{1}”', names, name)
           : text('{0} would probably exit, because no known version has this setting', names),
     span: spanOf(line.words[name.includes(' ') ? 1 : 0]?.chars ?? []),
-    advice: meant
-      ? text('Did you mean “{0}”?', meant)
+    advice: closestName
+      ? text('Did you mean “{0}”?', closestName)
       : text('Remove it, unless a newer server or a module has it.'),
   };
 }

@@ -1,8 +1,8 @@
 /** Settings that are right only in the memory of the running servers, or that a repair would change there. */
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
-import { numberIn } from '../../core/model/config/directives';
-import type { MonitoredEvidence, SettingName } from '../../core/model/observed/evidence';
+import { parseConfigNumber } from '../../core/model/config/directives';
+import type { MonitoredMasterEvidence, SettingName } from '../../core/model/observed/evidence';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import type { RepairKind } from '../../core/model/rules/remedy';
 import type { Finding } from '../../core/model/rules/rule';
@@ -12,34 +12,42 @@ import { planRepair } from '../../diagnosis/repair/plans/plan-repair';
 import { plannedSettings } from '../../diagnosis/repair/plans/planned-settings';
 import { plansIn } from '../../diagnosis/repair/plans/repair-plan';
 import { changeSetting } from '../change';
-import { settingOf } from '../read/service-start';
-import { masterNames, nameOf, type ServerMember, settingText } from '../setup';
-import { announcesHost } from './announcements';
-import { type CheckContext, checkEach, type Flaw, type Problem } from './check-context';
+import { effectiveSetting } from '../read/service-start';
+import { monitoredMasterNames, type ServerMember, serviceNameOf, settingText } from '../setup';
+import { announcesMachineAddress } from './announcements';
+import {
+  type CheckContext,
+  type ComposeProblem,
+  checkEachMember,
+  type ProblemDetails,
+} from './check-context';
 
 interface ComparedSetting {
   readonly name: string;
   /** What a server has if nothing sets it; undefined if that depends on its image. */
-  readonly fallback: string | undefined;
+  readonly defaultValue: string | undefined;
   /** Undefined if the node does not tell. */
-  readonly running: (node: NodeSnapshot) => string | number | undefined;
+  readonly runningValueOf: (node: NodeSnapshot) => string | number | undefined;
 }
 
-const reported = (name: SettingName, fallback: string | undefined): ComparedSetting => ({
+const reportedSetting = (name: SettingName, defaultValue: string | undefined): ComparedSetting => ({
   name,
-  fallback,
-  running: ({ evidence }) => (evidence?.config ? evidence.settings?.[name] : undefined),
+  defaultValue,
+  runningValueOf: ({ evidence }) => (evidence?.config ? evidence.settings?.[name] : undefined),
 });
 
 /**
  * Ignores a running value for which `isFault` holds: one that shuts out the other nodes must not be copied into the
  * files.
  */
-const unless = (watched: ComparedSetting, isFault: (value: string) => boolean): ComparedSetting => ({
-  ...watched,
-  running: (node) => {
-    const value = watched.running(node);
-    return isFault(String(value)) ? undefined : value;
+const ignoringValues = (
+  compared: ComparedSetting,
+  isHarmful: (value: string) => boolean,
+): ComparedSetting => ({
+  ...compared,
+  runningValueOf: (node) => {
+    const value = compared.runningValueOf(node);
+    return isHarmful(String(value)) ? undefined : value;
   },
 });
 
@@ -47,68 +55,69 @@ const replicaFacts = ({ answer }: NodeSnapshot) =>
   answer.kind === 'data' && answer.replication.role === 'replica' ? answer.replication : undefined;
 
 /** The settings of data nodes that repairs change, or that decide whether nodes find each other. */
-const DATA: readonly ComparedSetting[] = [
-  unless(reported('bind', undefined), (value) => isBoundLocally(value.split(' '))),
-  unless(reported('protected-mode', undefined), (value) => value === 'yes'),
-  reported('min-replicas-to-write', '0'),
-  reported('replica-announce-ip', ''),
-  reported('replica-announce-port', '0'),
-  reported('cluster-announce-ip', ''),
-  reported('cluster-announce-port', '0'),
-  reported('cluster-announce-tls-port', '0'),
-  reported('cluster-announce-bus-port', '0'),
-  reported('cluster-announce-hostname', ''),
-  reported('cluster-preferred-endpoint-type', 'ip'),
-  reported('cluster-node-timeout', '15000'),
-  reported('cluster-replica-no-failover', 'no'),
-  reported('cluster-require-full-coverage', 'yes'),
-  { name: 'replica-priority', fallback: '100', running: (node) => replicaFacts(node)?.priority },
+const DATA_NODE_SETTINGS: readonly ComparedSetting[] = [
+  ignoringValues(reportedSetting('bind', undefined), (value) => isBoundLocally(value.split(' '))),
+  ignoringValues(reportedSetting('protected-mode', undefined), (value) => value === 'yes'),
+  reportedSetting('min-replicas-to-write', '0'),
+  reportedSetting('replica-announce-ip', ''),
+  reportedSetting('replica-announce-port', '0'),
+  reportedSetting('cluster-announce-ip', ''),
+  reportedSetting('cluster-announce-port', '0'),
+  reportedSetting('cluster-announce-tls-port', '0'),
+  reportedSetting('cluster-announce-bus-port', '0'),
+  reportedSetting('cluster-announce-hostname', ''),
+  reportedSetting('cluster-preferred-endpoint-type', 'ip'),
+  reportedSetting('cluster-node-timeout', '15000'),
+  reportedSetting('cluster-replica-no-failover', 'no'),
+  reportedSetting('cluster-require-full-coverage', 'yes'),
+  { name: 'replica-priority', defaultValue: '100', runningValueOf: (node) => replicaFacts(node)?.priority },
   {
     name: 'replica-read-only',
-    fallback: 'yes',
-    running: (node) => (replicaFacts(node)?.readOnly ? 'yes' : undefined),
+    defaultValue: 'yes',
+    runningValueOf: (node) => (replicaFacts(node)?.readOnly ? 'yes' : undefined),
   },
   {
     name: 'repl-backlog-size',
-    fallback: undefined,
-    running: ({ answer }) =>
+    defaultValue: undefined,
+    runningValueOf: ({ answer }) =>
       answer.kind === 'data' &&
       answer.replication.role === 'master' &&
-      answer.replication.backlogSize > USUAL_BACKLOG
+      answer.replication.backlogSize > DEFAULT_BACKLOG_BYTES
         ? answer.replication.backlogSize
         : undefined,
   },
   {
     name: 'client-output-buffer-limit replica',
-    fallback: '268435456 67108864 60',
-    running: ({ evidence }) => evidence?.config?.replicaBufferLimit || undefined,
+    defaultValue: '268435456 67108864 60',
+    runningValueOf: ({ evidence }) => evidence?.config?.replicaBufferLimit || undefined,
   },
   // We never write `appendonly no`.
   // And `appendonly yes` is safe only once the running server has an append-only file: without one, it would start empty.
   {
     name: 'appendonly',
-    fallback: 'no',
-    running: ({ answer }) => (answer.kind === 'data' && answer.server.appendOnlyFile ? 'yes' : undefined),
+    defaultValue: 'no',
+    runningValueOf: ({ answer }) =>
+      answer.kind === 'data' && answer.server.appendOnlyFile ? 'yes' : undefined,
   },
 ];
 
 /** The default is 1 MB in Redis, and 10 MB in Valkey. */
-const USUAL_BACKLOG = 1024 * 1024;
+const DEFAULT_BACKLOG_BYTES = 1024 * 1024;
 
 function sentinelSettings(masterName: string): ComparedSetting[] {
-  const monitored = (
+  const monitoredSetting = (
     setting: string,
-    fallback: string | undefined,
-    field: keyof MonitoredEvidence,
+    defaultValue: string | undefined,
+    field: keyof MonitoredMasterEvidence,
   ): ComparedSetting => ({
     name: `sentinel ${setting} ${masterName}`,
-    fallback,
-    running: ({ evidence }) => evidence?.monitored?.find(({ name }) => name === masterName)?.[field],
+    defaultValue,
+    runningValueOf: ({ evidence }) => evidence?.monitored?.find(({ name }) => name === masterName)?.[field],
   });
   return [
-    monitored('down-after-milliseconds', '30000', 'downAfterMs'),
-    monitored('failover-timeout', '180000', 'failoverTimeoutMs'),
-    monitored('quorum', undefined, 'quorum'),
+    monitoredSetting('down-after-milliseconds', '30000', 'downAfterMs'),
+    monitoredSetting('failover-timeout', '180000', 'failoverTimeoutMs'),
+    monitoredSetting('quorum', undefined, 'quorum'),
   ];
 }
 
@@ -125,11 +134,12 @@ const SETTING_REPAIRS: readonly RepairKind[] = [
 
 /** What the repairs of the present findings would set, by node id and setting. Advice and choices count only if named. */
 function plannedValues({ live }: CheckContext): Map<string, { value: string; finding: Finding }> {
-  const wanted = live.findings.filter(
-    (one) =>
-      (one.severity !== 'info' && !isOwnersChoice(one)) || live.repaired.some(({ id }) => id === one.id),
+  const relevantFindings = live.findings.filter(
+    (candidate) =>
+      (candidate.severity !== 'info' && !isOwnersChoice(candidate)) ||
+      live.repaired.some(({ id }) => id === candidate.id),
   );
-  const planned = wanted.flatMap((finding) => {
+  const entries = relevantFindings.flatMap((finding) => {
     const repair = finding.remedy.kind === 'action' ? finding.remedy.repair : finding.withheld;
     const result =
       repair && live.topology && SETTING_REPAIRS.includes(repair.kind)
@@ -143,41 +153,50 @@ function plannedValues({ live }: CheckContext): Map<string, { value: string; fin
           [`${nodeId} ${name}`, { value: values.join(' '), finding }] as const,
       );
   });
-  return new Map(planned);
+  return new Map(entries);
 }
 
-const normal = (value: string): string =>
+const normalizeValue = (value: string): string =>
   value
     .toLowerCase()
     .split(' ')
-    .map((word) => numberIn(word) ?? word)
+    .map((word) => parseConfigNumber(word) ?? word)
     .join(' ');
 
-export function settingProblems(context: CheckContext): Problem[] {
-  const planned = plannedValues(context);
-  return checkEach(context.nodes, (member) => {
+export function settingProblems(context: CheckContext): ComposeProblem[] {
+  const plannedByKey = plannedValues(context);
+  return checkEachMember(context.nodes, (member) => {
     const { node, start } = member;
     // What we have changed to hold off a failover is not meant to last.
     if (!node || node.evidence?.hold) return [];
-    const watched = start.isSentinel ? masterNames(node).flatMap(sentinelSettings) : DATA;
+    const comparedSettings = start.isSentinel
+      ? monitoredMasterNames(node).flatMap(sentinelSettings)
+      : DATA_NODE_SETTINGS;
     // Say a node announces an outdated IP of the host. A live repair just clears that setting,
     // but the files must not follow suit: clients outside Docker need the correct IP there.
     const isForClients = ({ name }: ComparedSetting) =>
-      /announce-(ip|(bus-|tls-)?port)$/.test(name) && announcesHost(member, context);
-    return watched
+      /announce-(ip|(bus-|tls-)?port)$/.test(name) && announcesMachineAddress(member, context);
+    return comparedSettings
       .filter((one) => !isForClients(one))
-      .flatMap((one): Flaw | [] => {
-        const plan = planned.get(`${node.id} ${one.name}`);
-        const problem = difference(member, one, plan?.value ?? one.running(node));
+      .flatMap((compared): ProblemDetails | [] => {
+        const plannedValue = plannedByKey.get(`${node.id} ${compared.name}`);
+        const problem = runtimeChangeProblem(
+          member,
+          compared,
+          plannedValue?.value ?? compared.runningValueOf(node),
+        );
         if (!problem) return [];
-        if (plan) return { ...problem, causes: [plan.finding.rule] as Flaw['causes'] };
-        if (context.wasAdvised(member, one.name) && !context.wasRepaired(member, one.name)) return [];
-        if (mayAdopt(context, member, one.name, problem)) return { ...problem, isDifference: true };
+        if (plannedValue)
+          return { ...problem, causes: [plannedValue.finding.rule] as ProblemDetails['causes'] };
+        if (context.wasAdvised(member, compared.name) && !context.wasRepaired(member, compared.name))
+          return [];
+        if (mayAdoptRunningValue(context, member, compared.name, problem))
+          return { ...problem, isRuntimeDifference: true };
         context.differences.push(
           text(
             'why {0} runs with “{1}”, unlike its files',
-            nameOf(member),
-            `${one.name} ${one.running(node) || '""'}`,
+            serviceNameOf(member),
+            `${compared.name} ${compared.runningValueOf(node) || '""'}`,
           ),
         );
         return [];
@@ -186,14 +205,19 @@ export function settingProblems(context: CheckContext): Problem[] {
 }
 
 /** Values that work either way, so that the one in the files is the owner's choice. */
-const CHOICES =
+const OWNER_CHOICE_SETTINGS =
   /^(?:sentinel (?:down-after-milliseconds|failover-timeout) |cluster-node-timeout$|replica-read-only$)/;
 
 /**
  * Whether the files may be given a value that the running server has. Unless our own repair has set it, somebody else has,
  * perhaps for a moment, or we have misread the files. Nothing is removed for that, and no choice is overwritten.
  */
-function mayAdopt(context: CheckContext, member: ServerMember, name: string, flaw: Flaw): boolean {
+function mayAdoptRunningValue(
+  context: CheckContext,
+  member: ServerMember,
+  name: string,
+  problem: ProblemDetails,
+): boolean {
   const isJustRepaired = context.live.repaired.some(
     ({ remedy, nodes }) =>
       remedy.kind === 'action' &&
@@ -201,55 +225,66 @@ function mayAdopt(context: CheckContext, member: ServerMember, name: string, fla
       nodes.includes(member.node?.id ?? ''),
   );
   if (isJustRepaired || context.wasRepaired(member, name)) return true;
-  const removes = flaw.changes?.some((change) => change.kind === 'setting' && !change.values);
-  return !removes && !(CHOICES.test(name) && settingOf(member.start, name));
+  const removesSetting = problem.changes?.some((change) => change.kind === 'setting' && !change.values);
+  return !removesSetting && !(OWNER_CHOICE_SETTINGS.test(name) && effectiveSetting(member.start, name));
 }
 
 /** The names of the settings that a data node runs with, and would not start with. */
-export function differingSettings(member: ServerMember): string[] {
+export function settingsDifferingFromFiles(member: ServerMember): string[] {
   const { node } = member;
-  return node ? DATA.filter((one) => difference(member, one, one.running(node))).map(({ name }) => name) : [];
+  return node
+    ? DATA_NODE_SETTINGS.filter((one) => runtimeChangeProblem(member, one, one.runningValueOf(node))).map(
+        ({ name }) => name,
+      )
+    : [];
 }
 
-function difference(
+function runtimeChangeProblem(
   member: ServerMember,
-  { name, fallback }: ComparedSetting,
+  { name, defaultValue }: ComparedSetting,
   value: string | number | undefined,
-): Flaw | undefined {
+): ProblemDetails | undefined {
   if (value === undefined) return undefined;
-  const wanted = String(value);
+  const wantedValue = String(value);
   // There are several ways to say “all addresses”.
   if (name === 'bind' && /(?:^| )(?:0\.0\.0\.0|\*)(?: |$)/.test(settingText(member, name) ?? ''))
     return undefined;
   // In a file, the quorum is the last word of the monitor line.
   const isQuorum = name.startsWith('sentinel quorum');
   const directive = isQuorum ? name.replace('quorum', 'monitor') : name;
-  const written =
-    settingOf(member.start, directive) ??
-    (isQuorum ? undefined : settingOf(member.start, name.replace(' replica', ' slave')));
-  const atStart =
-    (isQuorum ? written?.values[2]?.value : written?.text) ?? fallback ?? usualValue(member, name);
+  const setting =
+    effectiveSetting(member.start, directive) ??
+    (isQuorum ? undefined : effectiveSetting(member.start, name.replace(' replica', ' slave')));
+  const valueAtStart =
+    (isQuorum ? setting?.values[2]?.value : setting?.text) ?? defaultValue ?? productDefault(member, name);
   // Bitnami's scripts announce the address and port that a container has.
-  const isByImage = !written && member.start.command === undefined && /announce-(ip|port)$/.test(name);
-  if (atStart === undefined || isByImage || normal(atStart) === normal(wanted) || written?.isKnown === false)
+  const isSetByImage = !setting && member.start.command === undefined && /announce-(ip|port)$/.test(name);
+  if (
+    valueAtStart === undefined ||
+    isSetByImage ||
+    normalizeValue(valueAtStart) === normalizeValue(wantedValue) ||
+    setting?.isKnown === false
+  )
     return undefined;
-  const before = isQuorum ? (written?.values.slice(0, 2).map(({ value }) => value) ?? []) : [];
-  const isUnset = wanted === fallback && /^0?$/.test(wanted);
-  const shown = `${name} ${atStart || '""'}`;
-  const instead = wanted || '""';
+  const leadingValues = isQuorum ? (setting?.values.slice(0, 2).map(({ value }) => value) ?? []) : [];
+  const isUnset = wantedValue === defaultValue && /^0?$/.test(wantedValue);
+  const startSetting = `${name} ${valueAtStart || '""'}`;
+  const wantedText = wantedValue || '""';
   return {
     rule: 'runtime-change',
     setting: directive,
     what: (names) =>
       isUnset
-        ? text('{0} would start with “{1}” again', names, shown)
-        : text('{0} would start with “{1}” instead of {2}', names, shown, instead),
-    span: written?.span,
-    changes: [changeSetting(member, directive, isUnset ? undefined : [...before, ...wanted.split(' ')])],
+        ? text('{0} would start with “{1}” again', names, startSetting)
+        : text('{0} would start with “{1}” instead of {2}', names, startSetting, wantedText),
+    span: setting?.span,
+    changes: [
+      changeSetting(member, directive, isUnset ? undefined : [...leadingValues, ...wantedValue.split(' ')]),
+    ],
   };
 }
 
-function usualValue({ node }: ServerMember, name: string): string | undefined {
+function productDefault({ node }: ServerMember, name: string): string | undefined {
   if (name !== 'repl-backlog-size' || node?.answer.kind !== 'data') return undefined;
-  return String(node.answer.server.product === 'valkey' ? 10 * USUAL_BACKLOG : USUAL_BACKLOG);
+  return String(node.answer.server.product === 'valkey' ? 10 * DEFAULT_BACKLOG_BYTES : DEFAULT_BACKLOG_BYTES);
 }

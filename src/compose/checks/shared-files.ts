@@ -1,45 +1,54 @@
 /** Servers that would write the same file, because they mount the same volume or folder. */
 
 import { text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/collections';
-import { containerPath, isKept, mountAt } from '../read/container-files';
-import { hasGap } from '../read/interpolate';
-import { settingOf } from '../read/service-start';
-import { listOf, valueAt } from '../read/yaml-tree';
-import { dataFolder, statePath, wantsAof } from '../saved-data';
-import { isScaled, isServer, type ServerMember, type Setup, settingText } from '../setup';
-import { type CheckContext, checkEach, EXITS, type Flaw, type Problem } from './check-context';
+import { memoizeByObject } from '../../core/model/util/collections';
+import { isPathPersistent, resolveContainerPath, serviceMountAt } from '../read/container-files';
+import { hasUnknownPart } from '../read/interpolate';
+import { effectiveSetting } from '../read/service-start';
+import { yamlItemsOf, yamlNodeAt } from '../read/yaml-tree';
+import { clusterConfigPath, dataFolder, isAofConfigured } from '../saved-data';
+import { type ComposeSetup, isScaled, isServer, type ServerMember, settingText } from '../setup';
+import {
+  type CheckContext,
+  type ComposeProblem,
+  checkEachMember,
+  EXIT_FINDINGS,
+  type ProblemDetails,
+} from './check-context';
 import { isClusterNode } from './groups';
 
 /** The file from which a server would load its keys; undefined if it saves none. */
-function keysPath(context: CheckContext, member: ServerMember): string | undefined {
-  const named = (name: string, usual: string): string => settingText(member, name) ?? usual;
-  if (!wantsAof(member))
+function dataFilePath(context: CheckContext, member: ServerMember): string | undefined {
+  const settingOr = (name: string, defaultValue: string): string => settingText(member, name) ?? defaultValue;
+  if (!isAofConfigured(member))
     return settingText(member, 'save') === ''
       ? undefined
-      : containerPath(dataFolder(member), named('dbfilename', 'dump.rdb'));
-  const folder = context.isAtLeast(member, 7, 0) ? named('appenddirname', 'appendonlydir') : '.';
-  return containerPath(dataFolder(member), `${folder}/${named('appendfilename', 'appendonly.aof')}`);
+      : resolveContainerPath(dataFolder(member), settingOr('dbfilename', 'dump.rdb'));
+  const folder = context.isAtLeast(member, 7, 0) ? settingOr('appenddirname', 'appendonlydir') : '.';
+  return resolveContainerPath(
+    dataFolder(member),
+    `${folder}/${settingOr('appendfilename', 'appendonly.aof')}`,
+  );
 }
 
 /** Where a file lies outside its container; undefined if it does not, or if that is unknown. */
 function locationOf({ service, start }: ServerMember, path: string | undefined): string | undefined {
-  const mount = path === undefined ? undefined : mountAt(service, path);
-  if (!mount || path === undefined || !isKept(service, path)) return undefined;
+  const mount = path === undefined ? undefined : serviceMountAt(service, path);
+  if (!mount || path === undefined || !isPathPersistent(service, path)) return undefined;
   const isKnownPath = ['dir', 'cluster-config-file', 'dbfilename', 'appenddirname', 'appendfilename'].every(
-    (name) => settingOf(start, name)?.isKnown ?? true,
+    (name) => effectiveSetting(start, name)?.isKnown ?? true,
   );
   // Each service may mount another part of one volume.
   const hasSubpath = service.definitions.some((map) =>
-    listOf(valueAt(map, 'volumes')).some((one) => valueAt(one, 'volume', 'subpath')),
+    yamlItemsOf(yamlNodeAt(map, 'volumes')).some((one) => yamlNodeAt(one, 'volume', 'subpath')),
   );
-  return isKnownPath && !hasSubpath && !hasGap(mount.source)
+  return isKnownPath && !hasSubpath && !hasUnknownPart(mount.source)
     ? mount.source + path.slice(mount.target.length)
     : undefined;
 }
 
 /** @param others the servers that may share it */
-function isShared(
+function isFileShared(
   { setup }: CheckContext,
   member: ServerMember,
   others: readonly ServerMember[],
@@ -54,41 +63,46 @@ function isShared(
   );
 }
 
-export function sharedState(context: CheckContext, member: ServerMember): Flaw | undefined {
-  if (!isShared(context, member, context.data, statePath)) return undefined;
+export function sharedClusterConfigProblem(
+  context: CheckContext,
+  member: ServerMember,
+): ProblemDetails | undefined {
+  if (!isFileShared(context, member, context.data, clusterConfigPath)) return undefined;
   return {
     rule: 'shared-data',
     what: (names) =>
       text('{0} would share one nodes.conf, which only the first node to start can use', names),
-    span: mountAt(member.service, statePath(member))?.span,
+    span: serviceMountAt(member.service, clusterConfigPath(member))?.span,
     advice: text('Give each node a volume or a folder of its own at {0}.', dataFolder(member)),
-    causes: EXITS,
+    causes: EXIT_FINDINGS,
   };
 }
 
-const dataServersIn = oncePer(({ members }: Setup) =>
+const dataServersIn = memoizeByObject(({ members }: ComposeSetup) =>
   members.filter(isServer).filter(({ start, service }) => !start.isSentinel && service.scale > 0),
 );
 
 /** A warning, because the servers work until one of them restarts. Running servers have a finding for this. */
-export function sharedKeys(context: CheckContext): Problem[] {
+export function sharedDataFileProblems(context: CheckContext): ComposeProblem[] {
   const servers = dataServersIn(context.setup);
-  const pathOf = (one: ServerMember): string | undefined => keysPath(context, one);
-  const sharing = context.data.filter(
-    (one) => isShared(context, one, servers, pathOf) && !(isClusterNode(one) && sharedState(context, one)),
+  const pathOf = (one: ServerMember): string | undefined => dataFilePath(context, one);
+  const sharingMembers = context.data.filter(
+    (one) =>
+      isFileShared(context, one, servers, pathOf) &&
+      !(isClusterNode(one) && sharedClusterConfigProblem(context, one)),
   );
-  return checkEach(sharing, (member) => ({
+  return checkEachMember(sharingMembers, (member) => ({
     rule: 'shared-data',
-    setting: wantsAof(member) ? 'appendfilename' : 'dbfilename',
+    setting: isAofConfigured(member) ? 'appendfilename' : 'dbfilename',
     isUncertain: true,
     what: (names) =>
-      wantsAof(member)
+      isAofConfigured(member)
         ? text(
             '{0} would share one append-only file, so a restart may load writes twice, or lose them',
             names,
           )
         : text('{0} would share one snapshot file, so a restart may load the keys of another server', names),
-    span: mountAt(member.service, pathOf(member) ?? '')?.span,
+    span: serviceMountAt(member.service, pathOf(member) ?? '')?.span,
     advice: text('Give each node a volume or a folder of its own at {0}.', dataFolder(member)),
   }));
 }

@@ -1,65 +1,74 @@
 import { KNOWN_SETTINGS } from '../../core/model/config/known-settings';
 import { text } from '../../core/model/text';
-import { keysOf } from '../../core/model/topology';
+import { keyCountOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { containerPath } from '../../core/startup/container';
+import { resolveContainerPath } from '../../core/startup/container';
 import { imageNamed } from '../../core/startup/images';
-import { type Span, spanOf, textOf, type Word } from '../../core/startup/traced';
+import { type SourceSpan, spanOf, textOf, type Word } from '../../core/startup/traced';
 import type { StartFault } from '../../core/startup/unknown';
-import { type Change, rewrite } from '../change';
+import { rewriteChange, type ServiceChange } from '../change';
 import { lineBreakOf, lineStart } from '../edit/text-edit';
-import { mountAt, sourceOf } from '../read/container-files';
-import type { Machine } from '../read/model';
-import { plainOf, valueAt } from '../read/yaml-tree';
-import { isServer, type Member, type ServerMember } from '../setup';
-import { type CheckContext, checkEach, EXITS, type Flaw, type Problem } from './check-context';
-import { missingFile, notInContainer, unusedConfig } from './mounted-files';
-import { invalid } from './setting-forms';
+import { bindSourceOf, serviceMountAt } from '../read/container-files';
+import type { ComposeMachine } from '../read/model';
+import { toPlainYaml, yamlNodeAt } from '../read/yaml-tree';
+import { type ComposeMember, isServer, type ServerMember } from '../setup';
+import {
+  type CheckContext,
+  type ComposeProblem,
+  checkEachMember,
+  EXIT_FINDINGS,
+  type ProblemDetails,
+} from './check-context';
+import { missingFileProblem, notInContainerProblem, unusedConfigProblem } from './mounted-files';
+import { invalidSettingProblem } from './setting-forms';
 
-export const startFaults = (context: CheckContext): Problem[] =>
-  checkEach([...context.group.members, ...context.group.helpers], (member) =>
-    protectKeys(member, faultOf(context, member)),
+export const startCommandProblems = (context: CheckContext): ComposeProblem[] =>
+  checkEachMember([...context.group.members, ...context.group.helpers], (member) =>
+    protectKeys(member, startProblemOf(context, member)),
   );
 
 /**
  * Leaves the changes to the user if the server has keys: the settings that it has lacked so far may make it a replica,
  * or have it load other files.
  */
-function protectKeys({ node }: Member, flaw: Flaw | undefined): Flaw | undefined {
-  if (!flaw?.changes || !node || keysOf(node) === 0) return flaw;
-  const isForUser = text(
+function protectKeys(
+  { node }: ComposeMember,
+  problem: ProblemDetails | undefined,
+): ProblemDetails | undefined {
+  if (!problem?.changes || !node || keyCountOf(node) === 0) return problem;
+  const manualReason = text(
     'It has keys, which it may lose with other settings. Use {0} first.',
     userAction('backUp'),
   );
-  return { ...flaw, changes: flaw.changes.map((change) => ({ ...change, isForUser })) };
+  return { ...problem, changes: problem.changes.map((change) => ({ ...change, isForUser: manualReason })) };
 }
 
-function faultOf(context: CheckContext, member: Member): Flaw | undefined {
-  const early = missingShell(member) ?? notExecutable(context, member);
-  if (early) return early;
-  if (isServer(member)) return unusedConfig(context, member) ?? noPassword(member);
+function startProblemOf(context: CheckContext, member: ComposeMember): ProblemDetails | undefined {
+  const commandProblem = missingShellProblem(member) ?? notExecutableProblem(context, member);
+  if (commandProblem) return commandProblem;
+  if (isServer(member)) return unusedConfigProblem(context, member) ?? missingPasswordProblem(member);
   const { start } = member;
   if (start.kind === 'unreadable')
     return start.isAbsent
-      ? notInContainer(member, start.path, start.span)
-      : missingFile(context, member, start.path);
+      ? notInContainerProblem(member, start.path, start.span)
+      : missingFileProblem(context, member, start.path);
   if (start.kind !== 'script') return undefined;
   const { fault, span } = start;
   switch (fault?.kind) {
     case 'unreadFile':
-      return missingFile(context, member, fault.path);
+      return missingFileProblem(context, member, fault.path);
     case 'lineBreak':
-      return span && lineBreak(context, member, span);
+      return span && lineBreakProblem(context, member, span);
     case 'byteOrderMark':
-      return span && byteOrderMark(context, member, span);
+      return span && byteOrderMarkProblem(context, member, span);
     case 'noValue':
       if (!KNOWN_SETTINGS.has(fault.option.replace(/^--/, '').toLowerCase()))
-        return joinedValue(span, fault.option);
-      return context.isLive ? undefined : noValue(member, span, fault);
+        return joinedValueProblem(span, fault.option);
+      return context.isLive ? undefined : missingValueProblem(member, span, fault);
     case 'replacedMount':
-      return context.isLive ? undefined : replacedMount(span, fault.path);
+      return context.isLive ? undefined : replacedMountProblem(span, fault.path);
     case 'foldedDocument':
-      return foldedDocument(context, member, span);
+      return foldedHeredocProblem(context, member, span);
     case 'carriageReturn':
       return {
         rule: 'line-break',
@@ -68,7 +77,7 @@ function faultOf(context: CheckContext, member: Member): Flaw | undefined {
         what: (names) => text('{0} would not start, because its script has Windows line ends', names),
         span,
         advice: text('Save the script with LF line ends, and add “*.sh eol=lf” to .gitattributes.'),
-        causes: EXITS,
+        causes: EXIT_FINDINGS,
       };
     default:
       return undefined;
@@ -76,15 +85,19 @@ function faultOf(context: CheckContext, member: Member): Flaw | undefined {
 }
 
 /** Notepad and Windows PowerShell write a byte order mark, and the server takes it for a part of the first word. */
-function byteOrderMark({ setup: { machine } }: CheckContext, member: Member, span: Span): Flaw {
+function byteOrderMarkProblem(
+  { setup: { machine } }: CheckContext,
+  member: ComposeMember,
+  span: SourceSpan,
+): ProblemDetails {
   const why = text('its configuration file begins with a byte order mark');
   const advice = text('Save the file as UTF-8, without a byte order mark.');
-  const removal = rewrite(member, span, '', text('remove the byte order mark'));
+  const removal = rewriteChange(member, span, '', text('remove the byte order mark'));
   const changes = machine.troubleWith?.(span.file) === 'utf16' ? [] : [removal];
-  return { ...invalid(undefined, why, advice, changes), span };
+  return { ...invalidSettingProblem(undefined, why, advice, changes), span };
 }
 
-const replacedMount = (span: Span | undefined, path: string): Flaw => ({
+const replacedMountProblem = (span: SourceSpan | undefined, path: string): ProblemDetails => ({
   rule: 'file-permissions',
   setting: path,
   // The script may go on without that command.
@@ -96,40 +109,48 @@ const replacedMount = (span: Span | undefined, path: string): Flaw => ({
 });
 
 /** A here-document needs its line breaks, which YAML keeps only in a `|` block. */
-function foldedDocument({ setup }: CheckContext, member: Member, span: Span | undefined): Flaw {
+function foldedHeredocProblem(
+  { setup }: CheckContext,
+  member: ComposeMember,
+  span: SourceSpan | undefined,
+): ProblemDetails {
   const start = span?.scalar?.start ?? -1;
   const isFolded = span && setup.machine.read(span.file)?.[start] === '>';
-  const said = text('begin the block with “|” instead of “>”');
+  const description = text('begin the block with “|” instead of “>”');
   return {
     rule: 'line-break',
     what: (names) =>
       text('{0} would not get its here-document, because YAML folds those lines into one', names),
     span,
-    changes: isFolded ? [rewrite(member, { file: span.file, start, end: start + 1 }, '|', said)] : [],
+    changes: isFolded
+      ? [rewriteChange(member, { file: span.file, start, end: start + 1 }, '|', description)]
+      : [],
     advice: text('Write the script in a block that begins with “|”.'),
-    causes: EXITS,
+    causes: EXIT_FINDINGS,
   };
 }
 
 /** An option that has no value, and that no server knows. It is not quoted: it may end in a password. */
-function joinedValue(span: Span | undefined, written: string): Flaw {
-  const [before = ''] = written.replace(/^--/, '').toLowerCase().split('=');
-  const isKnown = KNOWN_SETTINGS.has(before);
-  const why = isKnown ? text('an equals sign follows “{0}”', before) : text('an unknown option has no value');
+function joinedValueProblem(span: SourceSpan | undefined, option: string): ProblemDetails {
+  const [optionName = ''] = option.replace(/^--/, '').toLowerCase().split('=');
+  const isKnown = KNOWN_SETTINGS.has(optionName);
+  const why = isKnown
+    ? text('an equals sign follows “{0}”', optionName)
+    : text('an unknown option has no value');
   return {
-    ...invalid(undefined, why, text('Put a space between the option and its value.')),
-    setting: isKnown ? before : undefined,
+    ...invalidSettingProblem(undefined, why, text('Put a space between the option and its value.')),
+    setting: isKnown ? optionName : undefined,
     // A module's option may take the next one for its value.
     isUncertain: !isKnown,
     span,
   };
 }
 
-const noValue = (
-  member: Member,
-  span: Span | undefined,
+const missingValueProblem = (
+  member: ComposeMember,
+  span: SourceSpan | undefined,
   { option, isLast }: StartFault & { kind: 'noValue' },
-): Flaw => ({
+): ProblemDetails => ({
   rule: 'missing-value',
   setting: option,
   // A variable with an empty default is meant to be set. And a few options, such as `--bind`, need no value.
@@ -145,16 +166,16 @@ const noValue = (
   advice: text('Give the option a value. A variable may be empty.'),
 });
 
-const mayUseShell = ({ service }: Member): boolean =>
-  service.definitions.some((map) => JSON.stringify(plainOf(map)).includes('$'));
+const mayUseShell = ({ service }: ComposeMember): boolean =>
+  service.definitions.some((map) => JSON.stringify(toPlainYaml(map)).includes('$'));
 
 /** Compose starts no shell for a command, and drops what follows `&&`, `;` or `|`. */
-function missingShell(member: Member): Flaw | undefined {
+function missingShellProblem(member: ComposeMember): ProblemDetails | undefined {
   const { service, start } = member;
-  const { key, chars = [] } = service.dropped ?? {};
+  const { key, chars = [] } = service.droppedCommand ?? {};
   if (!key || !/(?:redis|valkey)-(?:server|sentinel)|--cluster\s+create/.test(textOf(chars)))
     return undefined;
-  const node = service.definitions.map((map) => valueAt(map, key)).findLast(Boolean);
+  const node = service.definitions.map((map) => yamlNodeAt(map, key)).findLast(Boolean);
   // A shell would end a command at a line break, and the entry point would get it as an argument.
   const script = node?.kind === 'scalar' ? node.text.trim().replace(/\s*\n\s*/g, ' ') : undefined;
   const canWrap =
@@ -175,20 +196,23 @@ function missingShell(member: Member): Flaw | undefined {
       ? [{ kind: 'key', service, path: [key], value: ['sh', '-c', script], replacesStart: true }]
       : [],
     advice: text('Give the whole command to “sh -c”, as one argument.'),
-    causes: ['cluster-never-created', ...EXITS],
+    causes: ['cluster-never-created', ...EXIT_FINDINGS],
   };
 }
 
 /** A mounted script that is started by its name. */
-function notExecutable({ setup: { machine } }: CheckContext, member: Member): Flaw | undefined {
+function notExecutableProblem(
+  { setup: { machine } }: CheckContext,
+  member: ComposeMember,
+): ProblemDetails | undefined {
   const { service } = member;
   const key = service.entrypoint ? 'entrypoint' : 'command';
   const [program] = service[key] ?? [];
-  const path = containerPath('/usr/local/bin', program?.value ?? '');
-  const mount = program && !program.value.startsWith('.') ? mountAt(service, path) : undefined;
+  const path = resolveContainerPath('/usr/local/bin', program?.value ?? '');
+  const mount = program && !program.value.startsWith('.') ? serviceMountAt(service, path) : undefined;
   const isRunByName = key === 'entrypoint' || (!service.build && imageNamed(member.baseImage) !== undefined);
   if (!program || mount?.kind !== 'bind' || !isRunByName || path.endsWith('.conf')) return undefined;
-  const source = sourceOf(mount, path, machine);
+  const source = bindSourceOf(mount, path, machine);
   const content = machine.read(source);
   if (content === undefined || machine.isExecutable?.(source) !== false) return undefined;
   const shell = /^#!\S*?(?:env +|\/)(sh|bash)\n/.exec(content)?.[1];
@@ -197,47 +221,51 @@ function notExecutable({ setup: { machine } }: CheckContext, member: Member): Fl
     // Windows shows every file as executable.
     isUncertain: true,
     what: (names) => text('{0} would not start, because {1} is not executable', names, program.value),
-    span: program.outer,
-    changes: shell ? startWithShell(shell, member, program, path, machine) : [],
+    span: program.outerSpan,
+    changes: shell ? startWithShellChanges(shell, member, program, path, machine) : [],
     advice: text('Run “chmod +x” on it, and commit that.'),
-    causes: EXITS,
+    causes: EXIT_FINDINGS,
   };
 }
 
-function startWithShell(
+function startWithShellChanges(
   shell: string,
-  member: Member,
-  { outer, isItem }: Word,
+  member: ComposeMember,
+  { outerSpan, isItem }: Word,
   path: string,
-  machine: Machine,
-): Change[] {
-  if (!outer || !/^[\w./-]+$/.test(path)) return [];
-  const between = isItem ? itemBefore(machine.read(outer.file) ?? '', outer) : ' ';
-  const said = text('start the script with {0}', shell);
-  const span = { ...outer, scalar: undefined };
-  return [rewrite(member, span, shell + between + path, said)];
+  machine: ComposeMachine,
+): ServiceChange[] {
+  if (!outerSpan || !/^[\w./-]+$/.test(path)) return [];
+  const separator = isItem ? itemSeparator(machine.read(outerSpan.file) ?? '', outerSpan) : ' ';
+  const description = text('start the script with {0}', shell);
+  const span = { ...outerSpan, scalar: undefined };
+  return [rewriteChange(member, span, shell + separator + path, description)];
 }
 
 /** What separates an item of a list from a new one before it. */
-function itemBefore(content: string, { start }: Span): string {
-  const lead = content.slice(lineStart(content, start), start);
-  return /^\s*-\s+$/.test(lead) ? lineBreakOf(content) + lead : ', ';
+function itemSeparator(content: string, { start }: SourceSpan): string {
+  const linePrefix = content.slice(lineStart(content, start), start);
+  return /^\s*-\s+$/.test(linePrefix) ? lineBreakOf(content) + linePrefix : ', ';
 }
 
 /** Lines that begin with an option or an address, each of which a shell would run as a command. */
-const CONTINUED = /^(?:[ \t]*\r?\n\s*(?:--?\w|[\w.${}-]+:[\d$])[^\r\n#]*?(?=[ \t]*(?:\r?\n|$)))+/;
+const CONTINUATION_LINES = /^(?:[ \t]*\r?\n\s*(?:--?\w|[\w.${}-]+:[\d$])[^\r\n#]*?(?=[ \t]*(?:\r?\n|$)))+/;
 
 /** YAML folds the lines of a `>` block only if they are indented alike. */
-function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): Flaw | undefined {
+function lineBreakProblem(
+  { setup, group }: CheckContext,
+  member: ComposeMember,
+  span: SourceSpan,
+): ProblemDetails | undefined {
   const content = setup.contentOf(span.file);
   const start = content.slice(0, span.start).trimEnd().length;
   if (!content.slice(start, span.start).includes('\n')) return undefined;
-  const lines = CONTINUED.exec(content.slice(start, span.scalar?.end))?.[0] ?? '';
-  const isPlain =
+  const lines = CONTINUATION_LINES.exec(content.slice(start, span.scalar?.end))?.[0] ?? '';
+  const canJoin =
     lines !== '' &&
     !/\\\s/.test(content[start - 1] + lines) &&
     !/#/.test(content.slice(content.lastIndexOf('\n', start - 1), start));
-  const whole = { ...span, scalar: undefined, start, end: start + lines.length };
+  const linesSpan = { ...span, scalar: undefined, start, end: start + lines.length };
   const joined = lines.replace(/\s*\n\s*/g, ' ');
   return {
     rule: 'line-break',
@@ -247,18 +275,18 @@ function lineBreak({ setup, group }: CheckContext, member: Member, span: Span): 
     what: (names) =>
       text('{0} would run a command without its last arguments, because a line break ends it', names),
     span,
-    changes: isPlain ? [rewrite(member, whole, joined, text('join the lines of the command'))] : [],
+    changes: canJoin ? [rewriteChange(member, linesSpan, joined, text('join the lines of the command'))] : [],
     advice: text('Write the command on one line.'),
-    causes: ['cluster-never-created', 'not-in-cluster', ...EXITS],
+    causes: ['cluster-never-created', 'not-in-cluster', ...EXIT_FINDINGS],
   };
 }
 
 /** Bitnami's scripts refuse to start a server without a password, unless they are allowed to. */
-function noPassword(member: ServerMember): Flaw | undefined {
+function missingPasswordProblem(member: ServerMember): ProblemDetails | undefined {
   const { variables, isSentinel } = member.start;
   if (!variables?.isUsualBuild || variables.allowsEmptyPassword || isSentinel || member.node)
     return undefined;
-  if (variables.chars('PASSWORD').some(({ char }) => char !== '')) return undefined;
+  if (variables.tracedValue('PASSWORD').some(({ char }) => char !== '')) return undefined;
   const name = `${variables.image.product.toUpperCase()}_PASSWORD`;
   return {
     rule: 'missing-value',

@@ -1,36 +1,40 @@
 /** Compose starts nothing if a server names a network or a service that the project lacks. */
 
 import { type Text, text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/collections';
+import { memoizeByObject } from '../../core/model/util/collections';
 import { allServices } from '../read/compare-readings';
-import { hasGap } from '../read/interpolate';
-import type { Project } from '../read/model';
-import { valueAt } from '../read/yaml-tree';
-import { type CheckContext, checkEach, type Problem } from './check-context';
+import { hasUnknownPart } from '../read/interpolate';
+import type { ComposeProject } from '../read/model';
+import { yamlNodeAt } from '../read/yaml-tree';
+import { type CheckContext, type ComposeProblem, checkEachMember } from './check-context';
 
-const namesIn = oncePer((project: Project) => new Set(allServices(project).map(({ name }) => name)));
+const serviceNamesIn = memoizeByObject(
+  (project: ComposeProject) => new Set(allServices(project).map(({ name }) => name)),
+);
 
-export function undefinedReferences({ setup, group }: CheckContext): Problem[] {
+export function undefinedReferenceProblems({ setup, group }: CheckContext): ComposeProblem[] {
   const [project] = setup.projects;
   if (!project) return [];
-  const services = namesIn(project);
+  const serviceNames = serviceNamesIn(project);
   const adviceFor = (name: string): Text => {
-    const meant = project.services.find(({ hostnames }) => hostnames.includes(name));
-    return meant && meant.name !== name
-      ? text('If you mean that container, write the name of its service: {0}.', meant.name)
+    const intendedService = project.services.find(({ hostnames }) => hostnames.includes(name));
+    return intendedService && intendedService.name !== name
+      ? text('If you mean that container, write the name of its service: {0}.', intendedService.name)
       : text('Define it, or add the file that does with “-f”.');
   };
-  return checkEach([...group.members, ...group.helpers], (member) => {
+  return checkEachMember([...group.members, ...group.helpers], (member) => {
     const { networks, dependsOn, definitions } = member.service;
-    const written = definitions.map((map) => valueAt(map, 'networks')).findLast(Boolean)?.span;
+    const networksSpan = definitions.map((map) => yamlNodeAt(map, 'networks')).findLast(Boolean)?.span;
     const missing = [
       ...networks
         .filter(({ key }) => !project.networks.some((one) => one.key === key))
-        .map(({ key }) => ({ name: key, span: written })),
-      ...[...dependsOn].filter(([name]) => !services.has(name)).map(([name, { span }]) => ({ name, span })),
+        .map(({ key }) => ({ name: key, span: networksSpan })),
+      ...[...dependsOn]
+        .filter(([name]) => !serviceNames.has(name))
+        .map(([name, { span }]) => ({ name, span })),
     ];
     return missing
-      .filter(({ name }) => !hasGap(name))
+      .filter(({ name }) => !hasUnknownPart(name))
       .map(({ name, span }) => ({
         rule: 'undefined-reference',
         setting: name,

@@ -1,55 +1,60 @@
 /** Drops what would be concluded from a variable that is not set. */
 
 import { type Text, text } from '../../core/model/text';
-import { oncePer } from '../../core/model/util/collections';
+import { memoizeByObject } from '../../core/model/util/collections';
 import type { Word } from '../../core/startup/traced';
-import type { Change } from '../change';
-import { hasGap } from '../read/interpolate';
-import { RULES } from '../rules';
-import { isServer, type Member, type Setup } from '../setup';
-import type { CheckContext, Problem } from './check-context';
-import { isHelper, isRedis } from './groups';
+import type { ServiceChange } from '../change';
+import { hasUnknownPart } from '../read/interpolate';
+import { LINT_RULE_INFO } from '../rules';
+import { type ComposeMember, type ComposeSetup, isServer } from '../setup';
+import type { CheckContext, ComposeProblem } from './check-context';
+import { isSetupHelper, seemsToRunRedis } from './groups';
 import { networkOwner } from './reach';
 
 /** Whether a change would write what stands for an unknown value. */
-function writesGap(change: Change): boolean {
+function writesUnknownValue(change: ServiceChange): boolean {
   if (change.kind === 'setting')
-    return change.values?.some((one) => typeof one === 'string' && hasGap(one)) === true;
+    return change.values?.some((one) => typeof one === 'string' && hasUnknownPart(one)) === true;
   return (
     change.kind === 'key' &&
     !change.replacesStart &&
-    hasGap(JSON.stringify(change.value).replace(/\$\{[^}]*\}/g, ''))
+    hasUnknownPart(JSON.stringify(change.value).replace(/\$\{[^}]*\}/g, ''))
   );
 }
 
 /** A server that is not read may be the master, on any port. */
-const hasUnread = oncePer(({ members }: Setup) =>
+const hasUnreadServer = memoizeByObject(({ members }: ComposeSetup) =>
   members.some(
     (one) =>
       (one.service.unsetVariables.length > 0 || one.service.missingEnvFile) &&
       !isServer(one) &&
-      isRedis(one) &&
-      !isHelper(one),
+      seemsToRunRedis(one) &&
+      !isSetupHelper(one),
   ),
 );
 
-export function withoutGuesses(context: CheckContext, problems: readonly Problem[]): Problem[] {
+export function withoutGuessedProblems(
+  context: CheckContext,
+  problems: readonly ComposeProblem[],
+): ComposeProblem[] {
   const { members, helpers } = context.group;
-  const keysOf = (some: readonly Member[]): Set<string> =>
+  const keysWithUnsetVariables = (someMembers: readonly ComposeMember[]): Set<string> =>
     new Set(
-      some
+      someMembers
         .flatMap(({ service }) => [service, networkOwner(context, service)])
         .flatMap(({ unsetVariables }) => unsetVariables.map(({ usedIn }) => usedIn)),
     );
-  const ofGroup = keysOf([...members, ...helpers]);
+  const groupKeys = keysWithUnsetVariables([...members, ...helpers]);
   return problems.flatMap((problem) => {
     const { rule, changes, isUncertain, member } = problem;
-    const { set = [], toFix = [], ofOneServer, addresses } = RULES[rule].needs;
-    const keys = ofOneServer ? keysOf([member]) : ofGroup;
-    const isOfAddress = addresses && (hasUnread(context.setup) || (isUncertain && keys.has('ports')));
-    const isDoubtful = isOfAddress || toFix.some((key) => keys.has(key));
-    if ((isDoubtful && isUncertain) || set.some((key) => keys.has(key))) return [];
-    const isWithheld = changes.length > 0 && (isDoubtful || (keys.size > 0 && changes.some(writesGap)));
+    const { set = [], toFix = [], ofOneServer, addresses } = LINT_RULE_INFO[rule].needs;
+    const unsetKeys = ofOneServer ? keysWithUnsetVariables([member]) : groupKeys;
+    const isAddressInDoubt =
+      addresses && (hasUnreadServer(context.setup) || (isUncertain && unsetKeys.has('ports')));
+    const isDoubtful = isAddressInDoubt || toFix.some((key) => unsetKeys.has(key));
+    if ((isDoubtful && isUncertain) || set.some((key) => unsetKeys.has(key))) return [];
+    const isWithheld =
+      changes.length > 0 && (isDoubtful || (unsetKeys.size > 0 && changes.some(writesUnknownValue)));
     return isWithheld
       ? {
           ...problem,

@@ -2,20 +2,20 @@
 
 import { aclPermits } from '../../core/model/config/acl-rules';
 import {
-  loginFault,
+  findLoginProblem,
+  type MaskedLogin,
   REPLICA_COMMANDS,
   SENTINEL_COMMANDS,
-  type ShownLogin,
   WRITE_COMMANDS,
 } from '../../core/model/observed/evidence';
 import { type Word, wordOf } from '../../core/startup/traced';
-import { isKnown } from '../../core/startup/unknown-text';
+import { isKnownWord } from '../../core/startup/unknown-text';
 import { chooseLogin } from '../../diagnosis/repair/plans/choose-login';
-import { directivesNamed, settingOf } from '../read/service-start';
+import { directivesNamed, effectiveSetting } from '../read/service-start';
 import { type ServerMember, settingText } from '../setup';
 import { accessOf, type CheckContext } from './check-context';
 
-export interface Login {
+export interface RequiredLogin {
   readonly user: string | undefined;
   /** `hidden`: there is one, but no file has it. */
   readonly password: Word | 'hidden' | undefined;
@@ -31,15 +31,15 @@ export interface LoginLink {
 
 type LinkCommand = (typeof REPLICA_COMMANDS | typeof SENTINEL_COMMANDS)[number];
 
-const ADMIN = ['@admin', '@slow', '@dangerous'];
+const ADMIN_CATEGORIES = ['@admin', '@slow', '@dangerous'];
 
 /** As COMMAND INFO lists them. */
-const CATEGORIES: Readonly<Record<LinkCommand, readonly string[]>> = {
-  psync: ADMIN,
-  replconf: ADMIN,
-  slaveof: ADMIN,
-  'config|rewrite': ADMIN,
-  'client|kill': [...ADMIN, '@connection'],
+const ACL_CATEGORIES: Readonly<Record<LinkCommand, readonly string[]>> = {
+  psync: ADMIN_CATEGORIES,
+  replconf: ADMIN_CATEGORIES,
+  slaveof: ADMIN_CATEGORIES,
+  'config|rewrite': ADMIN_CATEGORIES,
+  'client|kill': [...ADMIN_CATEGORIES, '@connection'],
   ping: ['@fast', '@connection'],
   info: ['@slow', '@dangerous'],
   subscribe: ['@pubsub', '@slow'],
@@ -48,17 +48,17 @@ const CATEGORIES: Readonly<Record<LinkCommand, readonly string[]>> = {
   exec: ['@slow', '@transaction'],
 };
 
-const SHORT_RULES: Readonly<Record<string, string>> = {
+const ACL_RULE_ALIASES: Readonly<Record<string, string>> = {
   allcommands: '+@all',
   nocommands: '-@all',
   allchannels: '&*',
 };
 
-const commandsOf = ({ start }: ServerMember): readonly LinkCommand[] =>
+const requiredCommandsOf = ({ start }: ServerMember): readonly LinkCommand[] =>
   start.isSentinel ? SENTINEL_COMMANDS : REPLICA_COMMANDS;
 
 /** How a running node logs in. @param masterName set if it is a sentinel */
-const shownLogin = ({ node }: ServerMember, masterName: string | undefined): ShownLogin | undefined =>
+const reportedLogin = ({ node }: ServerMember, masterName: string | undefined): MaskedLogin | undefined =>
   masterName === undefined
     ? node?.evidence?.config?.masterLogin
     : node?.evidence?.file?.logins.find(({ name }) => name === masterName);
@@ -72,24 +72,30 @@ const possiblePasswords = ({ nodes }: CheckContext): Word[] =>
   );
 
 /** The user whose password a node sends without a name, as far as the files show. */
-export function loginOfOwner({ member, to }: LoginLink, password: Word): Login | undefined {
+export function loginOfPasswordOwner({ member, to }: LoginLink, password: Word): RequiredLogin | undefined {
   const users = directivesNamed(to.start, 'user').map(({ words }) => words.slice(1));
-  if (!users.flat().every(isKnown) || !isKnown(password) || settingOf(to.start, 'aclfile')) return undefined;
-  const lines = users.map((words) => words.map(({ value }) => SHORT_RULES[value] ?? value));
-  const usual = lines.find(([name]) => name === 'default');
-  const required = settingOf(to.start, 'requirepass');
-  const mayBeAccepted = usual
-    ? usual.includes('on') && usual.some((rule) => rule === `>${password.value}` || rule.startsWith('#'))
-    : required?.text === password.value || required?.isKnown === false;
+  if (!users.flat().every(isKnownWord) || !isKnownWord(password) || effectiveSetting(to.start, 'aclfile'))
+    return undefined;
+  const userRules = users.map((words) => words.map(({ value }) => ACL_RULE_ALIASES[value] ?? value));
+  const defaultUserRules = userRules.find(([name]) => name === 'default');
+  const requirepass = effectiveSetting(to.start, 'requirepass');
+  const mayBeAccepted = defaultUserRules
+    ? defaultUserRules.includes('on') &&
+      defaultUserRules.some((rule) => rule === `>${password.value}` || rule.startsWith('#'))
+    : requirepass?.text === password.value || requirepass?.isKnown === false;
   // A sentinel ignores that its password was not needed.
-  const isOpen = usual ? usual.includes('on') && usual.includes('nopass') : !required;
+  const isOpen = defaultUserRules
+    ? defaultUserRules.includes('on') && defaultUserRules.includes('nopass')
+    : !requirepass;
   if (mayBeAccepted || (isOpen && member.start.isSentinel)) return undefined;
   const [user] =
-    lines.find(
+    userRules.find(
       ([, ...rules]) =>
         rules.findLast((rule) => rule === 'on' || rule === 'off') === 'on' &&
         rules.includes(`>${password.value}`) &&
-        commandsOf(member).every((command) => aclPermits(rules, command, CATEGORIES[command], true)),
+        requiredCommandsOf(member).every((command) =>
+          aclPermits(rules, command, ACL_CATEGORIES[command], true),
+        ),
     ) ?? [];
   return user === undefined ? undefined : { user, password };
 }
@@ -97,39 +103,43 @@ export function loginOfOwner({ member, to }: LoginLink, password: Word): Login |
 /**
  * The login that a repair would give a node whose master rejects it. The patch has to agree with that repair, since it
  * is shown before it and written after it.
- * @param written the login in the node's files, which stays if it works
+ * @param fileLogin the login in the node's files, which stays if it works
  */
 export function loginOfRepair(
   context: CheckContext,
   { member, masterName, to }: LoginLink,
-  written: ShownLogin | undefined,
-): Login | undefined {
+  fileLogin: MaskedLogin | undefined,
+): RequiredLogin | undefined {
   const access = accessOf(to);
-  const running = shownLogin(member, masterName);
-  if (!access?.passwords || !loginFault(access, running) || !loginFault(access, written)) return undefined;
+  const currentLogin = reportedLogin(member, masterName);
+  if (!access?.passwords || !findLoginProblem(access, currentLogin) || !findLoginProblem(access, fileLogin))
+    return undefined;
   const users = (access.users ?? []).flatMap((name) => {
-    const denied = to.node?.evidence?.deniedCommands?.find(({ user }) => user === name)?.commands ?? [];
-    if (commandsOf(member).some((command) => denied.includes(command))) return [];
+    const deniedCommands =
+      to.node?.evidence?.deniedCommands?.find(({ user }) => user === name)?.commands ?? [];
+    if (requiredCommandsOf(member).some((command) => deniedCommands.includes(command))) return [];
     const hashes = (access.passwords ?? []).flatMap((one) => (one.user === name ? one.fingerprint : []));
-    return { name, hashes, canWrite: !WRITE_COMMANDS.every((command) => denied.includes(command)) };
+    return { name, hashes, canWrite: !WRITE_COMMANDS.every((command) => deniedCommands.includes(command)) };
   });
-  const words = possiblePasswords(context).filter(isKnown);
+  const words = possiblePasswords(context).filter(isKnownWord);
   const passwords = words.map(({ value }) => ({
     password: value,
     hash: context.live.fingerprint(value) ?? '',
     source: 'file' as const,
   }));
-  const peers = context.nodes.flatMap((one) => (one === member ? [] : (shownLogin(one, masterName) ?? [])));
+  const peerLogins = context.nodes.flatMap((one) =>
+    one === member ? [] : (reportedLogin(one, masterName) ?? []),
+  );
   const choice = chooseLogin({
     users,
     passwords,
     current: {
-      user: running?.user,
-      password: passwords.find(({ hash }) => hash === running?.fingerprint)?.password,
+      user: currentLogin?.user,
+      password: passwords.find(({ hash }) => hash === currentLogin?.fingerprint)?.password,
     },
-    peerUsers: peers.map(({ user = 'default' }) => user),
+    peerUsers: peerLogins.map(({ user = 'default' }) => user),
   });
-  if (!choice?.isMeant) return undefined;
+  if (!choice?.isMeantForLinks) return undefined;
   // A user that only the running server has would be gone at the next start.
   const isDefined =
     directivesNamed(to.start, `user ${choice.user}`).length > 0 || settingText(to, 'aclfile') !== undefined;
@@ -138,12 +148,15 @@ export function loginOfRepair(
 }
 
 /** With ACL users, the right login is the one that works now. Undefined if none does. */
-export function runningLogin(context: CheckContext, { member, masterName }: LoginLink): Login | undefined {
-  const login = shownLogin(member, masterName);
+export function runningLogin(
+  context: CheckContext,
+  { member, masterName }: LoginLink,
+): RequiredLogin | undefined {
+  const login = reportedLogin(member, masterName);
   // A sentinel that cannot save does not show its login.
-  const isShown =
+  const isLoginReliable =
     masterName === undefined || !context.live.findings.some(({ rule }) => rule === 'unwritable-file');
-  if (!login?.fingerprint || !isShown || context.troublesOf(member).length > 0) return undefined;
+  if (!login?.fingerprint || !isLoginReliable || context.troublesOf(member).length > 0) return undefined;
   const passwords = possiblePasswords(context);
   return {
     user: login.user,

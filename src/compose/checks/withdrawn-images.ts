@@ -3,38 +3,41 @@
  * https://github.com/bitnami/containers/issues/83267
  */
 
-import { atLeast, versionInTag } from '../../core/model/images/server-version';
+import { isVersionAtLeast, versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
 import { spansOf, withoutEmptyMarks } from '../../core/startup/traced';
-import type { Member } from '../setup';
-import type { Problem } from './check-context';
+import type { ComposeMember } from '../setup';
+import type { ComposeProblem } from './check-context';
 
 /** Some of these still have `latest`. Nothing is known of a mirror, a digest, or a tag from a variable that is not set. */
-const WITHDRAWN =
+const WITHDRAWN_IMAGE_PATTERN =
   /^(?:(?:index\.|registry-1\.)?docker\.io\/)?bitnami\/(?:(?:redis|valkey)(?:-cluster|-sentinel)?|redis-exporter):\d[\w.-]*$/;
 
 /** The copy ends with Redis 8.2 and Valkey 8.1. */
 function hasFrozenCopy(image: string): boolean {
   const version = versionInTag(image);
   if (!version || image.includes('exporter')) return true;
-  return !atLeast(version, 8, version.product === 'redis' ? 3 : 2);
+  return !isVersionAtLeast(version, 8, version.product === 'redis' ? 3 : 2);
 }
 
 /** It is only a warning, because the engine may still have the image. */
-export function withdrawnImage(member: Member): Problem | undefined {
+export function withdrawnImageProblem(member: ComposeMember): ComposeProblem | undefined {
   const { service, baseImage } = member;
-  if (!WITHDRAWN.test(baseImage)) return undefined;
-  const copy = hasFrozenCopy(baseImage) ? baseImage.replace('bitnami/', 'bitnamilegacy/') : undefined;
-  const at = baseImage.indexOf('bitnami/');
-  const owner = withoutEmptyMarks(service.imageChars).slice(at, at + 'bitnami'.length);
-  const isWritten = !service.build;
+  if (!WITHDRAWN_IMAGE_PATTERN.test(baseImage)) return undefined;
+  const legacyImage = hasFrozenCopy(baseImage) ? baseImage.replace('bitnami/', 'bitnamilegacy/') : undefined;
+  const namespaceIndex = baseImage.indexOf('bitnami/');
+  const namespaceChars = withoutEmptyMarks(service.imageChars).slice(
+    namespaceIndex,
+    namespaceIndex + 'bitnami'.length,
+  );
+  const isInComposeFile = !service.build;
   return {
     rule: 'withdrawn-image',
     member,
     isUncertain: true,
-    span: isWritten ? spansOf(owner).at(-1) : undefined,
+    span: isInComposeFile ? spansOf(namespaceChars).at(-1) : undefined,
     what: (names) =>
-      copy
+      legacyImage
         ? text(
             '{0} cannot pull {1}: Bitnami has withdrawn it, and its frozen copy gets no updates (for the official image, see bitnami.md in the manual)',
             names,
@@ -46,7 +49,10 @@ export function withdrawnImage(member: Member): Problem | undefined {
             baseImage,
           ),
     changes:
-      copy && isWritten ? [{ kind: 'image', service, value: copy, chars: owner, text: 'bitnamilegacy' }] : [],
-    advice: copy && !isWritten ? text('In its Dockerfile, build on {0}.', copy) : undefined,
+      legacyImage && isInComposeFile
+        ? [{ kind: 'image', service, value: legacyImage, chars: namespaceChars, text: 'bitnamilegacy' }]
+        : [],
+    advice:
+      legacyImage && !isInComposeFile ? text('In its Dockerfile, build on {0}.', legacyImage) : undefined,
   };
 }

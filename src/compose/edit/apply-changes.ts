@@ -5,137 +5,177 @@
 import { type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import type { Change } from '../change';
-import { readable } from '../read/limits';
+import type { ServiceChange } from '../change';
+import { tryRead } from '../read/limits';
 import { directivesNamed } from '../read/service-start';
-import { isSame, type Member, memberOf, readSetup, type Setup, type SetupSources } from '../setup';
-import { type Candidate, EditCandidates } from './edit-candidates';
-import { isMade, serviceKeyOf, sideEffectOf } from './edit-effects';
-import { type TextEdit, withEdits } from './text-edit';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  type ComposeSources,
+  findMember,
+  isSameService,
+  readComposeSetup,
+} from '../setup';
+import { type EditCandidate, EditCandidateFinder } from './edit-candidates';
+import { isChangeApplied, serviceKeyOf, sideEffectOf } from './edit-effects';
+import { applyTextEdits, type TextEdit } from './text-edit';
 
 /** The files with some edits. */
-export interface Draft {
-  readonly setup: Setup;
+export interface PatchDraft {
+  readonly setup: ComposeSetup;
   /** By path, the new content of the files that have changed. */
   readonly files: ReadonlyMap<string, string>;
 }
 
-export class Editor {
+export class DraftEditor {
   /** The files that an edit would have needed, but that may not be written. */
-  readonly refused = new Set<string>();
+  readonly unwritableFiles = new Set<string>();
   /** Why the latest changes were not made. It completes “because …”. */
   obstacle: Text | undefined;
 
-  constructor(readonly sources: SetupSources) {}
+  constructor(readonly sources: ComposeSources) {}
 
   /**
    * Makes all of the changes, or none.
-   * @param planned all that the patch is to make, of which an edit of something shared may make several
+   * @param plannedChanges all that the patch is to make, of which an edit of something shared may make several
    */
-  apply(from: Draft, changes: readonly Change[], planned: readonly Change[]): Draft | undefined {
-    const stepsOf = (all: readonly Change[]) => all.flatMap((change) => stepsFor(change, from.setup));
-    const allowed = stepsOf(planned);
+  apply(
+    original: PatchDraft,
+    changes: readonly ServiceChange[],
+    plannedChanges: readonly ServiceChange[],
+  ): PatchDraft | undefined {
+    const stepsOf = (someChanges: readonly ServiceChange[]) =>
+      someChanges.flatMap((change) => expandChange(change, original.setup));
+    const allowedChanges = stepsOf(plannedChanges);
     const steps = stepsOf(changes);
-    let draft = this.#together(from, steps, allowed) ?? from;
+    let draft = this.#applyAtOnce(original, steps, allowedChanges) ?? original;
     for (const step of steps) {
       this.obstacle = undefined;
-      const next = this.#make(draft, step, allowed);
-      if (!next) return undefined;
-      draft = next;
+      const nextDraft = this.#applyStep(draft, step, allowedChanges);
+      if (!nextDraft) return undefined;
+      draft = nextDraft;
     }
     return draft;
   }
 
   /** Reading a large file again is what takes time, so edits of separate places are first tried at once. */
-  #together(draft: Draft, steps: readonly Change[], allowed: readonly Change[]): Draft | undefined {
-    const touch = (a: TextEdit, b: TextEdit): boolean =>
+  #applyAtOnce(
+    draft: PatchDraft,
+    steps: readonly ServiceChange[],
+    allowedChanges: readonly ServiceChange[],
+  ): PatchDraft | undefined {
+    const editsTouch = (a: TextEdit, b: TextEdit): boolean =>
       a.file === b.file && a.start <= b.end && b.start <= a.end;
     const { machine } = this.sources;
     const edits: TextEdit[] = [];
-    const taken: Change[] = [];
-    for (const step of steps.filter((one) => !isMade(one, draft.setup))) {
-      const [own] = candidatesFor(step, draft.setup);
-      if (!own || step.replacesStart || own.some(({ file }) => !machine.mayWrite(file))) return undefined;
-      const added = own.filter(
+    const includedSteps: ServiceChange[] = [];
+    for (const step of steps.filter((one) => !isChangeApplied(one, draft.setup))) {
+      const [firstCandidate] = candidatesFor(step, draft.setup);
+      if (!firstCandidate || step.replacesStart || firstCandidate.some(({ file }) => !machine.mayWrite(file)))
+        return undefined;
+      const newEdits = firstCandidate.filter(
         (one) => !edits.some((other) => other.start === one.start && deepEqual(one, other)),
       );
-      if (added.some((one) => edits.some((other) => touch(one, other)))) continue;
-      edits.push(...added);
-      taken.push(step);
+      if (newEdits.some((one) => edits.some((other) => editsTouch(one, other)))) continue;
+      edits.push(...newEdits);
+      includedSteps.push(step);
     }
-    const [first, second] = taken;
-    const next = second && this.#edited(draft, edits);
-    if (!first || !next || !taken.every((step) => isMade(step, next.setup))) return undefined;
-    return sideEffectOf(edits, first, draft.setup, next.setup, allowed) ? undefined : next;
+    const [first, second] = includedSteps;
+    const nextDraft = second && this.#applyEdits(draft, edits);
+    if (!first || !nextDraft || !includedSteps.every((step) => isChangeApplied(step, nextDraft.setup)))
+      return undefined;
+    return sideEffectOf(edits, first, draft.setup, nextDraft.setup, allowedChanges) ? undefined : nextDraft;
   }
 
-  #make(draft: Draft, step: Change, allowed: readonly Change[]): Draft | undefined {
-    if (isMade(step, draft.setup)) return draft;
-    const direct = this.#first(draft, step, allowed);
+  #applyStep(
+    draft: PatchDraft,
+    step: ServiceChange,
+    allowedChanges: readonly ServiceChange[],
+  ): PatchDraft | undefined {
+    if (isChangeApplied(step, draft.setup)) return draft;
+    const direct = this.#applyFirstSafeCandidate(draft, step, allowedChanges);
     if (direct || step.kind === 'rewrite') return direct;
     const key = serviceKeyOf(step);
-    const own = this.#detached(draft, key, ({ service }) => isSame(service, step.service));
-    const apart = own && own !== draft && this.#first(own, step, allowed);
-    if (apart) return apart;
+    const detachedDraft = this.#detachKey(draft, key, ({ service }) => isSameService(service, step.service));
+    const editedAfterDetach =
+      detachedDraft &&
+      detachedDraft !== draft &&
+      this.#applyFirstSafeCandidate(detachedDraft, step, allowedChanges);
+    if (editedAfterDetach) return editedAfterDetach;
     // The service may itself be the anchor that others merge.
-    const { anchor } = memberOf(draft.setup, step.service)?.service.definitions[0] ?? {};
-    const merges = ({ service }: Member) =>
+    const { anchor } = findMember(draft.setup, step.service)?.service.definitions[0] ?? {};
+    const mergesAnchor = ({ service }: ComposeMember) =>
       service.definitions.some(({ items }) =>
         items.some((one) => one.key === '<<' && one.value.anchor === anchor),
       );
-    const others = anchor && this.#detached(own ?? draft, key, merges);
-    return others ? this.#first(others, step, allowed) : undefined;
+    const othersDetachedDraft = anchor && this.#detachKey(detachedDraft ?? draft, key, mergesAnchor);
+    return othersDetachedDraft
+      ? this.#applyFirstSafeCandidate(othersDetachedDraft, step, allowedChanges)
+      : undefined;
   }
 
-  #detached(draft: Draft, key: string, which: (member: Member) => boolean): Draft | undefined {
+  #detachKey(
+    draft: PatchDraft,
+    key: string,
+    shouldDetach: (member: ComposeMember) => boolean,
+  ): PatchDraft | undefined {
     const candidate = draft.setup.members
-      .filter(which)
-      .flatMap((member) => new EditCandidates(draft.setup, member).detach(key));
-    return candidate.length > 0 ? this.#edited(draft, candidate) : draft;
+      .filter(shouldDetach)
+      .flatMap((member) => new EditCandidateFinder(draft.setup, member).detach(key));
+    return candidate.length > 0 ? this.#applyEdits(draft, candidate) : draft;
   }
 
-  #first(draft: Draft, step: Change, allowed: readonly Change[]): Draft | undefined {
+  #applyFirstSafeCandidate(
+    draft: PatchDraft,
+    step: ServiceChange,
+    allowedChanges: readonly ServiceChange[],
+  ): PatchDraft | undefined {
     for (const candidate of candidatesFor(step, draft.setup)) {
-      const next = this.#edited(draft, candidate);
-      if (!next || (step.kind !== 'rewrite' && !isMade(step, next.setup))) continue;
-      const effect = sideEffectOf(candidate, step, draft.setup, next.setup, allowed);
-      if (!effect) return next;
-      this.obstacle ??= effect;
+      const nextDraft = this.#applyEdits(draft, candidate);
+      if (!nextDraft || (step.kind !== 'rewrite' && !isChangeApplied(step, nextDraft.setup))) continue;
+      const sideEffect = sideEffectOf(candidate, step, draft.setup, nextDraft.setup, allowedChanges);
+      if (!sideEffect) return nextDraft;
+      this.obstacle ??= sideEffect;
     }
     return undefined;
   }
 
   /** Undefined if a file may not be written, or could no longer be read. */
-  #edited(draft: Draft, candidate: Candidate): Draft | undefined {
+  #applyEdits(draft: PatchDraft, candidate: EditCandidate): PatchDraft | undefined {
     const { machine } = this.sources;
     const forbidden = candidate.filter(({ file }) => !machine.mayWrite(file));
-    for (const { file } of forbidden) this.refused.add(file);
+    for (const { file } of forbidden) this.unwritableFiles.add(file);
     if (forbidden.length > 0) {
       this.obstacle ??= text('the file is outside the project, or cannot be written');
       return undefined;
     }
     const files = new Map(draft.files);
     for (const edits of groupBy(candidate, ({ file }) => file))
-      files.set(edits[0].file, withEdits(draft.setup.contentOf(edits[0].file), edits));
+      files.set(edits[0].file, applyTextEdits(draft.setup.contentOf(edits[0].file), edits));
     const read = (file: string) => files.get(file) ?? machine.read(file);
-    return readable(() => ({ files, setup: readSetup({ ...this.sources, machine: { ...machine, read } }) }));
+    return tryRead(() => ({
+      files,
+      setup: readComposeSetup({ ...this.sources, machine: { ...machine, read } }),
+    }));
   }
 }
 
-function candidatesFor(step: Change, setup: Setup): Candidate[] {
-  const member = memberOf(setup, step.service);
-  return member ? new EditCandidates(setup, member).of(step).filter(({ length }) => length > 0) : [];
+function candidatesFor(step: ServiceChange, setup: ComposeSetup): EditCandidate[] {
+  const member = findMember(setup, step.service);
+  return member
+    ? new EditCandidateFinder(setup, member).candidatesFor(step).filter(({ length }) => length > 0)
+    : [];
 }
 
 /** A setting of an image that is configured by variables is changed through those. */
-export function stepsFor(change: Change, setup: Setup): Change[] {
-  const { start, service } = memberOf(setup, change.service) ?? {};
+export function expandChange(change: ServiceChange, setup: ComposeSetup): ServiceChange[] {
+  const { start, service } = findMember(setup, change.service) ?? {};
   const variables = start?.kind === 'server' ? start.variables : undefined;
   if (change.kind !== 'setting' || !variables || start?.kind !== 'server' || !service) return [change];
   const { origin } = directivesNamed(start, change.name).at(-1) ?? {};
   if (origin && origin.kind !== 'variable') return [change];
-  const wanted = variables.toSet(change.name, change.values);
-  if (wanted) return wanted.map(([name, value]) => ({ kind: 'variable', service, name, value }));
+  const assignments = variables.variableChangesFor(change.name, change.values);
+  if (assignments) return assignments.map(([name, value]) => ({ kind: 'variable', service, name, value }));
   if (start.isSentinel || !change.values?.every((value) => typeof value === 'string')) return [change];
   const name = `${variables.image.product.toUpperCase()}_EXTRA_FLAGS`;
   const value = [variables.value('EXTRA_FLAGS'), `--${change.name}`, ...change.values].join(' ').trim();

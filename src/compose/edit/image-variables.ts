@@ -1,25 +1,27 @@
-import { plainValue, type SettingChange, type Value } from '../change';
-import { imageInFiles } from '../read/dockerfile';
-import type { Machine } from '../read/model';
-import { settingOf } from '../read/service-start';
-import type { Member } from '../setup';
+import { revealValue, type ServiceSettingChange, type SettingValue } from '../change';
+import { declaredImageOf } from '../read/dockerfile';
+import type { ComposeMachine } from '../read/model';
+import { effectiveSetting } from '../read/service-start';
+import type { ComposeMember } from '../setup';
 
 /**
  * The variables of a Dockerfile's `ENV` from which a setting has the values that are to change, with their new values.
  * The Compose file can override those, so that the image's script keeps using them.
  */
 export function imageVariablesFor(
-  { service, start }: Member,
-  { name, values = [] }: SettingChange,
-  machine: Machine,
-): [name: string, value: Value][] {
-  const old = start.kind === 'server' && service.build ? settingOf(start, name)?.values : undefined;
-  if (old?.length !== values.length) return [];
-  const defined = imageInFiles(service, machine).defaults?.env ?? [];
-  return old.flatMap(({ value: present, chars }, i): [string, Value][] => {
+  { service, start }: ComposeMember,
+  { name, values = [] }: ServiceSettingChange,
+  machine: ComposeMachine,
+): [name: string, value: SettingValue][] {
+  const oldValues =
+    start.kind === 'server' && service.build ? effectiveSetting(start, name)?.values : undefined;
+  if (oldValues?.length !== values.length) return [];
+  const imageEnv = declaredImageOf(service, machine).defaults?.env ?? [];
+  return oldValues.flatMap(({ value: currentValue, chars }, i): [string, SettingValue][] => {
     const value = values[i] ?? '';
     const variable = chars[0]?.variable ?? '';
-    const isOfImage = defined.includes(`${variable}=${present}`) && !service.environment.has(variable);
-    return isOfImage && present !== plainValue(value) ? [[variable, value]] : [];
+    const isFromImage =
+      imageEnv.includes(`${variable}=${currentValue}`) && !service.environment.has(variable);
+    return isFromImage && currentValue !== revealValue(value) ? [[variable, value]] : [];
   });
 }

@@ -2,67 +2,70 @@
 
 import { render, text } from '../../core/model/text';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { keyOf, type LiveState, type Problem } from '../checks/check-context';
+import { type ComposeProblem, type LiveState, problemKey } from '../checks/check-context';
 import { checkStart, type StartCheck } from '../checks/check-start';
-import { addressIn, nodeWords } from '../checks/create-command';
-import { isHelper, isRedis } from '../checks/groups';
-import { withdrawnImage } from '../checks/withdrawn-images';
+import { nodeAddressWords, parseNodeAddress } from '../checks/create-command';
+import { isSetupHelper, seemsToRunRedis } from '../checks/groups';
+import { withdrawnImageProblem } from '../checks/withdrawn-images';
 import { canBePatched } from '../cure';
-import { isIgnored } from '../ignored';
-import type { Project } from '../read/model';
-import { isEnabled } from '../read/project';
+import { isProblemIgnored } from '../ignored';
+import type { ComposeProject } from '../read/model';
+import { isEnabledByProfiles } from '../read/project';
 import { directivesNamed } from '../read/service-start';
-import { type Member, nameOf, namesOf, type Setup } from '../setup';
-import { riskOf } from './fix-risk';
-import { missingVariables } from './missing-variables';
+import { type ComposeMember, type ComposeSetup, joinServiceNames, serviceNameOf } from '../setup';
+import { riskOfFix } from './fix-risk';
+import { missingVariableProblems } from './missing-variables';
 
 export interface FilesCheck extends StartCheck {
   /** The profiles that start what was not checked, or a part of it. */
   readonly uncheckedProfiles: readonly string[];
 }
 
-export function checkFiles(whole: Setup, live: LiveState): FilesCheck {
-  const setups = profileSetups(whole);
+export function checkProjectFiles(fullSetup: ComposeSetup, live: LiveState): FilesCheck {
+  const setups = profileSetups(fullSetup);
   const checks = setups.map((setup) => checkStart(setup, live));
   const groups = checks.flatMap((one) => one.groups);
-  const isAccepted = (problem: Problem): boolean => isIgnored(problem, whole, live.ignored);
-  const missing = missingVariables(groups, whole, isAccepted);
-  const withdrawn = once(
-    setups.flatMap(({ members }) => members.flatMap((one) => withdrawnImage(one) ?? [])),
+  const isAccepted = (problem: ComposeProblem): boolean => isProblemIgnored(problem, fullSetup, live.ignored);
+  const variableProblems = missingVariableProblems(groups, fullSetup, isAccepted);
+  const imageProblems = dedupeProblems(
+    setups.flatMap(({ members }) => members.flatMap((one) => withdrawnImageProblem(one) ?? [])),
   );
-  const skipped = whole.members.filter(
-    (one) => isRedis(one) && !setups.some(({ members }) => members.includes(one)),
+  const skippedMembers = fullSetup.members.filter(
+    (one) => seemsToRunRedis(one) && !setups.some(({ members }) => members.includes(one)),
   );
-  const broken = whole.members.filter(
-    (one) => one.service.failure && one.baseImage === '' && !one.service.build && !isRedis(one),
+  const unreadableMembers = fullSetup.members.filter(
+    (one) => one.service.failure && one.baseImage === '' && !one.service.build && !seemsToRunRedis(one),
   );
-  const gaps = checks.map(({ unchecked }) => unchecked.map((one) => render(one)).join().length);
-  const most = setups[gaps.indexOf(Math.max(...gaps))];
+  const uncheckedLengths = checks.map(({ unchecked }) => unchecked.map((one) => render(one)).join().length);
+  const leastCheckedSetup = setups[uncheckedLengths.indexOf(Math.max(...uncheckedLengths))];
   return {
     groups,
     problems: [
-      ...missing.filter((one) => !isAccepted(one)),
+      ...variableProblems.filter((one) => !isAccepted(one)),
       ...[
-        ...once(checks.flatMap(({ problems }) => problems)),
-        ...withdrawn.filter((one) => !isAccepted(one)),
+        ...dedupeProblems(checks.flatMap(({ problems }) => problems)),
+        ...imageProblems.filter((one) => !isAccepted(one)),
       ].map((one) => ({
         ...one,
-        risk: canBePatched(one) ? riskOf(one, groups) : undefined,
+        risk: canBePatched(one) ? riskOfFix(one, groups) : undefined,
       })),
     ],
-    ignored: [...[...missing, ...withdrawn].filter(isAccepted), ...checks.flatMap(({ ignored }) => ignored)],
+    ignored: [
+      ...[...variableProblems, ...imageProblems].filter(isAccepted),
+      ...checks.flatMap(({ ignored }) => ignored),
+    ],
     unchecked: [
       ...checks.flatMap(({ unchecked }) => unchecked),
-      ...broken.map((one) =>
-        text('the settings of {0} ({1})', nameOf(one), text('its definition cannot be read')),
+      ...unreadableMembers.map((one) =>
+        text('the settings of {0} ({1})', serviceNameOf(one), text('its definition cannot be read')),
       ),
-      ...(groups.length === 0 && skipped.length > 0
-        ? [text('{0} (not in the chosen profiles)', namesOf(skipped))]
+      ...(groups.length === 0 && skippedMembers.length > 0
+        ? [text('{0} (not in the chosen profiles)', joinServiceNames(skippedMembers))]
         : []),
     ],
     uncheckedProfiles:
-      (groups.length === 0 ? skipped[0]?.service.profiles.slice(0, 1) : undefined) ??
-      most?.projects[0]?.profiles ??
+      (groups.length === 0 ? skippedMembers[0]?.service.profiles.slice(0, 1) : undefined) ??
+      leastCheckedSetup?.projects[0]?.profiles ??
       [],
     harms: checks.flatMap(({ harms }) => harms),
     outlook: [],
@@ -72,61 +75,75 @@ export function checkFiles(whole: Setup, live: LiveState): FilesCheck {
 }
 
 /** A service may have the same problem with several profiles. It is an error if it is one with any of them. */
-const once = (problems: readonly Problem[]): Problem[] =>
-  groupBy(problems, (one) => `${keyOf(one)} ${one.span?.start}`).map(
-    (same) => same.find(({ isUncertain }) => !isUncertain) ?? same[0],
+const dedupeProblems = (problems: readonly ComposeProblem[]): ComposeProblem[] =>
+  groupBy(problems, (one) => `${problemKey(one)} ${one.span?.start}`).map(
+    (duplicates) => duplicates.find(({ isUncertain }) => !isUncertain) ?? duplicates[0],
   );
 
 /**
  * The services that start together: those of a plain `up`, and those of each profile. With `--profile`, there is only
  * the user's choice.
  */
-function profileSetups(whole: Setup): Setup[] {
-  const [project] = whole.projects;
-  if (!project || project.inactive.length === 0) return [whole];
-  if (project.chosenProfiles) return [setupWith(project.profiles, project, whole)];
-  const optional = whole.members.filter(
-    (one) => project.inactive.includes(one.service) && (isRedis(one) || isHelper(one)),
+function profileSetups(fullSetup: ComposeSetup): ComposeSetup[] {
+  const [project] = fullSetup.projects;
+  if (!project || project.inactiveServices.length === 0) return [fullSetup];
+  if (project.chosenProfiles) return [setupWithProfiles(project.profiles, project, fullSetup)];
+  const optionalMembers = fullSetup.members.filter(
+    (one) => project.inactiveServices.includes(one.service) && (seemsToRunRedis(one) || isSetupHelper(one)),
   );
   const choices = [
     project.profiles,
-    ...[...new Set(optional.flatMap(({ service }) => service.profiles))].map((one) => [one]),
+    ...[...new Set(optionalMembers.flatMap(({ service }) => service.profiles))].map((one) => [one]),
   ];
-  const setups = choices.map((profiles) => withNeeded(setupWith(profiles, project, whole), project, whole));
-  return firstOfEach(setups, ({ members }) => namesOf(members));
+  const setups = choices.map((profiles) =>
+    withNeededProfiles(setupWithProfiles(profiles, project, fullSetup), project, fullSetup),
+  );
+  return firstOfEach(setups, ({ members }) => joinServiceNames(members));
 }
 
-function setupWith(profiles: readonly string[], project: Project, whole: Setup): Setup {
+function setupWithProfiles(
+  profiles: readonly string[],
+  project: ComposeProject,
+  fullSetup: ComposeSetup,
+): ComposeSetup {
   const active = new Set(profiles);
-  const members = whole.members.filter(({ service }) => isEnabled(service.profiles, active));
-  const idle = whole.members.filter((one) => !members.includes(one));
+  const members = fullSetup.members.filter(({ service }) => isEnabledByProfiles(service.profiles, active));
+  const inactiveMembers = fullSetup.members.filter((one) => !members.includes(one));
   const services = members.map(({ service }) => service);
   return {
-    ...whole,
+    ...fullSetup,
     members,
-    idle,
-    projects: [{ ...project, profiles, services, inactive: idle.map(({ service }) => service) }],
+    inactiveMembers,
+    projects: [
+      { ...project, profiles, services, inactiveServices: inactiveMembers.map(({ service }) => service) },
+    ],
   };
 }
 
 /** A replica in one profile may name a master in another. Its owner then enables both. */
-function withNeeded(setup: Setup, project: Project, whole: Setup): Setup {
-  const present = new Set(setup.members.flatMap(hostsOf));
-  const wanted = new Set(setup.members.flatMap(hostsNamedBy).filter((host) => !present.has(host)));
+function withNeededProfiles(
+  setup: ComposeSetup,
+  project: ComposeProject,
+  fullSetup: ComposeSetup,
+): ComposeSetup {
+  const definedHosts = new Set(setup.members.flatMap(hostsOf));
+  const missingHosts = new Set(setup.members.flatMap(hostsNamedBy).filter((host) => !definedHosts.has(host)));
   const [profile] =
-    setup.idle?.find((one) => hostsOf(one).some((host) => wanted.has(host)))?.service.profiles ?? [];
+    setup.inactiveMembers?.find((one) => hostsOf(one).some((host) => missingHosts.has(host)))?.service
+      .profiles ?? [];
   if (profile === undefined) return setup;
   const profiles = [...(setup.projects[0]?.profiles ?? []), profile];
-  return withNeeded(setupWith(profiles, project, whole), project, whole);
+  return withNeededProfiles(setupWithProfiles(profiles, project, fullSetup), project, fullSetup);
 }
 
-const hostsOf = ({ service: { hostnames, networks } }: Member): string[] => [
+const hostsOf = ({ service: { hostnames, networks } }: ComposeMember): string[] => [
   ...hostnames,
   ...networks.flatMap(({ aliases, address }) => (address ? [...aliases, address] : aliases)),
 ];
 
-function hostsNamedBy({ start }: Member): string[] {
-  if (start.kind === 'creator') return nodeWords(start.launch).map((word) => addressIn(word).host);
+function hostsNamedBy({ start }: ComposeMember): string[] {
+  if (start.kind === 'creator')
+    return nodeAddressWords(start.launch).map((word) => parseNodeAddress(word).host);
   if (start.kind !== 'server') return [];
   return [
     ...directivesNamed(start, 'replicaof').flatMap(({ words }) => words[1]?.value ?? []),

@@ -7,17 +7,17 @@
  */
 
 import { type Text, text } from '../../core/model/text';
-import type { Group, Problem } from '../checks/check-context';
-import { isCreator, isInScript, replicasOf } from '../checks/create-command';
+import type { ComposeProblem, TopologyGroup } from '../checks/check-context';
+import { clusterReplicasOption, isClusterCreator, isInScript } from '../checks/create-command';
 import { isClusterNode } from '../checks/groups';
 import { canBePatched } from '../cure';
-import { AS_ROOT, type LintRule, RULES, WATCHES } from '../rules';
+import { LINT_RULE_INFO, type LintRule, RUN_AS_ROOT_RISK, SENTINEL_FAILOVER_RISK } from '../rules';
 import { dataFolder, keepsFile } from '../saved-data';
 import { mayReplicate } from '../servers-at-stake';
-import { isSentinel, isServer, type Member, namesOf, settingText } from '../setup';
+import { type ComposeMember, isSentinel, isServer, joinServiceNames, settingText } from '../setup';
 
 /** The rules whose fix may turn a server that has run as a master into a replica, or give it other files. */
-const NEW_ROLE: readonly LintRule[] = [
+const ROLE_CHANGING_RULES: readonly LintRule[] = [
   'missing-replicaof',
   'missing-file',
   'unused-config',
@@ -25,14 +25,14 @@ const NEW_ROLE: readonly LintRule[] = [
   'invisible-character',
 ];
 
-export const keysRisk = (names: string): Text =>
+export const keyLossRisk = (names: string): Text =>
   text('With this fix, {0} would lose any saved keys that the master does not have.', names);
 
 export const SUBNET_RISK = text(
   'This fix adds a subnet. It needs “docker compose down”, and only one copy of the project can then run at a time.',
 );
 
-function mayHaveOwnKeys(member: Member): boolean {
+function mayHaveOwnKeys(member: ComposeMember): boolean {
   if (isServer(member))
     return (
       keepsFile(member, dataFolder(member)) ||
@@ -47,18 +47,22 @@ function mayHaveOwnKeys(member: Member): boolean {
  * The servers that may lose keys of their own once a problem is gone. Whatever lets a master start, or a replica reach it,
  * leads to a full synchronization.
  */
-export function endangeredBy({ rule, member, isUncertain }: Problem, groups: readonly Group[]): Member[] {
-  const own = groups.filter(({ members }) => members.includes(member));
+export function membersEndangeredBy(
+  { rule, member, isUncertain }: ComposeProblem,
+  groups: readonly TopologyGroup[],
+): ComposeMember[] {
+  const memberGroups = groups.filter(({ members }) => members.includes(member));
   const isClustered = isServer(member) && isClusterNode(member);
-  const isLinked = isUncertain && ['hostname-lookup', 'unstable-address', 'masterauth'].includes(rule);
-  if (own.length === 0 || isSentinel(member) || isClustered || isLinked) return [];
-  const related = groups.flatMap((group) =>
-    group.members.filter((one) => own.includes(group) || !isServer(one) || !isServer(member)),
+  const isAlreadyLinked = isUncertain && ['hostname-lookup', 'unstable-address', 'masterauth'].includes(rule);
+  if (memberGroups.length === 0 || isSentinel(member) || isClustered || isAlreadyLinked) return [];
+  const relatedMembers = groups.flatMap((group) =>
+    group.members.filter((one) => memberGroups.includes(group) || !isServer(one) || !isServer(member)),
   );
-  const isNewRole = NEW_ROLE.includes(rule) && (rule === 'missing-replicaof' || mayHaveOwnKeys(member));
+  const mayGetNewRole =
+    ROLE_CHANGING_RULES.includes(rule) && (rule === 'missing-replicaof' || mayHaveOwnKeys(member));
   return [
-    ...(isNewRole ? [member] : []),
-    ...related.filter((one) => mayReplicate(one) && mayHaveOwnKeys(one)),
+    ...(mayGetNewRole ? [member] : []),
+    ...relatedMembers.filter((one) => mayReplicate(one) && mayHaveOwnKeys(one)),
   ];
 }
 
@@ -66,27 +70,27 @@ export function endangeredBy({ rule, member, isUncertain }: Problem, groups: rea
  * Lets a `redis-cli --cluster create` without replicas succeed. It refuses nodes that have keys or a cluster, and only
  * gives the others slots. In a script, a login or a success would also reach the commands around it.
  */
-const isPlainCreation = ({ member }: Problem): boolean =>
-  isCreator(member) && !isInScript(member) && replicasOf(member.start.launch) === 0;
+const isPlainCreation = ({ member }: ComposeProblem): boolean =>
+  isClusterCreator(member) && !isInScript(member) && clusterReplicasOption(member.start.launch) === 0;
 
 /** What a problem's fix may cost, in a line. Undefined if it is safe. */
-export function riskOf(problem: Problem, groups: readonly Group[]): Text | undefined {
+export function riskOfFix(problem: ComposeProblem, groups: readonly TopologyGroup[]): Text | undefined {
   const { rule, changes, isUncertain, risk } = problem;
-  const { fix, safeFor } = RULES[rule];
+  const { fix, safeFor } = LINT_RULE_INFO[rule];
   if (fix === 'none') throw new Error(`the rule ${rule} has a fix, but its record names no cost`);
   if (safeFor && !isUncertain && isPlainCreation(problem)) return undefined;
-  const endangered = endangeredBy(problem, groups);
+  const endangered = membersEndangeredBy(problem, groups);
   const addsKey = (key: string): boolean =>
     changes.some((one) => one.kind === 'key' && one.path.includes(key));
-  if (endangered.length > 0) return keysRisk(namesOf(endangered));
+  if (endangered.length > 0) return keyLossRisk(joinServiceNames(endangered));
   if (addsKey('ipam')) return SUBNET_RISK;
   if (addsKey('ipv4_address')) return text('This fix assigns fixed addresses.');
   if (['services', 'deploy', 'scale'].some(addsKey)) return text('This fix starts more containers.');
-  if (changes.some(({ kind }) => kind === 'copyFile')) return AS_ROOT;
-  const cost = rule === 'master-address' && isSentinel(problem.member) ? WATCHES : fix;
+  if (changes.some(({ kind }) => kind === 'copyFile')) return RUN_AS_ROOT_RISK;
+  const cost = rule === 'master-address' && isSentinel(problem.member) ? SENTINEL_FAILOVER_RISK : fix;
   return risk ? text('{0} {1}', cost, risk) : cost;
 }
 
-/** Of a problem that {@link riskOf} has judged. */
-export const hasSafeFix = (problem: Problem): boolean =>
+/** Of a problem that {@link riskOfFix} has judged. */
+export const hasSafeFix = (problem: ComposeProblem): boolean =>
   canBePatched(problem) && !problem.isUncertain && !problem.risk;

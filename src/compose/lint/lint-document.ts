@@ -1,14 +1,14 @@
-import { type Document, note, type Section } from '../../core/document';
+import { notePart, type ReportDocument, type ReportSection } from '../../core/document';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isPartial, type LintResult } from './lint-result';
+import { isPartialResult, type LintResult } from './lint-result';
 
 /** The check of a project as a report, with what a list of problems leaves out. */
 export function lintDocument(
   name: string,
   result: LintResult,
-  nameOf: (file: string) => string,
+  shortenPath: (file: string) => string,
   upCommand: string,
-): Document {
+): ReportDocument {
   const { problems, notChecked, ignored, services } = result;
   const lead: Text[] = [];
   if (services.length > 0) lead.push(text('Checked from the files alone: {0}.', services.join(', ')));
@@ -21,20 +21,20 @@ export function lintDocument(
     );
   if (ignored > 0) lead.push(text('Problems ignored by comments: {0}.', ignored));
   const rows = problems.map(({ place, rule, what, cure, withheld }) => [
-    `${nameOf(place.file)}:${place.line}`,
+    `${shortenPath(place.file)}:${place.line}`,
     rule,
     what,
     joinTexts([withheld ?? [], joinTexts(cure, '; ') ?? []].flat(), ' ') ?? '',
   ]);
   const head = [text('Line'), text('Rule'), text('Problem'), text('Cure')];
-  const sections: Section[] = [
+  const sections: ReportSection[] = [
     { title: text('Problems'), parts: rows.length > 0 ? [{ kind: 'grid', head, rows }] : [] },
-    { title: text('Not checked'), parts: notChecked.map(note) },
+    { title: text('Not checked'), parts: notChecked.map(notePart) },
     {
       title: text('Check the rest on real servers'),
-      parts: isPartial(result)
+      parts: isPartialResult(result)
         ? [
-            note(text('Run these commands in the project’s folder:')),
+            notePart(text('Run these commands in the project’s folder:')),
             { kind: 'commands', lines: [upCommand, 'redis-topology-lab status'] },
           ]
         : [],

@@ -1,6 +1,6 @@
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import type { Text } from '../../core/model/text';
-import type { Place } from '../../core/startup/traced';
+import type { FilePosition } from '../../core/startup/traced';
 import type { LintRule } from '../rules';
 
 /** What a project's files say about it, without any container. No text in it has a password. */
@@ -16,7 +16,7 @@ export interface LintResult {
 }
 
 /** Whether only running servers can complete the verdict. */
-export const isPartial = ({ notChecked, problems }: LintResult): boolean =>
+export const isPartialResult = ({ notChecked, problems }: LintResult): boolean =>
   notChecked.length > 0 || problems.some(({ setting }) => setting === 'variables');
 
 export interface LintProblem {
@@ -29,7 +29,7 @@ export interface LintProblem {
   readonly severity: 'error' | 'warning';
   /** One sentence, without a full stop. */
   readonly what: Text;
-  readonly place: Place;
+  readonly place: FilePosition;
   /** The services that have this problem. Those of an error have it because of this one place. */
   readonly services: readonly string[];
   /** Whether a fix can be tried. It may still turn out to be impossible. */
@@ -55,11 +55,11 @@ export interface FixAttempt {
 }
 
 /** The same problems, but those whose fix is withheld say why. */
-export const withReasons = (result: LintResult, withheld: FixAttempt['withheld']): LintResult => ({
+export const withWithheldReasons = (result: LintResult, withheld: FixAttempt['withheld']): LintResult => ({
   ...result,
-  problems: result.problems.map((one) => {
-    const why = withheld.get(one.id);
-    return why ? { ...one, fixIsSafe: false, withheld: why } : one;
+  problems: result.problems.map((problem) => {
+    const why = withheld.get(problem.id);
+    return why ? { ...problem, fixIsSafe: false, withheld: why } : problem;
   }),
 });
 

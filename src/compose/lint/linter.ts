@@ -2,31 +2,39 @@
 
 import { render, type Text, text } from '../../core/model/text';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { placeOf } from '../../core/startup/traced';
+import { filePositionOf } from '../../core/startup/traced';
 import {
+  type ComposeProblem,
   type HostInterface,
-  keyOf,
   type LiveState,
-  type Problem,
-  withoutServers,
+  problemKey,
+  stateWithoutServers,
 } from '../checks/check-context';
 import type { StartCheck } from '../checks/check-start';
-import { rejectedFor, rejectedSlips, slipName } from '../checks/invisible-characters';
-import { type Cured, canBePatched, cure, type Treatment } from '../cure';
-import { fixTitle } from '../describe-change';
-import { byHand, patchOf, shownSpan } from '../describe-problems';
-import { joinedByService } from '../describe-start';
-import type { Draft } from '../edit/apply-changes';
+import { describeRejectedChar, rejectedStrayChars, strayCharName } from '../checks/invisible-characters';
+import { canBePatched, type FixOptions, type FixResult, fixProblems } from '../cure';
+import { describeFixTitle } from '../describe-change';
+import { buildPatch, describeManualFix, visibleSpanOf } from '../describe-problems';
+import { mergeByService } from '../describe-start';
+import type { PatchDraft } from '../edit/apply-changes';
 import { changedMembers } from '../edit/edit-effects';
-import { maskedText, passwordMask } from '../passwords';
-import { strayServices } from '../read/file-layout';
+import { createPasswordMask, maskTextArgs } from '../passwords';
+import { describeMisplacedServices } from '../read/file-layout';
 import { UnreadableFile } from '../read/limits';
-import { UnknownPath } from '../read/load';
-import type { Project, ProjectLabels, UserFiles } from '../read/model';
+import { UnknownPathFailure } from '../read/load';
+import type { ComposeProject, ProjectLabels, UserFiles } from '../read/model';
 import type { LintRule } from '../rules';
-import { type Member, memberOf, nameOf, namesOf, readSetup, type Setup, type SetupSources } from '../setup';
-import { cautionsOf } from './cautions';
-import { checkFiles, type FilesCheck } from './check-files';
+import {
+  type ComposeMember,
+  type ComposeSetup,
+  type ComposeSources,
+  findMember,
+  joinServiceNames,
+  readComposeSetup,
+  serviceNameOf,
+} from '../setup';
+import { cautionsOfFix } from './cautions';
+import { checkProjectFiles, type FilesCheck } from './check-files';
 import { hasSafeFix } from './fix-risk';
 import type { FixAttempt, FixScope, LintFix, LintProblem, LintResult } from './lint-result';
 
@@ -40,7 +48,7 @@ export interface LintSettings {
  * refuses such a file, because the servers of a running project can still be diagnosed with it.
  * @throws UnreadableFile
  */
-function refuseOtherEncodings({ projects, machine, contentOf }: Setup): void {
+function refuseOtherEncodings({ projects, machine, contentOf }: ComposeSetup): void {
   for (const file of projects.flatMap(({ composeFiles }) => composeFiles)) {
     const start = machine.invalidUtf8At?.(file);
     if (start === undefined) continue;
@@ -50,23 +58,28 @@ function refuseOtherEncodings({ projects, machine, contentOf }: Setup): void {
 }
 
 /** Without a server to judge, no problem could say that Compose rejects the project. @throws UnreadableFile */
-function refuseInvisible(setup: Setup): void {
-  const [slip] = rejectedSlips(setup);
-  if (slip) throw new UnreadableFile(rejectedFor(slipName(slip, setup)), slip, setup.contentOf(slip.file));
+function refuseInvisible(setup: ComposeSetup): void {
+  const [strayChar] = rejectedStrayChars(setup);
+  if (strayChar)
+    throw new UnreadableFile(
+      describeRejectedChar(strayCharName(strayChar, setup)),
+      strayChar,
+      setup.contentOf(strayChar.file),
+    );
 }
 
-const judgedIn = ({ groups }: StartCheck): Member[] =>
+const checkedMembersOf = ({ groups }: StartCheck): ComposeMember[] =>
   groups.flatMap(({ members, helpers }) => [...members, ...helpers]);
 
 export class Linter {
   readonly result: LintResult;
-  readonly setup: Setup;
-  readonly #sources: SetupSources;
+  readonly setup: ComposeSetup;
+  readonly #sources: ComposeSources;
   readonly #live: LiveState;
   readonly #check: FilesCheck;
   /** Each shown problem stands for one of each of its services. */
-  readonly #parts = new WeakMap<LintProblem, readonly Problem[]>();
-  readonly #fixed = new WeakMap<LintFix, Setup>();
+  readonly #problemsByLintProblem = new WeakMap<LintProblem, readonly ComposeProblem[]>();
+  readonly #setupsAfterFix = new WeakMap<LintFix, ComposeSetup>();
 
   /** @throws Failure if a file cannot be read */
   constructor(labels: ProjectLabels, machine: UserFiles, { ignore, hostInterfaces }: LintSettings) {
@@ -75,153 +88,155 @@ export class Linter {
       containers: [],
       nodes: [],
       machine,
-      resolved: [],
+      resolvedServices: [],
     };
-    this.#live = { ...withoutServers(hostInterfaces), ignored: ignore };
-    this.setup = readSetup(this.#sources);
+    this.#live = { ...stateWithoutServers(hostInterfaces), ignored: ignore };
+    this.setup = readComposeSetup(this.#sources);
     refuseOtherEncodings(this.setup);
-    this.#check = checkFiles(this.setup, this.#live);
-    if (judgedIn(this.#check).length === 0) refuseInvisible(this.setup);
-    const failure = judgedIn(this.#check).find(({ service }) => service.failure)?.service.failure;
-    if (failure && !(failure instanceof UnknownPath)) throw failure;
-    this.result = this.#resultOf(this.#check, this.setup);
+    this.#check = checkProjectFiles(this.setup, this.#live);
+    if (checkedMembersOf(this.#check).length === 0) refuseInvisible(this.setup);
+    const failure = checkedMembersOf(this.#check).find(({ service }) => service.failure)?.service.failure;
+    if (failure && !(failure instanceof UnknownPathFailure)) throw failure;
+    this.result = this.#toLintResult(this.#check, this.setup);
   }
 
-  attempt(
+  planFix(
     scope: FixScope,
-    { objection, stopsAtFirst }: Pick<Treatment, 'objection' | 'stopsAtFirst'> = {},
+    { findObjection, stopsAtFirstFix }: Pick<FixOptions, 'findObjection' | 'stopsAtFirstFix'> = {},
   ): FixAttempt {
-    const cured = cure(this.#sources, this.setup, this.#check, {
-      checked: (setup) => checkFiles(setup, this.#live),
-      mayCure: this.#wantedIn(scope),
-      inBatches: !stopsAtFirst,
-      objection: (draft) =>
-        (scope === 'safe' ? this.#changedApplication(draft) : undefined) ?? objection?.(draft),
-      stopsAtFirst,
+    const fixResult = fixProblems(this.#sources, this.setup, this.#check, {
+      checkSetup: (setup) => checkProjectFiles(setup, this.#live),
+      mayFix: this.#problemFilterFor(scope),
+      inBatches: !stopsAtFirstFix,
+      findObjection: (draft) =>
+        (scope === 'safe' ? this.#objectToChangedApplication(draft) : undefined) ?? findObjection?.(draft),
+      stopsAtFirstFix,
     });
-    const mask = passwordMask([this.setup, cured.draft.setup]);
+    const mask = createPasswordMask([this.setup, fixResult.draft.setup]);
     const withheld = new Map<string, Text>();
-    for (const key of cured.check.problems.map(keyOf)) {
-      const harm = cured.harms.get(key);
-      const obstacle = cured.obstacles.get(key);
+    for (const key of fixResult.check.problems.map(problemKey)) {
+      const harm = fixResult.harms.get(key);
+      const obstacle = fixResult.obstacles.get(key);
       const why = harm
         ? text('This is not fixed, because then {0}.', harm)
         : obstacle && text('This is not fixed, because {0}.', obstacle);
-      if (why) withheld.set(mask(key), maskedText(why, mask));
+      if (why) withheld.set(mask(key), maskTextArgs(why, mask));
     }
-    return { fix: this.#fixOf(cured, mask), withheld };
+    return { fix: this.#toLintFix(fixResult, mask), withheld };
   }
 
-  #wantedIn(scope: FixScope): (problem: Problem) => boolean {
+  #problemFilterFor(scope: FixScope): (problem: ComposeProblem) => boolean {
     if (scope === 'all') return () => true;
     if (scope === 'safe') return hasSafeFix;
-    const keys = new Set(this.#parts.get(scope)?.map(keyOf));
-    const known = new Set(this.#check.problems.map(keyOf));
+    const keys = new Set(this.#problemsByLintProblem.get(scope)?.map(problemKey));
+    const knownKeys = new Set(this.#check.problems.map(problemKey));
     // A sentinel that is given its master's name must also be allowed to resolve it.
-    return (one) =>
-      keys.has(keyOf(one)) || (one.rule === 'sentinel-resolve-hostnames' && !known.has(keyOf(one)));
+    return (problem) =>
+      keys.has(problemKey(problem)) ||
+      (problem.rule === 'sentinel-resolve-hostnames' && !knownKeys.has(problemKey(problem)));
   }
 
   /** A corrected variable also reaches the other services that use it. */
-  #changedApplication({ setup }: Draft): Text | undefined {
-    const judged = new Set(judgedIn(this.#check));
-    const changed = changedMembers(this.setup, setup).filter((one) => !judged.has(one));
-    return changed.length > 0 ? text('the edit would also change {0}', namesOf(changed)) : undefined;
+  #objectToChangedApplication({ setup }: PatchDraft): Text | undefined {
+    const checkedMembers = new Set(checkedMembersOf(this.#check));
+    const changed = changedMembers(this.setup, setup).filter((one) => !checkedMembers.has(one));
+    return changed.length > 0 ? text('the edit would also change {0}', joinServiceNames(changed)) : undefined;
   }
 
-  #fixOf(cured: Cured, mask: (text: string) => string): LintFix | undefined {
-    const patch = patchOf(this.setup, cured.draft);
+  #toLintFix(fixResult: FixResult, mask: (text: string) => string): LintFix | undefined {
+    const patch = buildPatch(this.setup, fixResult.draft);
     if (!patch) return undefined;
-    const { setup } = cured.draft;
-    const left = new Set(cured.check.problems.map(keyOf));
-    const isGone = (one: LintProblem) => !this.#parts.get(one)?.some((part) => left.has(keyOf(part)));
-    const made = cured.solved.flatMap(({ changes }) => changes);
+    const { setup } = fixResult.draft;
+    const remainingKeys = new Set(fixResult.check.problems.map(problemKey));
+    const isGone = (one: LintProblem) =>
+      !this.#problemsByLintProblem.get(one)?.some((part) => remainingKeys.has(problemKey(part)));
+    const appliedChanges = fixResult.fixedProblems.flatMap(({ changes }) => changes);
     const fix: LintFix = {
       files: patch.files,
       diff: patch.diff,
-      title: maskedText(fixTitle(made, this.setup), mask),
-      fixed: [...this.result.problems.filter(isGone), ...this.#uncovered(cured)],
-      result: this.#resultOf(cured.check, setup),
-      cautions: cautionsOf(this.#check, this.setup, cured),
+      title: maskTextArgs(describeFixTitle(appliedChanges, this.setup), mask),
+      fixed: [...this.result.problems.filter(isGone), ...this.#uncoveredProblems(fixResult)],
+      result: this.#toLintResult(fixResult.check, setup),
+      cautions: cautionsOfFix(this.#check, this.setup, fixResult),
     };
-    this.#fixed.set(fix, setup);
+    this.#setupsAfterFix.set(fix, setup);
     return fix;
   }
 
   /** The project as it is read after one of its fixes. */
-  setupAfter(fix: LintFix): Setup {
-    return this.#fixed.get(fix) ?? this.setup;
+  setupAfter(fix: LintFix): ComposeSetup {
+    return this.#setupsAfterFix.get(fix) ?? this.setup;
   }
 
   /** The project, with the profiles that start what was not checked. */
-  get project(): Project {
-    return { ...(this.setup.projects[0] as Project), profiles: this.#check.uncheckedProfiles };
+  get project(): ComposeProject {
+    return { ...(this.setup.projects[0] as ComposeProject), profiles: this.#check.uncheckedProfiles };
   }
 
-  #resultOf(check: StartCheck, setup: Setup): LintResult {
+  #toLintResult(check: StartCheck, setup: ComposeSetup): LintResult {
     const { machine } = setup;
-    const mask = passwordMask([setup]);
-    const masked = (one: Text): Text => maskedText(one, mask);
+    const mask = createPasswordMask([setup]);
+    const maskText = (one: Text): Text => maskTextArgs(one, mask);
     // Each error is marked where it has to be corrected. A warning is said once, however many services have it.
-    const identity = (one: Problem): string => {
-      const { file, start } = shownSpan(one, machine);
+    const groupKeyOf = (one: ComposeProblem): string => {
+      const { file, start } = visibleSpanOf(one, machine);
       return `${one.rule} ${render(one.what(''))} ${one.isUncertain ? '' : `${file} ${start}`}`;
     };
-    const problems = groupBy(check.problems, identity).map((alike) => {
-      const [first] = alike;
-      const risk = alike.find((one) => one.risk)?.risk;
-      const span = shownSpan(first, machine);
+    const problems = groupBy(check.problems, groupKeyOf).map((similarProblems) => {
+      const [first] = similarProblems;
+      const risk = similarProblems.find((one) => one.risk)?.risk;
+      const span = visibleSpanOf(first, machine);
       const problem: LintProblem = {
-        id: mask(keyOf(first)),
+        id: mask(problemKey(first)),
         rule: first.rule,
         setting: first.setting && mask(first.setting),
-        severity: alike.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
-        what: masked(first.what(namesOf(alike.map(({ member }) => member)))),
-        place: placeOf(span, setup.contentOf(span.file)),
-        services: [...new Set(alike.map(({ member }) => nameOf(member)))],
-        mayBeFixed: alike.some(canBePatched),
-        fixIsSafe: alike.every(hasSafeFix),
-        risk: risk && masked(risk),
-        cure: [...cureOf(alike, setup), ...(risk ? [risk] : [])].map(masked),
+        severity: similarProblems.every(({ isUncertain }) => isUncertain) ? 'warning' : 'error',
+        what: maskText(first.what(joinServiceNames(similarProblems.map(({ member }) => member)))),
+        place: filePositionOf(span, setup.contentOf(span.file)),
+        services: [...new Set(similarProblems.map(({ member }) => serviceNameOf(member)))],
+        mayBeFixed: similarProblems.some(canBePatched),
+        fixIsSafe: similarProblems.every(hasSafeFix),
+        risk: risk && maskText(risk),
+        cure: [...describeFixes(similarProblems, setup), ...(risk ? [risk] : [])].map(maskText),
       };
-      this.#parts.set(problem, alike);
+      this.#problemsByLintProblem.set(problem, similarProblems);
       return problem;
     });
 
-    const unchecked = joinedByService(firstOfEach(check.unchecked, (one) => render(one)));
-    const strays = setup.projects.flatMap(({ roots }) => roots.flatMap(strayServices));
+    const unchecked = mergeByService(firstOfEach(check.unchecked, (one) => render(one)));
+    const misplacedServices = setup.projects.flatMap(({ roots }) => roots.flatMap(describeMisplacedServices));
     return {
       problems: problems.toSorted(
         ({ place: a }, { place: b }) =>
           a.file.localeCompare(b.file) || a.line - b.line || a.column - b.column,
       ),
-      notChecked: [...unchecked, ...strays].map(masked),
-      ignored: new Set(check.ignored.map(identity)).size,
-      services: [...new Set(judgedIn(check).map(nameOf))],
+      notChecked: [...unchecked, ...misplacedServices].map(maskText),
+      ignored: new Set(check.ignored.map(groupKeyOf)).size,
+      services: [...new Set(checkedMembersOf(check).map(serviceNameOf))],
     };
   }
 
   /** The problems that showed only in the course of a fix. Their lines have moved since, so each is shown at its service. */
-  #uncovered({ solved, draft }: Cured): LintProblem[] {
+  #uncoveredProblems({ fixedProblems, draft }: FixResult): LintProblem[] {
     const { setup } = this;
-    const known = new Set(this.#check.problems.map(keyOf));
-    const problems = solved
-      .filter((one) => !known.has(keyOf(one)))
-      .flatMap((one) => {
-        const member = memberOf(setup, one.member.service);
-        return member ? { ...one, member, span: undefined, changes: [], advice: undefined } : [];
+    const knownKeys = new Set(this.#check.problems.map(problemKey));
+    const problems = fixedProblems
+      .filter((one) => !knownKeys.has(problemKey(one)))
+      .flatMap((problem) => {
+        const member = findMember(setup, problem.member.service);
+        return member ? { ...problem, member, span: undefined, changes: [], advice: undefined } : [];
       });
-    const mask = passwordMask([draft.setup]);
-    return this.#resultOf({ ...this.#check, problems }, setup).problems.map((one) => ({
+    const mask = createPasswordMask([draft.setup]);
+    return this.#toLintResult({ ...this.#check, problems }, setup).problems.map((one) => ({
       ...one,
       id: mask(one.id),
-      what: maskedText(one.what, mask),
+      what: maskTextArgs(one.what, mask),
     }));
   }
 }
 
 /** Services that share a warning may each need other advice, such as their own port. */
-const cureOf = (alike: readonly Problem[], setup: Setup): Text[] =>
-  groupBy(alike, ({ changes, advice }) => (changes.length === 0 && advice ? render(advice) : '')).flatMap(
-    (same) => byHand(same, setup),
-  );
+const describeFixes = (similarProblems: readonly ComposeProblem[], setup: ComposeSetup): Text[] =>
+  groupBy(similarProblems, ({ changes, advice }) =>
+    changes.length === 0 && advice ? render(advice) : '',
+  ).flatMap((sameAdvice) => describeManualFix(sameAdvice, setup));

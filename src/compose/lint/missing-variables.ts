@@ -1,12 +1,12 @@
 /** Names the variables and env files that a checkout lacks, once for the whole project. */
 
 import { type Text, text } from '../../core/model/text';
-import type { Group, Problem } from '../checks/check-context';
+import type { ComposeProblem, TopologyGroup } from '../checks/check-context';
 import { wordsOfStart } from '../checks/host-alias';
-import type { Machine, UnsetVariable } from '../read/model';
-import { isServer, type Member, type Setup } from '../setup';
+import type { ComposeMachine, UnsetVariable } from '../read/model';
+import { type ComposeMember, type ComposeSetup, isServer } from '../setup';
 
-const SAMPLES = [
+const SAMPLE_ENV_FILES = [
   '.env.example',
   '.env.sample',
   '.env.template',
@@ -17,19 +17,21 @@ const SAMPLES = [
 ];
 
 /** A variable of the container matters if a setting has it, or if a script that is not read may use it. */
-function unsetIn({ service, start }: Member): UnsetVariable[] {
+function relevantUnsetVariables({ service, start }: ComposeMember): UnsetVariable[] {
   const words = wordsOfStart(start);
   return service.unsetVariables.filter(
     ({ name, isInEnvironment }) =>
-      !isInEnvironment || !words || words.some(({ chars }) => chars.some(({ unset }) => unset === name)),
+      !isInEnvironment ||
+      !words ||
+      words.some(({ chars }) => chars.some(({ unset: unsetNames }) => unsetNames === name)),
   );
 }
 
-export function missingVariables(
-  groups: readonly Group[],
-  setup: Setup,
-  isAccepted: (problem: Problem) => boolean,
-): Problem[] {
+export function missingVariableProblems(
+  groups: readonly TopologyGroup[],
+  setup: ComposeSetup,
+  isAccepted: (problem: ComposeProblem) => boolean,
+): ComposeProblem[] {
   const members = new Set(
     groups.flatMap(({ shape, members, helpers }) =>
       [...members, ...helpers].filter((one) => shape !== 'none' || !isServer(one)),
@@ -38,11 +40,11 @@ export function missingVariables(
   const common = { rule: 'missing-value', isUncertain: true, changes: [] } as const;
   const { machine, projects } = setup;
   const folder = projects[0]?.folder ?? '';
-  const ofFiles = [...members].flatMap((member): Problem | [] => {
+  const envFileProblems = [...members].flatMap((member): ComposeProblem | [] => {
     const { missingEnvFile: file } = member.service;
     if (!file) return [];
     const name = machine.relative?.(folder, file.path) ?? file.path;
-    const ending = ['.example', '.sample', '.template', '.dist'].find(
+    const sampleSuffix = ['.example', '.sample', '.template', '.dist'].find(
       (one) => machine.read(file.path + one) !== undefined,
     );
     return {
@@ -51,35 +53,35 @@ export function missingVariables(
       member,
       span: file.span,
       what: (names) => text('{0} would not start without the env file {1}', names, name),
-      advice: ending ? text('Create it from {0}.', name + ending) : undefined,
+      advice: sampleSuffix ? text('Create it from {0}.', name + sampleSuffix) : undefined,
     };
   });
-  const problemOf = (member: Member, unset: readonly string[]): Problem => ({
+  const problemOf = (member: ComposeMember, unsetNames: readonly string[]): ComposeProblem => ({
     ...common,
     setting: 'variables',
     member,
-    span: unsetIn(member)[0]?.span,
+    span: relevantUnsetVariables(member)[0]?.span,
     what: () =>
-      unset.length === 1
-        ? text('The variable {0} is not set, so nothing that depends on it was checked', unset.join())
+      unsetNames.length === 1
+        ? text('The variable {0} is not set, so nothing that depends on it was checked', unsetNames.join())
         : text(
             'The variables {0} are not set, so nothing that depends on them was checked',
-            unset.join(', '),
+            unsetNames.join(', '),
           ),
-    advice: adviceFor(unset, folder, machine),
+    advice: adviceFor(unsetNames, folder, machine),
   });
-  const users = [...members].filter((one) => unsetIn(one).length > 0);
-  const reported = users.filter((one) => !isAccepted(problemOf(one, [])));
-  const unset = [...new Set(reported.flatMap(unsetIn).map(({ name }) => name))];
-  return [...ofFiles, ...users.map((one) => problemOf(one, unset))];
+  const affectedMembers = [...members].filter((one) => relevantUnsetVariables(one).length > 0);
+  const reported = affectedMembers.filter((one) => !isAccepted(problemOf(one, [])));
+  const unset = [...new Set(reported.flatMap(relevantUnsetVariables).map(({ name }) => name))];
+  return [...envFileProblems, ...affectedMembers.map((one) => problemOf(one, unset))];
 }
 
-function adviceFor(unset: readonly string[], folder: string, machine: Machine): Text {
-  const sample = SAMPLES.find((file) => {
+function adviceFor(unsetNames: readonly string[], folder: string, machine: ComposeMachine): Text {
+  const sample = SAMPLE_ENV_FILES.find((file) => {
     const lines = (machine.read(machine.resolve(folder, file)) ?? '').matchAll(
       /^\uFEFF?[ \t]*(?:export )?(\w+)[ \t]*=/gm,
     );
-    return [...lines].some(([, name = '']) => unset.includes(name));
+    return [...lines].some(([, name = '']) => unsetNames.includes(name));
   });
   return sample
     ? text(

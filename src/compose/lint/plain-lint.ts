@@ -1,18 +1,18 @@
 /** A run of the linter as JSON, for the command line and for assistants. */
 
 import { isAbsolute, relative, sep } from 'node:path';
-import { Failure, failureSentence } from '../../core/model/failure';
+import { Failure, formatFailure } from '../../core/model/failure';
 import { render, type Text, type Translate } from '../../core/model/text';
 import { distinctBy } from '../../core/model/util/collections';
-import type { Place } from '../../core/startup/traced';
+import type { FilePosition } from '../../core/startup/traced';
 import { UnreadableFile } from '../read/limits';
-import { costsOf, losesKeys } from './cautions';
-import type { Unreadable } from './find-projects';
-import { isPartial, type LintFix, type LintProblem } from './lint-result';
+import { costsOfFix, isKeyLossCaution } from './cautions';
+import type { UnreadableProject } from './find-projects';
+import { isPartialResult, type LintFix, type LintProblem } from './lint-result';
 import type { FixOutcome, LintRun } from './lint-run';
 
-export interface PlainProblem
-  extends Place,
+export interface ProblemJson
+  extends FilePosition,
     Pick<LintProblem, 'rule' | 'severity' | 'services' | 'mayBeFixed' | 'fixIsSafe'> {
   readonly setting?: string | undefined;
   readonly message: string;
@@ -21,7 +21,7 @@ export interface PlainProblem
   readonly withheld?: string | undefined;
 }
 
-export interface PlainFix {
+export interface FixJson {
   readonly written: boolean;
   /** Whether Compose has checked what was written. */
   readonly confirmed: boolean;
@@ -33,34 +33,34 @@ export interface PlainFix {
   /** With masked passwords. */
   readonly diff: string;
   /** With their places before the fix. */
-  readonly fixed: readonly PlainProblem[];
+  readonly fixed: readonly ProblemJson[];
   readonly cautions: readonly string[];
   /** If it was written: a sentence for each backup that was made first, or that the user has done without. */
   readonly backups?: readonly string[] | undefined;
 }
 
-export interface PlainProject {
+export interface ProjectJson {
   readonly folder: string;
   readonly files: readonly string[];
   readonly services: readonly string[];
-  readonly problems: readonly PlainProblem[];
+  readonly problems: readonly ProblemJson[];
   readonly notChecked: readonly string[];
   /** If something was not checked: the commands that start the project, and examine its servers. */
   readonly checkCommands?: readonly string[] | undefined;
   readonly ignored: number;
-  readonly fix?: PlainFix | undefined;
+  readonly fix?: FixJson | undefined;
 }
 
-export interface PlainUnreadable {
+export interface UnreadableFileJson {
   readonly file: string;
   readonly line?: number;
   readonly column?: number;
   readonly message: string;
 }
 
-export interface PlainLint {
-  readonly projects: readonly PlainProject[];
-  readonly unreadable: readonly PlainUnreadable[];
+export interface LintJson {
+  readonly projects: readonly ProjectJson[];
+  readonly unreadable: readonly UnreadableFileJson[];
   /** What belongs to no project. */
   readonly notChecked: readonly string[];
   /** A problem in a file that several projects share counts once. */
@@ -68,76 +68,84 @@ export interface PlainLint {
   readonly warnings: number;
 }
 
-const UNCONFIRMED = {
+const UNCONFIRMED_REASONS = {
   confirmed: undefined,
   noCompose: 'Compose is not installed, so it has not checked the changes.',
   incomplete:
     'Compose has not checked the changes, because it cannot read the project here even without them. “docker compose config” says why.',
 } as const;
 
-export const problemKey = ({ file, line, column, rule, services, setting }: PlainProblem): string =>
+export const problemJsonKey = ({ file, line, column, rule, services, setting }: ProblemJson): string =>
   [file, line, column, rule, services, setting].join('\n');
 
 /** @param base the folder from which paths start; undefined for absolute ones */
-export function plainLint(run: LintRun, base: string | undefined, translate?: Translate): PlainLint {
-  const pathOf = (path: string): string =>
+export function lintToJson(run: LintRun, base: string | undefined, translate?: Translate): LintJson {
+  const displayPath = (path: string): string =>
     base === undefined ? path : relative(base, path).split(sep).join('/') || '.';
-  const say = (what: Text): string => render(what, translate);
-  const sentence = ({ what, why, next }: Pick<Failure, 'what' | 'why' | 'next'>): string => {
-    const args = what.args.map((arg) => (typeof arg === 'string' && isAbsolute(arg) ? pathOf(arg) : arg));
-    return failureSentence(new Failure({ ...what, args }, { why, next }), translate);
+  const renderText = (what: Text): string => render(what, translate);
+  const describeFailure = ({ what, why, next }: Pick<Failure, 'what' | 'why' | 'next'>): string => {
+    const args = what.args.map((arg) =>
+      typeof arg === 'string' && isAbsolute(arg) ? displayPath(arg) : arg,
+    );
+    return formatFailure(new Failure({ ...what, args }, { why, next }), translate);
   };
-  const problemOf = ({ place, ...problem }: LintProblem): PlainProblem => ({
+  const problemToJson = ({ place, ...problem }: LintProblem): ProblemJson => ({
     rule: problem.rule,
     setting: problem.setting,
     severity: problem.severity,
-    message: say(problem.what),
+    message: renderText(problem.what),
     ...place,
-    file: pathOf(place.file),
+    file: displayPath(place.file),
     services: problem.services,
-    cure: problem.cure.map(say),
+    cure: problem.cure.map(renderText),
     mayBeFixed: problem.mayBeFixed,
     fixIsSafe: problem.fixIsSafe,
-    withheld: problem.withheld && say(problem.withheld),
+    withheld: problem.withheld && renderText(problem.withheld),
   });
   const backupsOf = (outcome: FixOutcome): readonly Text[] =>
     outcome.kind === 'written' ? outcome.backups : [];
-  const fixOf = (outcome: FixOutcome): PlainFix => ({
+  const fixToJson = (outcome: FixOutcome): FixJson => ({
     written: outcome.kind === 'written',
     confirmed: outcome.kind === 'written' && outcome.confirmation === 'confirmed',
-    unconfirmed: outcome.kind === 'written' ? UNCONFIRMED[outcome.confirmation] : undefined,
-    failure: outcome.kind === 'failed' ? sentence(outcome.failure) : undefined,
-    files: outcome.fix.files.map(({ path }) => pathOf(path)),
-    diff: base === undefined ? outcome.fix.diff : diffFrom(outcome.fix, pathOf),
-    fixed: outcome.fix.fixed.map(problemOf),
-    cautions: costsOf(outcome.fix)
-      .filter((one) => backupsOf(outcome).length === 0 || !losesKeys(one))
-      .map(say),
-    backups: backupsOf(outcome).length > 0 ? backupsOf(outcome).map(say) : undefined,
+    unconfirmed: outcome.kind === 'written' ? UNCONFIRMED_REASONS[outcome.confirmation] : undefined,
+    failure: outcome.kind === 'failed' ? describeFailure(outcome.failure) : undefined,
+    files: outcome.fix.files.map(({ path }) => displayPath(path)),
+    diff: base === undefined ? outcome.fix.diff : diffWithDisplayPaths(outcome.fix, displayPath),
+    fixed: outcome.fix.fixed.map(problemToJson),
+    cautions: costsOfFix(outcome.fix)
+      .filter((one) => backupsOf(outcome).length === 0 || !isKeyLossCaution(one))
+      .map(renderText),
+    backups: backupsOf(outcome).length > 0 ? backupsOf(outcome).map(renderText) : undefined,
   });
-  const unreadableOf = ({ file, failure }: Unreadable): PlainUnreadable => {
-    if (!(failure instanceof UnreadableFile)) return { file: pathOf(file), message: sentence(failure) };
-    const message = sentence({ ...failure, why: failure.why?.replace(/^line \d+, column \d+(: )?/, '') });
+  const unreadableToJson = ({ file, failure }: UnreadableProject): UnreadableFileJson => {
+    if (!(failure instanceof UnreadableFile))
+      return { file: displayPath(file), message: describeFailure(failure) };
+    const message = describeFailure({
+      ...failure,
+      why: failure.why?.replace(/^line \d+, column \d+(: )?/, ''),
+    });
     const { line, column } = failure.place;
-    return { file: pathOf(failure.place.file), line, column, message };
+    return { file: displayPath(failure.place.file), line, column, message };
   };
   const projects = run.projects.map(({ lint, result, outcome }) => ({
-    folder: pathOf(lint.choice.folder),
-    files: lint.choice.files.map(pathOf),
+    folder: displayPath(lint.choice.folder),
+    files: lint.choice.files.map(displayPath),
     services: result.services,
-    problems: result.problems.map(problemOf),
-    notChecked: result.notChecked.map(say),
-    checkCommands: isPartial(result)
+    problems: result.problems.map(problemToJson),
+    notChecked: result.notChecked.map(renderText),
+    checkCommands: isPartialResult(result)
       ? [lint.upCommand(base ?? lint.choice.folder), 'redis-topology-lab status']
       : undefined,
     ignored: result.ignored,
-    fix: outcome && fixOf(outcome),
+    fix: outcome && fixToJson(outcome),
   }));
-  const unreadable = run.unreadable.filter(({ matters }) => matters).map(unreadableOf);
-  const skipped = run.unreadable.filter(({ matters }) => !matters);
-  const count = (wanted: PlainProblem['severity']): number =>
+  const unreadable = run.unreadable.filter(({ isRelevant }) => isRelevant).map(unreadableToJson);
+  const skipped = run.unreadable.filter(({ isRelevant }) => !isRelevant);
+  const countProblems = (severity: ProblemJson['severity']): number =>
     new Set(
-      projects.flatMap(({ problems }) => problems.filter((one) => one.severity === wanted).map(problemKey)),
+      projects.flatMap(({ problems }) =>
+        problems.filter((one) => one.severity === severity).map(problemJsonKey),
+      ),
     ).size;
   return {
     projects,
@@ -146,28 +154,31 @@ export function plainLint(run: LintRun, base: string | undefined, translate?: Tr
     notChecked: [
       ...run.fragments.map(
         (file) =>
-          `${pathOf(file)}, which is no project by itself; name it together with the files that it adds to`,
+          `${displayPath(file)}, which is no project by itself; name it together with the files that it adds to`,
       ),
       ...skipped.map(
-        (one) => `${pathOf(one.file)}, which cannot be read as a project (${unreadableOf(one).message})`,
+        (one) =>
+          `${displayPath(one.file)}, which cannot be read as a project (${unreadableToJson(one).message})`,
       ),
-      ...(run.unusual.length > 0
+      ...(run.unusuallyNamedFiles.length > 0
         ? [
-            `${run.unusual.map(pathOf).join(', ')}, because only the usual names of Compose files are searched for; name them to check them`,
+            `${run.unusuallyNamedFiles.map(displayPath).join(', ')}, because only the usual names of Compose files are searched for; name them to check them`,
           ]
         : []),
-      ...run.empty.map((file) => `${pathOf(file)}, which defines no services`),
-      ...run.cut.map((folder) => `the rest of ${pathOf(folder)}, which has too many files to search`),
+      ...run.emptyFiles.map((file) => `${displayPath(file)}, which defines no services`),
+      ...run.truncatedFolders.map(
+        (folder) => `the rest of ${displayPath(folder)}, which has too many files to search`,
+      ),
     ],
-    errors: count('error'),
-    warnings: count('warning'),
+    errors: countProblems('error'),
+    warnings: countProblems('warning'),
   };
 }
 
 /** The names in a fix's own diff start at the project's folder, which differs from project to project. */
-function diffFrom({ diff, files }: LintFix, pathOf: (path: string) => string): string {
+function diffWithDisplayPaths({ diff, files }: LintFix, displayPath: (path: string) => string): string {
   return diff.replace(/^--- a\/(.+)\n\+\+\+ b\/\1$/gm, (header, name: string) => {
     const file = files.find((one) => one.name === name);
-    return file ? `--- a/${pathOf(file.path)}\n+++ b/${pathOf(file.path)}` : header;
+    return file ? `--- a/${displayPath(file.path)}\n+++ b/${displayPath(file.path)}` : header;
   });
 }

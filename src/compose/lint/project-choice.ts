@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
-import { filesFound, projectName } from '../projects/project-defaults';
-import { Loader } from '../read/load';
-import type { Machine, ProjectLabels } from '../read/model';
+import { findDefaultFiles, normalizeProjectName } from '../projects/project-defaults';
+import { ProjectLoader } from '../read/load';
+import type { ComposeMachine, ProjectLabels } from '../read/model';
 import { readProject } from '../read/project';
 
 /**
@@ -16,29 +16,38 @@ export type ProjectChoice = Omit<ProjectLabels, 'name' | 'existing' | 'isCheckou
  */
 export function defaultProject(
   folder: string,
-  machine: Machine,
+  machine: ComposeMachine,
   envFiles: readonly string[] = [],
 ): ProjectChoice {
-  const { variable } = new Loader({ name: '', folder, files: [], envFiles }, machine);
-  const files = filesFound({ folder, variable }, machine);
-  const own = files[0] === undefined ? folder : dirname(files[0]);
-  if (own === folder) return { folder, files, envFiles };
+  const { variable } = new ProjectLoader({ name: '', folder, files: [], envFiles }, machine);
+  const files = findDefaultFiles({ folder, variable }, machine);
+  const projectFolder = files[0] === undefined ? folder : dirname(files[0]);
+  if (projectFolder === folder) return { folder, files, envFiles };
   // Say .env has `COMPOSE_FILE=deploy/compose.yml`.
   // Compose then reads deploy/.env too, but the values of the first .env win.
-  const both = [own, folder]
+  const defaultEnvFiles = [projectFolder, folder]
     .map((one) => machine.resolve(one, '.env'))
     .filter((file) => machine.read(file) !== undefined);
-  return { folder: own, files, envFiles: envFiles.length > 0 ? envFiles : both, shellFolder: folder };
+  return {
+    folder: projectFolder,
+    files,
+    envFiles: envFiles.length > 0 ? envFiles : defaultEnvFiles,
+    shellFolder: folder,
+  };
 }
 
 /** With the name that Compose would give the project. @throws Failure */
-export function labelsOf(choice: ProjectChoice, machine: Machine): ProjectLabels {
-  const labels = { ...choice, name: projectName(basename(choice.folder)) || 'project', isCheckout: true };
+export function projectLabelsOf(choice: ProjectChoice, machine: ComposeMachine): ProjectLabels {
+  const labels = {
+    ...choice,
+    name: normalizeProjectName(basename(choice.folder)) || 'project',
+    isCheckout: true,
+  };
   const mayBeNamed = [...choice.files, ...choice.envFiles, machine.resolve(choice.folder, '.env')].some(
     (file) => /^["']?name\b|COMPOSE_PROJECT_NAME/m.test(machine.read(file) ?? ''),
   );
-  const written = mayBeNamed
-    ? readProject(labels, machine).writtenName
+  const writtenName = mayBeNamed
+    ? readProject(labels, machine).declaredName
     : machine.variables.COMPOSE_PROJECT_NAME;
-  return { ...labels, name: projectName(written ?? '') || labels.name };
+  return { ...labels, name: normalizeProjectName(writtenName ?? '') || labels.name };
 }

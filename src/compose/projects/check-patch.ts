@@ -4,14 +4,19 @@ import { rmSync } from 'node:fs';
 import { lstat, mkdir, mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, sep } from 'node:path';
-import { causedBy, debugOf, Failure, onFailure, withCause } from '../../core/model/failure';
+import { causedBy, debugOnError, describeWithCause, Failure, onFailure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { allServices, type BeforeAndAfter, changedKeys, unintendedChanges } from '../read/compare-readings';
-import type { Project } from '../read/model';
-import { isEnabled } from '../read/project';
-import { type Compose, namedProfiles, Rejection } from './compose-config';
+import {
+  allServices,
+  changedServiceKeys,
+  type ProjectBeforeAndAfter,
+  unintendedChanges,
+} from '../read/compare-readings';
+import type { ComposeProject } from '../read/model';
+import { isEnabledByProfiles } from '../read/project';
+import { type ComposeCli, ComposeRejection, explicitProfilesOf } from './compose-config';
 import type { ProjectFiles } from './project-files';
 
 /** The profiles to pass to Compose; undefined leaves the choice to `COMPOSE_PROFILES`. */
@@ -22,94 +27,96 @@ type Profiles = readonly string[] | undefined;
  * accepts the present files, and sees the same changes as we do.
  * @param resolved the present project as Compose resolves it with the active profiles
  */
-export async function objectionTo(
-  patched: readonly PatchedFile[],
-  ours: BeforeAndAfter,
-  resolved: Project,
-  compose: Compose,
+export async function findComposeObjection(
+  patchedFiles: readonly PatchedFile[],
+  ourReadings: ProjectBeforeAndAfter,
+  resolved: ComposeProject,
+  compose: ComposeCli,
   machine: ProjectFiles,
 ): Promise<Text | undefined> {
-  const { inputFiles, folder, shellFolder = folder } = ours.after;
-  if (!patched.some(({ path }) => inputFiles.includes(path))) return undefined;
+  const { inputFiles, folder, shellFolder = folder } = ourReadings.after;
+  if (!patchedFiles.some(({ path }) => inputFiles.includes(path))) return undefined;
   const files = new Map<string, Buffer>();
-  for (const file of new Set([...ours.before.inputFiles, ...inputFiles])) {
-    const content = patched.find(({ path }) => path === file)?.after ?? machine.read(file);
+  for (const file of new Set([...ourReadings.before.inputFiles, ...inputFiles])) {
+    const content = patchedFiles.find(({ path }) => path === file)?.after ?? machine.read(file);
     if (content !== undefined) files.set(file, machine.encode(file, content));
   }
   // Compose 1 checks that the folder in `build: ./app` exists, so the copy needs those folders too.
   const folders = [
     folder,
     shellFolder,
-    ...allServices(ours.after).flatMap(({ build }) => build?.context ?? []),
+    ...allServices(ourReadings.after).flatMap(({ build }) => build?.context ?? []),
   ];
-  const check = async (copy: ScratchProject): Promise<Text | undefined> => {
-    for (const [i, profiles] of choicesOfProfiles(ours).entries()) {
+  const checkCopy = async (copy: ScratchProject): Promise<Text | undefined> => {
+    for (const [index, profiles] of choicesOfProfiles(ourReadings).entries()) {
       const before =
-        i === 0
+        index === 0
           ? resolved
-          : await compose.resolve({ ...ours.before, profiles }, machine).catch(unlessRejected);
+          : await compose.resolve({ ...ourReadings.before, profiles }, machine).catch(ignoreRejection);
       if (!before) continue;
       const request = {
-        name: ours.after.name,
-        folder: copy.pathOf(folder),
-        shellFolder: copy.pathOf(shellFolder),
-        files: ours.after.files.map(copy.pathOf),
-        envFiles: ours.after.envFiles.map((file) => (files.has(file) ? copy.pathOf(file) : file)),
+        name: ourReadings.after.name,
+        folder: copy.pathInCopy(folder),
+        shellFolder: copy.pathInCopy(shellFolder),
+        files: ourReadings.after.files.map(copy.pathInCopy),
+        envFiles: ourReadings.after.envFiles.map((file) => (files.has(file) ? copy.pathInCopy(file) : file)),
         profiles,
       };
-      const after = await compose.resolve(request, machine, copy.inPlace);
+      const after = await compose.resolve(request, machine, copy.restorePaths);
       if (!after) throw new Failure(text('Compose can no longer be started'));
-      const active = new Set(profiles ?? ours.after.defaultProfiles);
-      const paths = unintendedChanges(ours, { before, after }, (one) => isEnabled(one.profiles, active));
+      const active = new Set(profiles ?? ourReadings.after.defaultProfiles);
+      const paths = unintendedChanges(ourReadings, { before, after }, (one) =>
+        isEnabledByProfiles(one.profiles, active),
+      );
       if (paths.length > 0)
         return text('Compose would not read the patched project as intended ({0})', paths.join(', '));
     }
     return undefined;
   };
-  return withScratchProject(files, folders, machine.log, check).catch(onFailure(asObjection));
+  return withScratchProject(files, folders, machine.log, checkCopy).catch(onFailure(asObjection));
 }
 
 const asObjection = (failure: Failure): Text =>
-  failure instanceof Rejection
+  failure instanceof ComposeRejection
     ? text('Compose would reject the patched project ({0})', failure.why ?? '')
-    : text('Compose could not check the patched project ({0})', withCause(failure));
+    : text('Compose could not check the patched project ({0})', describeWithCause(failure));
 
-function unlessRejected(error: unknown): undefined {
-  if (!(error instanceof Rejection)) throw error;
+function ignoreRejection(error: unknown): undefined {
+  if (!(error instanceof ComposeRejection)) throw error;
   return undefined;
 }
 
 /** The active profiles first; then the default ones, none, all and those of changed services, as far as they start other services. */
-function choicesOfProfiles({ before, after: project }: BeforeAndAfter): Profiles[] {
-  const changed = project.inactive.filter((service) => {
-    const old = before.inactive.find(({ name }) => name === service.name);
-    return !old || changedKeys(old, service).length > 0;
+function choicesOfProfiles({ before, after: project }: ProjectBeforeAndAfter): Profiles[] {
+  const changedServices = project.inactiveServices.filter((service) => {
+    const oldService = before.inactiveServices.find(({ name }) => name === service.name);
+    return !oldService || changedServiceKeys(oldService, service).length > 0;
   });
   const services = allServices(project);
   const choices = [
-    namedProfiles(project),
+    explicitProfilesOf(project),
     undefined,
     [],
     [...new Set(services.flatMap(({ profiles }) => profiles))],
-    ...changed.map(({ profiles }) => profiles.slice(0, 1)),
+    ...changedServices.map(({ profiles }) => profiles.slice(0, 1)),
   ];
-  const started = choices.map((profiles) => {
+  const startedServiceKeys = choices.map((profiles) => {
     const active = new Set(profiles ?? project.defaultProfiles);
-    return services.map((service) => isEnabled(service.profiles, active)).join();
+    return services.map((service) => isEnabledByProfiles(service.profiles, active)).join();
   });
-  return choices.filter((_, i) => started.indexOf(started[i] ?? '') === i);
+  return choices.filter((_, i) => startedServiceKeys.indexOf(startedServiceKeys[i] ?? '') === i);
 }
 
-const PREFIX = 'topology-lab-patch-';
+const SCRATCH_PREFIX = 'topology-lab-patch-';
 
 /** No check takes this long, so an older copy is that of a process that was killed. ms */
-const ABANDONED_MS = 600_000;
+const MAX_SCRATCH_AGE_MS = 600_000;
 
 /** A private copy of the files that Compose reads, in which it can check a patch before any file of the user changes. */
 interface ScratchProject {
-  readonly pathOf: (original: string) => string;
+  readonly pathInCopy: (original: string) => string;
   /** Turns the copy's paths in some text or JSON into the originals. */
-  readonly inPlace: (printed: string) => string;
+  readonly restorePaths: (output: string) => string;
 }
 
 /**
@@ -124,21 +131,21 @@ export async function withScratchProject<T>(
   log: Log,
   work: (copy: ScratchProject) => Promise<T>,
 ): Promise<T> {
-  await removeAbandoned().catch(debugOf(log, 'earlier copies'));
+  await removeAbandonedCopies().catch(debugOnError(log, 'earlier copies'));
   // Compose prints some paths with their links resolved, and the temporary folder of macOS is behind one.
-  const top = await mkdtemp(join(tmpdir(), PREFIX))
-    .then((made) => realpath(made))
-    .catch(notCopied);
-  const remove = (): void => rmSync(top, { recursive: true, force: true, maxRetries: 3 });
+  const scratchRoot = await mkdtemp(join(tmpdir(), SCRATCH_PREFIX))
+    .then((createdFolder) => realpath(createdFolder))
+    .catch(throwCopyFailure);
+  const remove = (): void => rmSync(scratchRoot, { recursive: true, force: true, maxRetries: 3 });
   process.once('exit', remove);
   try {
-    const copy = copyIn(top, [...files.keys(), ...folders]);
+    const copy = scratchProjectAt(scratchRoot, [...files.keys(), ...folders]);
     try {
       for (const folder of [...folders, ...[...files.keys()].map(dirname)])
-        await mkdir(copy.pathOf(folder), { recursive: true });
-      for (const [file, bytes] of files) await writeFile(copy.pathOf(file), bytes, { mode: 0o600 });
+        await mkdir(copy.pathInCopy(folder), { recursive: true });
+      for (const [file, bytes] of files) await writeFile(copy.pathInCopy(file), bytes, { mode: 0o600 });
     } catch (error) {
-      notCopied(error);
+      throwCopyFailure(error);
     }
     return await work(copy);
   } finally {
@@ -147,32 +154,33 @@ export async function withScratchProject<T>(
   }
 }
 
-function notCopied(cause: unknown): never {
+function throwCopyFailure(cause: unknown): never {
   throw new Failure(text('No temporary copy of the project could be made'), causedBy(cause));
 }
 
 /** Windows has a root for each drive and share. */
-function copyIn(top: string, paths: readonly string[]): ScratchProject {
+function scratchProjectAt(scratchRoot: string, paths: readonly string[]): ScratchProject {
   const roots = [...new Set(paths.map((path) => parse(path).root))];
-  const standIn = (root: string) => join(top, `${roots.indexOf(root)}-root`);
-  const inJson = (path: string) => JSON.stringify(path).slice(1, -1);
+  const scratchRootFor = (root: string) => join(scratchRoot, `${roots.indexOf(root)}-root`);
+  const escapeForJson = (path: string) => JSON.stringify(path).slice(1, -1);
   const replacements = roots.flatMap((root): [string, string][] => [
-    [inJson(standIn(root) + sep), inJson(root)],
-    [inJson(standIn(root)), inJson(root)],
-    [standIn(root) + sep, root],
+    [escapeForJson(scratchRootFor(root) + sep), escapeForJson(root)],
+    [escapeForJson(scratchRootFor(root)), escapeForJson(root)],
+    [scratchRootFor(root) + sep, root],
   ]);
   return {
-    pathOf: (path) => join(standIn(parse(path).root), path.slice(parse(path).root.length)),
-    inPlace: (printed) =>
-      replacements.reduce((result, [from, to]) => result.replaceAll(from, () => to), printed),
+    pathInCopy: (path) => join(scratchRootFor(parse(path).root), path.slice(parse(path).root.length)),
+    restorePaths: (output) =>
+      replacements.reduce((result, [from, to]) => result.replaceAll(from, () => to), output),
   };
 }
 
-async function removeAbandoned(): Promise<void> {
-  for (const name of (await readdir(tmpdir())).filter((one) => one.startsWith(PREFIX))) {
+async function removeAbandonedCopies(): Promise<void> {
+  for (const name of (await readdir(tmpdir())).filter((one) => one.startsWith(SCRATCH_PREFIX))) {
     const path = join(tmpdir(), name);
     const { uid, mtimeMs } = await lstat(path);
-    const isOwn = uid === (process.getuid?.() ?? uid);
-    if (isOwn && Date.now() - mtimeMs > ABANDONED_MS) await rm(path, { recursive: true, force: true });
+    const isOwnedByUser = uid === (process.getuid?.() ?? uid);
+    if (isOwnedByUser && Date.now() - mtimeMs > MAX_SCRATCH_AGE_MS)
+      await rm(path, { recursive: true, force: true });
   }
 }

@@ -7,110 +7,116 @@ import { listAllContainers } from '../../core/docker/containers/list-containers'
 import type { Engine } from '../../core/docker/engine';
 import { hasImage } from '../../core/docker/images/images';
 import { hasVolume } from '../../core/docker/volumes/volumes';
-import { projectOf, serviceOf } from '../../core/model/compose-labels';
-import type { DataFolder, KeptFile, ServerAtStake } from '../../core/model/observed/next-start';
+import { composeProjectOf, composeServiceOf } from '../../core/model/compose-labels';
+import type { DataFolder, KeptFile, ServerToBackUp } from '../../core/model/observed/next-start';
 import { isEmptySnapshot } from '../../core/model/rdb/snapshot-fields';
 import { firstOfEach } from '../../core/model/util/collections';
-import { locateFiles } from './project-containers';
+import { locateProjectFiles } from './project-containers';
 
-export interface ContainerPlace {
+export interface ContainerDataLocation {
   readonly kind: 'container';
   readonly name: string;
-  readonly server: ServerAtStake;
+  readonly server: ServerToBackUp;
   readonly row: ContainerRow;
 }
 
 /** A data folder in named volumes or folders of the machine that no container has mounted, as after `down`. */
-export interface MountPlace {
+export interface MountDataLocation {
   readonly kind: 'mount';
   readonly name: string;
-  readonly server: ServerAtStake;
+  readonly server: ServerToBackUp;
   readonly folder: DataFolder;
 }
 
-export type DataPlace = ContainerPlace | MountPlace;
+export type DataLocation = ContainerDataLocation | MountDataLocation;
 
 /** @throws Failure, Cancelled */
-export async function findDataPlaces(
+export async function findDataLocations(
   engine: Engine,
-  servers: readonly ServerAtStake[],
+  servers: readonly ServerToBackUp[],
   signal: AbortSignal,
-): Promise<DataPlace[]> {
+): Promise<DataLocation[]> {
   const rows = await listAllContainers(engine, signal);
-  const places = await Promise.all(
+  const locations = await Promise.all(
     servers.flatMap((server) =>
-      namesOfProject(server, rows).map((project) => placesOf(engine, server, project, rows, signal)),
+      namesOfProject(server, rows).map((project) => locationsOf(engine, server, project, rows, signal)),
     ),
   );
   // Services, and projects in one folder, may share a container or a mount.
-  const identity = (place: DataPlace): string =>
-    place.kind === 'container' ? place.row.facts.id : place.folder.kept.map(sourceOf).join();
-  return firstOfEach(places.flat(), identity);
+  const locationKey = (location: DataLocation): string =>
+    location.kind === 'container' ? location.row.facts.id : location.folder.kept.map(hostPathOf).join();
+  return firstOfEach(locations.flat(), locationKey);
 }
 
-const withoutLinks = (folder: string): string => (existsSync(folder) ? realpathSync(folder) : folder);
+const resolveSymlinks = (folder: string): string => (existsSync(folder) ? realpathSync(folder) : folder);
 
 /** A project may also have been started with `--project-name`, which only its containers tell. */
-function namesOfProject({ project }: ServerAtStake, rows: readonly ContainerRow[]): string[] {
-  const isFromHere = ({ rawLabels }: ContainerRow): boolean => {
+function namesOfProject({ project }: ServerToBackUp, rows: readonly ContainerRow[]): string[] {
+  const isFromProjectFolder = ({ rawLabels }: ContainerRow): boolean => {
     const workingDir = rawLabels['com.docker.compose.project.working_dir'];
     if (!workingDir) return false;
-    const { folder } = locateFiles({ workingDir, configFiles: '', environmentFile: '' });
-    return withoutLinks(folder) === withoutLinks(project.folder);
+    const { folder } = locateProjectFiles({ workingDir, configFiles: '', environmentFile: '' });
+    return resolveSymlinks(folder) === resolveSymlinks(project.folder);
   };
-  return [...new Set([project.name, ...rows.filter(isFromHere).flatMap((row) => projectOf(row) ?? [])])];
+  return [
+    ...new Set([
+      project.name,
+      ...rows.filter(isFromProjectFolder).flatMap((row) => composeProjectOf(row) ?? []),
+    ]),
+  ];
 }
 
-async function placesOf(
+async function locationsOf(
   engine: Engine,
-  server: ServerAtStake,
+  server: ServerToBackUp,
   project: string,
   rows: readonly ContainerRow[],
   signal: AbortSignal,
-): Promise<DataPlace[]> {
-  const ofService = rows.filter(
-    (row) => serviceOf(row) === server.service && row.rawLabels['com.docker.compose.oneoff'] !== 'True',
+): Promise<DataLocation[]> {
+  const serviceRows = rows.filter(
+    (row) =>
+      composeServiceOf(row) === server.service && row.rawLabels['com.docker.compose.oneoff'] !== 'True',
   );
-  const places: DataPlace[] = ofService
-    .filter((row) => projectOf(row) === project)
+  const locations: DataLocation[] = serviceRows
+    .filter((row) => composeProjectOf(row) === project)
     .map((row) => ({ kind: 'container', name: row.facts.name, server, row }));
-  const projects = namesOfProject(server, rows);
+  const projectNames = namesOfProject(server, rows);
   // Docker Desktop reports a mounted folder by its path in the virtual machine, so only the last part is compared.
-  const mounted = ofService
-    .filter((row) => projects.includes(projectOf(row) ?? ''))
+  const mountedNames = serviceRows
+    .filter((row) => projectNames.includes(composeProjectOf(row) ?? ''))
     .flatMap(({ mountSources = [] }) => mountSources.map((source) => basename(source)));
   for (const folder of server.folders) {
     const files = folder.kept
-      .map((file) => inProject(file, server.project.name, project))
-      .filter(({ mount }) => !mounted.includes(basename(mount.source)));
-    const exist = await Promise.all(files.map((file) => mayExist(engine, server, file, signal)));
-    const kept = files.filter((_, i) => exist[i]);
-    if (kept.length > 0)
-      places.push({
+      .map((file) => withProjectName(file, server.project.name, project))
+      .filter(({ mount }) => !mountedNames.includes(basename(mount.source)));
+    const existence = await Promise.all(files.map((file) => mayExist(engine, server, file, signal)));
+    const existingFiles = files.filter((_, i) => existence[i]);
+    if (existingFiles.length > 0)
+      locations.push({
         kind: 'mount',
         name: `${project}-${server.service}`,
         server,
-        folder: { ...folder, kept },
+        folder: { ...folder, kept: existingFiles },
       });
   }
-  return places;
+  return locations;
 }
 
 /** Compose puts the project's name in front of that of a volume. */
-function inProject(file: KeptFile, usual: string, project: string): KeptFile {
+function withProjectName(file: KeptFile, defaultName: string, project: string): KeptFile {
   const { kind, source } = file.mount;
-  if (kind !== 'volume' || !source.startsWith(`${usual}_`)) return file;
-  return { ...file, mount: { ...file.mount, source: project + source.slice(usual.length) } };
+  if (kind !== 'volume' || !source.startsWith(`${defaultName}_`)) return file;
+  return { ...file, mount: { ...file.mount, source: project + source.slice(defaultName.length) } };
 }
 
-const sourceOf = ({ path, mount }: KeptFile): string => join(mount.source, path.slice(mount.target.length));
+const hostPathOf = ({ path, mount }: KeptFile): string => join(mount.source, path.slice(mount.target.length));
 
 /** A snapshot without data has only its header and a few fields. In bytes. */
-const MAX_EMPTY_SNAPSHOT = 1024;
+const MAX_EMPTY_SNAPSHOT_BYTES = 1024;
 
 async function mayExist(
   engine: Engine,
-  { images }: ServerAtStake,
+  { images }: ServerToBackUp,
   file: KeptFile,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -121,10 +127,10 @@ async function mayExist(
   if (!engine.local)
     return (await Promise.all(images.map((one) => hasImage(engine, one, signal)))).includes(true);
   try {
-    const path = sourceOf(file);
-    const found = await stat(path);
-    if (!found.isFile() || found.size === 0) return false;
-    return found.size > MAX_EMPTY_SNAPSHOT || !isEmptySnapshot(await readFile(path));
+    const path = hostPathOf(file);
+    const stats = await stat(path);
+    if (!stats.isFile() || stats.size === 0) return false;
+    return stats.size > MAX_EMPTY_SNAPSHOT_BYTES || !isEmptySnapshot(await readFile(path));
   } catch (error) {
     // The engine can read what the server's user keeps from us.
     return !['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');

@@ -4,9 +4,10 @@ import { listGateways } from '../../core/docker/networks/networks';
 import { distinctBy } from '../../core/model/util/collections';
 import type { HostInterface } from '../checks/check-context';
 
-export const ownInterfaces = (): HostInterface[] =>
+export const localInterfaces = (): HostInterface[] =>
   Object.values(networkInterfaces()).flatMap(
-    (all) => all?.map(({ address, cidr }) => ({ address, subnet: cidr ?? `${address}/32` })) ?? [],
+    (addresses) =>
+      addresses?.map(({ address, cidr }) => ({ address, subnet: cidr ?? `${address}/32` })) ?? [],
   );
 
 /**
@@ -15,6 +16,6 @@ export const ownInterfaces = (): HostInterface[] =>
  * @throws Failure
  */
 export async function hostInterfacesOf(engine: Engine): Promise<HostInterface[]> {
-  const all = [...ownInterfaces(), ...(await listGateways(engine))];
-  return distinctBy(all, (one) => one.address);
+  const interfaces = [...localInterfaces(), ...(await listGateways(engine))];
+  return distinctBy(interfaces, (one) => one.address);
 }

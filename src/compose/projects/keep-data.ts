@@ -1,16 +1,16 @@
 /** Every fix and patch of Compose files is written through here, so that the next `up` deletes no data without a backup. */
 import { homedir } from 'node:os';
 import type { Application } from '../../core/application';
-import { type Endpoint, hasEngineAt, resolveEndpoint } from '../../core/docker/connection/endpoint';
-import { type Engine, within } from '../../core/docker/engine';
-import { afterChanges, Failure, withCause } from '../../core/model/failure';
-import type { ServerAtStake } from '../../core/model/observed/next-start';
+import { type EngineEndpoint, hasEngineAt, resolveEndpoint } from '../../core/docker/connection/endpoint';
+import { type Engine, runWithTimeout } from '../../core/docker/engine';
+import { addChangesToFailure, describeWithCause, Failure } from '../../core/model/failure';
+import type { ServerToBackUp } from '../../core/model/observed/next-start';
 import { LossRefused, type OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { MAX_TIMER_MS } from '../../core/wait';
-import { type DataPlace, findDataPlaces } from './data-places';
+import { MAX_TIMER_DELAY_MS } from '../../core/wait';
+import { type DataLocation, findDataLocations } from './data-places';
 
 /** The engine on which a project would have run. */
 export interface ProjectEngine {
@@ -22,13 +22,13 @@ export interface ProjectEngine {
   login?(): Promise<Login | undefined>;
 }
 
-export const engineOf = (app: Application): ProjectEngine => ({
+export const projectEngineOf = (app: Application): ProjectEngine => ({
   connect: async () => ((await app.monitor.hasEngine()) ? app.monitor.connect() : undefined),
   application: async () => app,
 });
 
 /** Connects without a monitor, which would load far more code. The caller disposes of the engine. @throws Failure, Cancelled */
-export async function openEngine(endpoint: Endpoint, signal: AbortSignal): Promise<Engine> {
+export async function openEngine(endpoint: EngineEndpoint, signal: AbortSignal): Promise<Engine> {
   const { connectEngine, pingEngine } = await import('../../core/docker/connection/connect-engine');
   const engine = connectEngine(endpoint);
   await pingEngine(engine, signal).catch((error: unknown) => {
@@ -39,26 +39,26 @@ export async function openEngine(endpoint: Endpoint, signal: AbortSignal): Promi
 }
 
 /** @throws Failure, Cancelled */
-async function placesOn(
+async function findLocationsOn(
   source: ProjectEngine,
-  servers: readonly ServerAtStake[],
+  servers: readonly ServerToBackUp[],
   signal: AbortSignal,
-): Promise<DataPlace[]> {
+): Promise<DataLocation[]> {
   if (servers.length === 0) return [];
   // Connecting has its own time limits, but cannot be canceled.
-  const engine = await within(MAX_TIMER_MS, signal, () => source.connect());
-  if (engine) return findDataPlaces(engine, servers, signal);
-  await requireNoneOnDocker(servers, signal);
+  const engine = await runWithTimeout(MAX_TIMER_DELAY_MS, signal, () => source.connect());
+  if (engine) return findDataLocations(engine, servers, signal);
+  await assertNoDataOnDocker(servers, signal);
   return [];
 }
 
 /** Compose goes on using Docker while we use the built-in engine. @throws Failure, Cancelled */
-async function requireNoneOnDocker(servers: readonly ServerAtStake[], signal: AbortSignal): Promise<void> {
+async function assertNoDataOnDocker(servers: readonly ServerToBackUp[], signal: AbortSignal): Promise<void> {
   const endpoint = await resolveEndpoint({ env: process.env, home: homedir() });
   if (!(await hasEngineAt(endpoint))) return;
   const engine = await openEngine(endpoint, signal);
   try {
-    if ((await findDataPlaces(engine, servers, signal)).length > 0)
+    if ((await findDataLocations(engine, servers, signal)).length > 0)
       throw new Failure(text('It has run on {0}, which is not the chosen engine', endpoint.name), {
         next: text('Choose that engine first.'),
       });
@@ -84,7 +84,7 @@ export class StopRefused extends Failure {
   }
 }
 
-export interface WriteOptions {
+export interface WriteAfterBackupsOptions {
   /** The user has agreed that running servers are stopped with their backups. */
   readonly stopsServers?: boolean | undefined;
   /** Runs after the backups, while no server has been stopped. If it throws, none is. */
@@ -99,58 +99,59 @@ export interface WriteOptions {
  */
 export async function writeAfterBackups(
   source: ProjectEngine,
-  servers: readonly ServerAtStake[],
+  servers: readonly ServerToBackUp[],
   operation: OperationContext,
   write: () => Promise<void>,
-  { stopsServers = false, check }: WriteOptions = {},
+  { stopsServers = false, check }: WriteAfterBackupsOptions = {},
 ): Promise<Text[]> {
   const remarks: Text[] = [];
-  const doWithout = (what: Text, error: unknown): void => {
+  const skipBackupOrThrow = (what: Text, error: unknown): void => {
     if (!(error instanceof Failure)) throw error;
-    const problem = text('{0} ({1}).', what, withCause(error));
+    const problem = text('{0} ({1}).', what, describeWithCause(error));
     if (operation.acceptLoss) return void remarks.push(problem);
-    const anyway = text('To apply it without a backup, use {0}.', userAction('acceptLoss'));
+    const acceptLossHint = text('To apply it without a backup, use {0}.', userAction('acceptLoss'));
     throw new LossRefused(
       text('{0} The fix could delete it at the next start, so no file was changed', problem),
       {
-        next: error.next ? text('{0} {1}', error.next, anyway) : anyway,
+        next: error.next ? text('{0} {1}', error.next, acceptLossHint) : acceptLossHint,
         remedies: ['acceptLoss'],
         cause: error,
       },
     );
   };
-  const places = await placesOn(source, servers, operation.signal).catch((error: unknown) => {
-    doWithout(text('The project may have data on the engine, which could not be backed up'), error);
+  const locations = await findLocationsOn(source, servers, operation.signal).catch((error: unknown) => {
+    skipBackupOrThrow(text('The project may have data on the engine, which could not be backed up'), error);
     return [];
   });
-  if (places.length === 0) {
+  if (locations.length === 0) {
     await check?.();
     await write();
     return remarks;
   }
   const { ProjectBackups } = await import('./project-backups');
   await using backups = new ProjectBackups(await source.application(), operation, await source.login?.());
-  const toStop = await backups.findServersToStop(places);
-  if (toStop.length > 0 && !stopsServers && !operation.acceptLoss) throw new StopRefused(toStop);
+  const containersToStop = await backups.findServersToStop(locations);
+  if (containersToStop.length > 0 && !stopsServers && !operation.acceptLoss)
+    throw new StopRefused(containersToStop);
   try {
     if (stopsServers) await backups.blockWrites();
-    const failed: DataPlace[] = [];
-    for (const place of places)
-      await backups.backUp(place).catch((error: unknown) => {
-        doWithout(text('The data of {0} could not be backed up', place.name), error);
-        failed.push(place);
+    const failedLocations: DataLocation[] = [];
+    for (const location of locations)
+      await backups.backUp(location).catch((error: unknown) => {
+        skipBackupOrThrow(text('The data of {0} could not be backed up', location.name), error);
+        failedLocations.push(location);
       });
     await check?.();
     // In this order, a process that dies in between leaves no running server that the files have doomed.
-    if (stopsServers) await backups.stopServers(failed);
+    if (stopsServers) await backups.stopServers(failedLocations);
     await write();
   } catch (error) {
     // The backup of a server without persistence is its only copy by now.
-    if (backups.hasStoppedAny) throw afterChanges(error, backups.sentences);
+    if (backups.hasStoppedAny) throw addChangesToFailure(error, backups.remarks);
     await backups.discard();
     throw error;
   }
-  return [...backups.sentences, ...remarks];
+  return [...backups.remarks, ...remarks];
 }
 
 /**
@@ -159,15 +160,15 @@ export async function writeAfterBackups(
  */
 export async function needsBackup(
   app: Application,
-  servers: readonly ServerAtStake[],
+  servers: readonly ServerToBackUp[],
   operation: OperationContext,
 ): Promise<boolean> {
   try {
-    const places = await placesOn(engineOf(app), servers, operation.signal);
-    if (places.length === 0) return false;
+    const locations = await findLocationsOn(projectEngineOf(app), servers, operation.signal);
+    if (locations.length === 0) return false;
     const { ProjectBackups } = await import('./project-backups');
     const backups = new ProjectBackups(app, operation);
-    for (const place of places) if (await backups.mayHaveData(place)) return true;
+    for (const location of locations) if (await backups.mayHaveData(location)) return true;
     return false;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

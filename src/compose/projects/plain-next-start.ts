@@ -1,38 +1,44 @@
-import type { NextStart, Patch } from '../../core/model/observed/next-start';
+import type { ComposePatch, NextStart } from '../../core/model/observed/next-start';
 import { render, type Text, type Translate, text } from '../../core/model/text';
-import { afterPatch, fileNames, placesOf, startGaps, startObstacle } from '../describe-start';
+import {
+  describeStartGaps,
+  describeStartObstacle,
+  describeStepsAfterPatch,
+  formatProblemLocations,
+  patchedFileNames,
+} from '../describe-start';
 
 /** The next start as JSON for other programs. It has no file's content, and so no password. */
-export function plainNextStart(next: NextStart, translate?: Translate) {
-  const say = (one: Text) => render(one, translate);
+export function nextStartToJson(nextStart: NextStart, translate?: Translate) {
+  const renderText = (one: Text) => render(one, translate);
   return {
-    files: next.files,
-    checked: next.isRead,
-    outlook: next.outlook.map(say),
-    problems: next.problems.map(
+    files: nextStart.files,
+    checked: nextStart.isRead,
+    outlook: nextStart.outlook.map(renderText),
+    problems: nextStart.problems.map(
       ({ rule, what, losesData, places, nodeIds, findingIds, isPatched, byHand }) => ({
         rule,
-        what: say(what),
+        what: renderText(what),
         losesData,
         places: places.map(({ file, line }) => ({ file, line })),
         nodeIds,
         findingIds,
         patched: isPatched,
-        byHand: byHand.map(say),
+        byHand: byHand.map(renderText),
       }),
     ),
-    notChecked: next.notChecked.map(say),
-    obstacle: next.obstacle && say(next.obstacle),
-    obstaclePlace: next.obstaclePlace && {
-      file: next.obstaclePlace.file,
-      line: next.obstaclePlace.line,
-      column: next.obstaclePlace.column,
+    notChecked: nextStart.notChecked.map(renderText),
+    obstacle: nextStart.obstacle && renderText(nextStart.obstacle),
+    obstaclePlace: nextStart.obstaclePlace && {
+      file: nextStart.obstaclePlace.file,
+      line: nextStart.obstaclePlace.line,
+      column: nextStart.obstaclePlace.column,
     },
-    patch: next.patch && plainPatch(next.patch),
+    patch: nextStart.patch && patchToJson(nextStart.patch),
   };
 }
 
-const plainPatch = ({ files, diff, review }: Patch) => ({
+const patchToJson = ({ files, diff, review }: ComposePatch) => ({
   files: files.map(({ path }) => path),
   diff,
   checkedByCompose: review?.isConfirmed === true,
@@ -44,24 +50,26 @@ const plainPatch = ({ files, diff, review }: Patch) => ({
 });
 
 /** The next start and its patch as Markdown, for assistants and reports. */
-export function nextStartMarkdown(next: NextStart, translate?: Translate): string[] {
-  const say = (one: Text | undefined) => (one ? [render(one, translate)] : []);
-  const { patch } = next;
+export function nextStartMarkdown(nextStart: NextStart, translate?: Translate): string[] {
+  const renderText = (one: Text | undefined) => (one ? [render(one, translate)] : []);
+  const { patch } = nextStart;
   const fence = '`'.repeat(Math.max(2, ...(patch?.diff.match(/`+/g) ?? []).map(({ length }) => length)) + 1);
   return [
     `## ${render(text('After “docker compose down” and “up”'), translate)}`,
     '',
-    ...next.outlook.flatMap(say).map((line) => `- ${line}`),
-    ...next.problems.flatMap((problem) => [
-      `- **${render(problem.what, translate)}** (${placesOf(problem)})`,
-      ...problem.byHand.flatMap(say).map((line) => `  - ${line}`),
+    ...nextStart.outlook.flatMap(renderText).map((line) => `- ${line}`),
+    ...nextStart.problems.flatMap((problem) => [
+      `- **${render(problem.what, translate)}** (${formatProblemLocations(problem)})`,
+      ...problem.byHand.flatMap(renderText).map((line) => `  - ${line}`),
     ]),
-    ...[startGaps(next), startObstacle(next)].flatMap(say).map((line) => `- ${line}`),
+    ...[describeStartGaps(nextStart), describeStartObstacle(nextStart)]
+      .flatMap(renderText)
+      .map((line) => `- ${line}`),
     ...(patch
       ? [
           '',
-          ...say(text('This patch for {0} has not been applied.', fileNames(patch))),
-          ...say(afterPatch(patch)),
+          ...renderText(text('This patch for {0} has not been applied.', patchedFileNames(patch))),
+          ...renderText(describeStepsAfterPatch(patch)),
           '',
           `${fence}diff`,
           patch.diff,

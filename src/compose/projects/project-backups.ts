@@ -2,15 +2,15 @@
 
 import { posix } from 'node:path';
 import type { Application } from '../../core/application';
-import { attachContainer } from '../../core/docker/containers/helper-container';
+import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { hasServerProcess } from '../../core/docker/containers/stop-server';
-import { engineWords } from '../../core/docker/engine-errors';
+import { engineErrorMessage } from '../../core/docker/engine-errors';
 import { hasImage } from '../../core/docker/images/images';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import type { Backup } from '../../core/model/backup';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
-import { existing, Failure, throwIfCancelled, warnOf } from '../../core/model/failure';
+import { Failure, requireExisting, throwIfCancelled, warnOnError } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { DataFolder } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -18,29 +18,33 @@ import { hasUnknownModule } from '../../core/model/parse/beside-keys';
 import type { Login } from '../../core/model/secrets';
 import type { ContainerFacts, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isLocked } from '../../core/model/topology';
+import { refusesOurPassword } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { firstOfEach, groupBy } from '../../core/model/util/collections';
-import { refreshAll } from '../../core/monitor/lookup';
+import { relistAllEngines } from '../../core/monitor/lookup';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { enterPassword } from '../../diagnosis/discovery/enter-password';
-import { nameBeforeRestore, totalKeys } from '../../topologies/backup/backup-layout';
+import { safetyBackupName, totalKeys } from '../../topologies/backup/backup-layout';
 import { IDLE_SCRIPT } from '../../topologies/backup/backup-volume';
 import { backUpNode, createBackup, discardBackup } from '../../topologies/backup/create-backup';
-import { type DataMasters, keyHolders } from '../../topologies/backup/data-masters';
+import { type DataMasters, findKeyHolders } from '../../topologies/backup/data-masters';
 import { hasData } from '../../topologies/compare-data/beside-keys';
-import { infoOf, type Server } from '../../topologies/compare-data/keyspace';
+import { type ConnectedServer, queryInfo } from '../../topologies/compare-data/keyspace';
 import {
-  explained,
   failWith,
-  isForeseen,
-  type Server as ListedServer,
+  isExpectedError,
+  type NodeInTopology as ListedServer,
+  wrapServerError,
 } from '../../topologies/nodes/node-handle';
 import { WriteBlocks } from '../../topologies/nodes/write-blocks';
 import { runOperation } from '../../topologies/run-operation';
-import { findDataFiles, findSnapshot, loadFiles } from '../../topologies/start-stop/newest-copy/data-files';
-import type { ContainerPlace, DataPlace, MountPlace } from './data-places';
-import { type RunningServer, serversToStop, stopServers } from './stop-servers';
+import {
+  findDataFiles,
+  findSnapshot,
+  startServerWithFiles,
+} from '../../topologies/start-stop/newest-copy/data-files';
+import type { ContainerDataLocation, DataLocation, MountDataLocation } from './data-places';
+import { type RunningServer, selectServersToStop, stopServers } from './stop-servers';
 
 /** The newest files of a data folder, which may have data. */
 interface SavedData {
@@ -49,59 +53,59 @@ interface SavedData {
   readonly files: DataFiles;
 }
 
-type Paths = Pick<DataFolder, 'snapshotFile' | 'appendOnlyManifest'>;
+type DataFilePaths = Pick<DataFolder, 'snapshotFile' | 'appendOnlyManifest'>;
 
 /** Where a helper container sees the mounts of a service. */
-const KEPT = '/kept';
+const HELPER_MOUNT_ROOT = '/kept';
 
-interface MadeBackup {
-  readonly of: string;
+interface CreatedBackup {
+  readonly sourceName: string;
   readonly backup: Backup;
   /** Whether its server goes on taking writes that the next start may delete. */
   readonly isOvertaken?: boolean;
 }
 
 export class ProjectBackups implements AsyncDisposable {
-  readonly #made: MadeBackup[] = [];
-  readonly #blocks: WriteBlocks;
+  readonly #createdBackups: CreatedBackup[] = [];
+  readonly #writeBlocks: WriteBlocks;
   /** The servers that would take writes after their backups, which the next start may delete. */
-  #toStop: readonly RunningServer[] = [];
+  #serversToStop: readonly RunningServer[] = [];
   /** The names of the containers that were told to stop. */
-  readonly #stopped: string[] = [];
+  readonly #stoppedContainers: string[] = [];
   /** The ids of the nodes that are in the backup of their cluster. */
-  readonly #covered = new Set<string>();
-  #discovered: Promise<void> | undefined;
+  readonly #backedUpNodeIds = new Set<string>();
+  #discovery: Promise<void> | undefined;
 
   constructor(
     private readonly app: Application,
     private readonly operation: OperationContext,
     private readonly login?: Login,
   ) {
-    this.#blocks = new WriteBlocks({ monitor: app.monitor, operation });
+    this.#writeBlocks = new WriteBlocks({ monitor: app.monitor, operation });
   }
 
-  get sentences(): Text[] {
-    const backups = this.#made.map(({ of, backup, isOvertaken }) => {
-      const facts = [of, backup.name, formatCount(totalKeys(backup)), userAction('restore')];
+  get remarks(): Text[] {
+    const backups = this.#createdBackups.map(({ sourceName, backup, isOvertaken }) => {
+      const textArgs = [sourceName, backup.name, formatCount(totalKeys(backup)), userAction('restore')];
       return isOvertaken
         ? text(
             'The data of {0} is in the backup “{1}”: {2} keys. It lacks what is written from now on. If the next start deletes the data, use {3}.',
-            ...facts,
+            ...textArgs,
           )
         : text(
             'The data of {0} is in the backup “{1}”: {2} keys. If the next start deletes the data, use {3}.',
-            ...facts,
+            ...textArgs,
           );
     });
-    const stopped = text(
+    const stoppedRemark = text(
       'Stopped {0}, so that no write is lost. Start the project again with “up”.',
-      this.#stopped.join(', '),
+      this.#stoppedContainers.join(', '),
     );
-    return [...backups, ...(this.hasStoppedAny ? [stopped] : [])];
+    return [...backups, ...(this.hasStoppedAny ? [stoppedRemark] : [])];
   }
 
   get hasStoppedAny(): boolean {
-    return this.#stopped.length > 0;
+    return this.#stoppedContainers.length > 0;
   }
 
   /**
@@ -109,70 +113,77 @@ export class ProjectBackups implements AsyncDisposable {
    * @returns the names of their containers
    * @throws Failure, Cancelled
    */
-  async findServersToStop(places: readonly DataPlace[]): Promise<string[]> {
+  async findServersToStop(locations: readonly DataLocation[]): Promise<string[]> {
     const running: RunningServer[] = [];
-    for (const place of places.filter((one) => one.kind === 'container')) {
+    for (const location of locations.filter((one) => one.kind === 'container')) {
       // The backup of a server that cannot be asked fails too, and says why.
-      const found = await this.#running(place).catch(warnOf(this.app.log, place.name, isForeseen));
-      running.push(...(found ?? []));
+      const servers = await this.#findRunningServers(location).catch(
+        warnOnError(this.app.log, location.name, isExpectedError),
+      );
+      running.push(...(servers ?? []));
     }
-    this.#toStop = await serversToStop(this.app.monitor, running).catch(
+    this.#serversToStop = await selectServersToStop(this.app.monitor, running).catch(
       failWith(text('The backup was not created')),
     );
-    return [...new Set(this.#toStop.map(({ place }) => place.name))];
+    return [...new Set(this.#serversToStop.map(({ location }) => location.name))];
   }
 
   /** From now on, those servers take no writes, until they are stopped or this is disposed of. @throws Failure */
   async blockWrites(): Promise<void> {
-    for (const { node } of this.#toStop) await this.#blocks.add(node);
+    for (const { node } of this.#serversToStop) await this.#writeBlocks.add(node);
   }
 
   /** Leaves out those whose backup has failed. @throws Failure */
-  async stopServers(failed: readonly DataPlace[]): Promise<void> {
+  async stopServers(failedLocations: readonly DataLocation[]): Promise<void> {
     const { monitor } = this.app;
-    const servers = this.#toStop.filter(({ place }) => !failed.includes(place));
+    const servers = this.#serversToStop.filter(({ location }) => !failedLocations.includes(location));
     if (servers.length === 0) return;
-    await stopServers({ monitor, operation: this.operation }, servers, this.#blocks, this.#stopped).finally(
-      () => monitor.relistAfterwards(),
-    );
+    await stopServers(
+      { monitor, operation: this.operation },
+      servers,
+      this.#writeBlocks,
+      this.#stoppedContainers,
+    ).finally(() => monitor.relistAfterOperation());
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.#blocks[Symbol.asyncDispose]();
+    return this.#writeBlocks[Symbol.asyncDispose]();
   }
 
   /** Only reads, and starts no container. @throws Failure, Cancelled */
-  async mayHaveData(place: DataPlace): Promise<boolean> {
-    if (place.kind === 'mount') return true;
-    const found = await this.#running(place).catch((error: unknown) => {
-      throw explained(text('{0} could not be checked', place.name), error);
+  async mayHaveData(location: DataLocation): Promise<boolean> {
+    if (location.kind === 'mount') return true;
+    const servers = await this.#findRunningServers(location).catch((error: unknown) => {
+      throw wrapServerError(text('{0} could not be checked', location.name), error);
     });
-    if (found) return found.some(({ hasOwnData }) => hasOwnData);
-    return (await this.#saved(place, place.row.facts, place.server.folders)).length > 0;
+    if (servers) return servers.some(({ hasOwnData }) => hasOwnData);
+    return (await this.#findSavedData(location, location.row.facts, location.server.folders)).length > 0;
   }
 
   /** Makes no backup of a server without data. @throws Failure, Cancelled */
-  async backUp(place: DataPlace): Promise<void> {
-    this.operation.step(text('Looking for data of {0}', place.name));
-    const saving = place.kind === 'mount' ? this.#backUpMount(place) : this.#backUpContainer(place);
-    await saving.catch(failWith(text('The backup was not created')));
+  async backUp(location: DataLocation): Promise<void> {
+    this.operation.step(text('Looking for data of {0}', location.name));
+    const backupPromise =
+      location.kind === 'mount' ? this.#backUpMount(location) : this.#backUpContainer(location);
+    await backupPromise.catch(failWith(text('The backup was not created')));
     throwIfCancelled(this.operation.signal);
     // The engine sends no events for volumes.
-    if (this.#made.length > 0) await this.app.monitor.relistAfterwards();
+    if (this.#createdBackups.length > 0) await this.app.monitor.relistAfterOperation();
   }
 
   async discard(): Promise<void> {
     const { monitor } = this.app;
-    for (const { backup } of this.#made) await discardBackup(monitor, await monitor.connect(), backup);
-    if (this.#made.length > 0) await monitor.relistAfterwards();
+    for (const { backup } of this.#createdBackups)
+      await discardBackup(monitor, await monitor.connect(), backup);
+    if (this.#createdBackups.length > 0) await monitor.relistAfterOperation();
   }
 
-  async #backUpContainer(place: ContainerPlace): Promise<void> {
-    const running = await this.#running(place);
+  async #backUpContainer(location: ContainerDataLocation): Promise<void> {
+    const running = await this.#findRunningServers(location);
     for (const server of running ?? []) if (server.hasOwnData) await this.#backUpRunning(server);
     if (running) return;
-    for (const saved of await this.#saved(place, place.row.facts, place.server.folders))
-      await this.#backUpSaved(place, saved);
+    for (const saved of await this.#findSavedData(location, location.row.facts, location.server.folders))
+      await this.#backUpSaved(location, saved);
   }
 
   /**
@@ -180,80 +191,93 @@ export class ProjectBackups implements AsyncDisposable {
    * @returns undefined if no server runs there, so that only files can have any
    * @throws Failure if one does not respond: what it has in memory is unknown
    */
-  async #running(place: ContainerPlace): Promise<RunningServer[] | undefined> {
+  async #findRunningServers(location: ContainerDataLocation): Promise<RunningServer[] | undefined> {
     const {
       name,
       row: { facts },
-    } = place;
+    } = location;
     const { monitor, sessions } = this.app;
     if (facts.state === 'paused')
       throw new Failure(text('{0} is paused', name), { next: text('Unpause it first.') });
     if (facts.state !== 'running') return undefined;
-    this.#discovered ??= refreshAll(sessions);
-    await this.#discovered;
-    const servers = await this.#ask(facts.id);
-    const silent = servers.find(({ node }) => node.answer.kind !== 'data' && node.intended !== 'sentinel');
-    if (silent || servers.length === 0) {
+    this.#discovery ??= relistAllEngines(sessions);
+    await this.#discovery;
+    const servers = await this.#queryServers(facts.id);
+    const unresponsive = servers.find(
+      ({ node }) => node.answer.kind !== 'data' && node.intended !== 'sentinel',
+    );
+    if (unresponsive || servers.length === 0) {
       // A start script may still wait for something, or the server has just exited.
       if (!(await hasServerProcess(await monitor.connect(), facts.id, this.operation.signal)))
         return undefined;
-      throw silence(name, silent?.node);
+      throw unresponsiveFailure(name, unresponsive?.node);
     }
-    const own: RunningServer[] = [];
+    const runningServers: RunningServer[] = [];
     for (const server of servers) {
       const { id, answer } = server.node;
       if (answer.kind !== 'data') continue;
       const { replication } = answer;
       // Its master has the same data, and is backed up if the fix endangers it.
-      const isCopy = replication.role === 'replica' && replication.link === 'up' && replication.readOnly;
+      const isSyncedReplica =
+        replication.role === 'replica' && replication.link === 'up' && replication.readOnly;
       const hasOwnData =
-        !isCopy && (await mayHaveAnything({ name, connection: await monitor.connectionTo(id) }));
-      own.push({ ...server, place, hasOwnData });
+        !isSyncedReplica &&
+        (await mayHaveKeysOrModuleData({ name, connection: await monitor.connectionTo(id) }));
+      runningServers.push({ ...server, location, hasOwnData });
     }
-    return own;
+    return runningServers;
   }
 
   /** Queries the servers that were discovered in a container. */
-  async #ask(containerId: string): Promise<ListedServer[]> {
+  async #queryServers(containerId: string): Promise<ListedServer[]> {
     const { monitor } = this.app;
-    const known = (): ListedServer[] =>
+    const listServers = (): ListedServer[] =>
       monitor.store.topologies.flatMap((topology) =>
         topology.nodes
           .filter(({ container }) => container?.id === containerId)
           .map((node) => ({ topology, node })),
       );
-    for (const { topology } of known()) await monitor.askAll(topology.id);
-    const locked = known().flatMap(({ node }) => (isLocked(node) ? node.id : []));
-    if (this.login && locked.length > 0) await enterPassword(monitor, locked, this.login, this.operation);
-    return known();
+    for (const { topology } of listServers()) await monitor.queryNodes(topology.id);
+    const lockedNodeIds = listServers().flatMap(({ node }) => (refusesOurPassword(node) ? node.id : []));
+    if (this.login && lockedNodeIds.length > 0)
+      await enterPassword(monitor, lockedNodeIds, this.login, this.operation);
+    return listServers();
   }
 
   /** A restore replaces all data, so the masters of a cluster go into one backup if they all respond. */
   async #backUpRunning({ topology, node }: RunningServer): Promise<void> {
-    if (this.#covered.has(node.id)) return;
+    if (this.#backedUpNodeIds.has(node.id)) return;
     const { monitor } = this.app;
-    const shown = { doing: text('Backing up the data of {0}', node.name), effects: {}, leavesNothing: true };
-    await runOperation(this.app, topology, shown, this.operation, async (locked) => {
+    const options = {
+      doing: text('Backing up the data of {0}', node.name),
+      effects: {},
+      leavesNothing: true,
+    };
+    await runOperation(this.app, topology, options, this.operation, async (lockedOperation) => {
       const cluster = await this.#clusterOf({ topology, node });
-      const isPaused = (cluster?.masters ?? [node]).every((one) => this.#blocks.has(one));
-      const isOvertaken = this.#toStop.some((one) => one.node.id === node.id) && !this.#blocks.has(node);
+      const isPaused = (cluster?.masters ?? [node]).every((one) => this.#writeBlocks.has(one));
+      const isOvertaken =
+        this.#serversToStop.some((one) => one.node.id === node.id) && !this.#writeBlocks.has(node);
       if (!cluster) {
-        const backup = await backUpNode(monitor, topology, node, locked, { isPaused });
-        this.#made.push({ of: node.name, backup, isOvertaken });
+        const backup = await backUpNode(monitor, topology, node, lockedOperation, { isPaused });
+        this.#createdBackups.push({ sourceName: node.name, backup, isOvertaken });
         return;
       }
-      const { saved } = await listBackups(await monitor.connect(), locked.signal);
-      const name = nameBeforeRestore(topology.name, monitor.now(), saved);
-      const backup = await createBackup(monitor, topology.id, name, locked, { ...cluster, isPaused });
-      this.#made.push({ of: topology.name, backup, isOvertaken });
-      for (const { id } of cluster.masters) this.#covered.add(id);
+      const { saved: existingBackups } = await listBackups(await monitor.connect(), lockedOperation.signal);
+      const name = safetyBackupName(topology.name, monitor.now(), existingBackups);
+      const backup = await createBackup(monitor, topology.id, name, lockedOperation, {
+        ...cluster,
+        isPaused,
+      });
+      this.#createdBackups.push({ sourceName: topology.name, backup, isOvertaken });
+      for (const { id } of cluster.masters) this.#backedUpNodeIds.add(id);
     });
   }
 
   async #clusterOf({ topology, node }: ListedServer): Promise<DataMasters | undefined> {
     if (topology.shape !== 'cluster') return undefined;
     try {
-      const cluster = await keyHolders(this.app.monitor, topology.id);
+      const cluster = await findKeyHolders(this.app.monitor, topology.id);
       return cluster.masters.some(({ id }) => id === node.id) ? cluster : undefined;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
@@ -262,66 +286,80 @@ export class ProjectBackups implements AsyncDisposable {
     }
   }
 
-  async #backUpMount(place: MountPlace): Promise<void> {
+  async #backUpMount(location: MountDataLocation): Promise<void> {
     const { signal } = this.operation;
     if (this.app.isTrusted?.() === false)
       throw new Failure(text('In Restricted Mode, no container is started for the files of a workspace'), {
         next: text('Trust this workspace first.'),
       });
     const engine = await this.app.monitor.connect();
-    const { images } = place.server;
-    const present = await Promise.all(images.map((image) => hasImage(engine, image, signal)));
-    const image = images[present.indexOf(true)];
+    const { images } = location.server;
+    const isImagePresent = await Promise.all(images.map((image) => hasImage(engine, image, signal)));
+    const image = images[isImagePresent.indexOf(true)];
     if (image === undefined)
       throw new Failure(text('The engine lacks the image {0}, which could read it', images.at(-1) ?? ''), {
         next: text('Pull or build the project’s images first.'),
       });
-    const { snapshotFile, appendOnlyManifest, kept } = place.folder;
+    const { snapshotFile, appendOnlyManifest, kept } = location.folder;
     const readOnlyMounts = groupBy(kept, ({ mount }) => mount.target).map(([{ mount }]) => ({
       type: mount.kind === 'bind' ? ('bind' as const) : ('volume' as const),
       source: mount.source,
-      target: KEPT + mount.target,
+      target: HELPER_MOUNT_ROOT + mount.target,
     }));
     const options = { image, script: IDLE_SCRIPT, networkDisabled: true, readOnlyMounts };
-    const helper = await attachContainer(engine, options, undefined, signal).catch((error: unknown) => {
+    const helper = await startHelperContainer(engine, options, undefined, signal).catch((error: unknown) => {
       // Only the engine knows whether a folder exists on another machine.
       const isAbsent =
-        error instanceof Failure && /bind source path does not exist/.test(engineWords(error.cause));
+        error instanceof Failure && /bind source path does not exist/.test(engineErrorMessage(error.cause));
       if (engine.local || !isAbsent) throw error;
     });
     if (!helper) return;
     try {
-      const { facts } = existing(
+      const { facts } = requireExisting(
         (await listAllContainers(engine, signal)).find((row) => row.facts.id === helper.id),
       );
-      const paths = { snapshotFile: KEPT + snapshotFile, appendOnlyManifest: KEPT + appendOnlyManifest };
-      for (const saved of await this.#saved(place, facts, [paths])) await this.#backUpSaved(place, saved);
+      const paths = {
+        snapshotFile: HELPER_MOUNT_ROOT + snapshotFile,
+        appendOnlyManifest: HELPER_MOUNT_ROOT + appendOnlyManifest,
+      };
+      for (const saved of await this.#findSavedData(location, facts, [paths]))
+        await this.#backUpSaved(location, saved);
     } finally {
       await helper.release();
     }
   }
 
   /** A server may have been started with and without `appendonly`, so the newer kind of file counts. */
-  async #saved(place: DataPlace, container: ContainerFacts, folders: readonly Paths[]): Promise<SavedData[]> {
+  async #findSavedData(
+    location: DataLocation,
+    container: ContainerFacts,
+    folders: readonly DataFilePaths[],
+  ): Promise<SavedData[]> {
     const engine = await this.app.monitor.connect();
-    const read = await readStartup(engine, container.id);
-    const own = place.kind === 'mount' ? { ...read, directives: place.server.modules } : read;
+    const containerStartup = await readStartup(engine, container.id);
+    const baseStartup =
+      location.kind === 'mount'
+        ? { ...containerStartup, directives: location.server.modules }
+        : containerStartup;
     const startups = [
-      ...(place.kind === 'mount' ? [] : [own]),
-      ...folders.map((one) => ({ ...own, ...one })),
+      ...(location.kind === 'mount' ? [] : [baseStartup]),
+      ...folders.map((one) => ({ ...baseStartup, ...one })),
     ];
-    const found: SavedData[] = [];
+    const savedData: SavedData[] = [];
     for (const startup of startups) {
       const appendOnly = await findDataFiles(engine, container.id, { ...startup, persistence: 'aof' });
       const snapshot = await findSnapshot(engine, container.id, startup.snapshotFile);
       for (const files of [appendOnly, snapshot])
-        if (files?.content === 'unknown') found.push({ container, startup, files });
+        if (files?.content === 'unknown') savedData.push({ container, startup, files });
     }
-    const newestFirst = found.toSorted((a, b) => b.files.changedAt - a.files.changedAt);
+    const newestFirst = savedData.toSorted((a, b) => b.files.changedAt - a.files.changedAt);
     return firstOfEach(newestFirst, ({ files }) => posix.dirname(files.path));
   }
 
-  async #backUpSaved({ name, server }: DataPlace, { container, startup, files }: SavedData): Promise<void> {
+  async #backUpSaved(
+    { name, server }: DataLocation,
+    { container, startup, files }: SavedData,
+  ): Promise<void> {
     const { monitor } = this.app;
     const engine = await monitor.connect();
     // Discovery may know nothing of a stopped server, so it stands for a topology of its own.
@@ -346,25 +384,25 @@ export class ProjectBackups implements AsyncDisposable {
       nodes: [node],
       revision: 0,
     };
-    const loaded = await loadFiles(engine, node, startup, files, this.operation.signal);
+    const standInServer = await startServerWithFiles(engine, node, startup, files, this.operation.signal);
     try {
-      if (await mayHaveAnything(loaded))
-        this.#made.push({
-          of: name,
-          backup: await backUpNode(monitor, topology, node, this.operation, { standIn: loaded }),
+      if (await mayHaveKeysOrModuleData(standInServer))
+        this.#createdBackups.push({
+          sourceName: name,
+          backup: await backUpNode(monitor, topology, node, this.operation, { standIn: standInServer }),
         });
     } finally {
-      await loaded.end();
+      await standInServer.end();
     }
   }
 }
 
-const mayHaveAnything = async (server: Server): Promise<boolean> =>
-  hasUnknownModule(await infoOf(server)) || hasData(server);
+const mayHaveKeysOrModuleData = async (server: ConnectedServer): Promise<boolean> =>
+  hasUnknownModule(await queryInfo(server)) || hasData(server);
 
-function silence(name: string, node: NodeSnapshot | undefined): Failure {
+function unresponsiveFailure(name: string, node: NodeSnapshot | undefined): Failure {
   if (!node) return new Failure(text('{0} runs a server that discovery has not found', name));
-  if (isLocked(node))
+  if (refusesOurPassword(node))
     return new Failure(text('{0} needs a password', name), {
       next: text('Use {0}.', userAction('enterPassword')),
     });

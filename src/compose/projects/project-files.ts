@@ -17,14 +17,14 @@ import { getOrCreate } from '../../core/model/util/collections';
 import { isRecord } from '../../core/model/util/json';
 import { MAX_FILE_BYTES } from '../read/limits';
 import type { PathKind, ProjectLabels, UserFiles } from '../read/model';
-import { decode, type Encoding, encode, encodingOf } from './encoding';
-import { filesBelow } from './files-below';
+import { decodeFile, detectEncoding, encodeFile, type FileEncoding } from './encoding';
+import { listFilesBelow } from './files-below';
 
 /** Files of images, cached because they can no longer be read once a repair has changed a container's copy. */
 const imageFiles = new Map<string, string>();
 
 /** The ids of the users that run the server in the official images, and in Bitnami's. */
-const IMAGE_USERS = [999, 1001];
+const IMAGE_USER_IDS = [999, 1001];
 
 const isInside = (file: string, folder: string): boolean => {
   const path = relative(folder, file);
@@ -35,23 +35,23 @@ const isInside = (file: string, folder: string): boolean => {
 export class ProjectFiles implements UserFiles {
   readonly variables = process.env;
   readonly #contents = new Map<string, string | undefined>();
-  readonly #encodings = new Map<string, Encoding>();
-  readonly #troubles = new Map<string, 'tooLarge' | 'unreadable'>();
+  readonly #encodings = new Map<string, FileEncoding>();
+  readonly #readProblems = new Map<string, 'tooLarge' | 'unreadable'>();
   /** Files in containers that were asked for, but not fetched yet. */
-  readonly #wanted = new Set<string>();
+  readonly #pendingContainerFiles = new Set<string>();
 
   readonly #kinds = new Map<string, PathKind | undefined>();
   #allFiles: readonly string[] | undefined;
 
-  /** @param unsaved the text of a file that an editor has open */
+  /** @param readUnsaved the text of a file that an editor has open */
   constructor(
     readonly projects: readonly Pick<ProjectLabels, 'folder'>[],
     readonly log: Log,
-    private readonly unsaved: (file: string) => string | undefined = () => undefined,
+    private readonly readUnsaved: (file: string) => string | undefined = () => undefined,
   ) {}
 
   /** The files of this machine that were looked for, also in vain. */
-  get asked(): string[] {
+  get requestedFiles(): string[] {
     return [...new Set([...this.#contents.keys(), ...this.#kinds.keys()])].filter(
       (file) => !file.startsWith('container:'),
     );
@@ -61,7 +61,7 @@ export class ProjectFiles implements UserFiles {
 
   readonly kindOf = (path: string): PathKind | undefined =>
     getOrCreate(this.#kinds, path, () =>
-      this.#trying(path, () => {
+      this.#tryFileOperation(path, () => {
         const status = statSync(path, { throwIfNoEntry: false });
         if (!status?.isDirectory()) return status ? 'file' : 'absent';
         const folder = opendirSync(path);
@@ -72,20 +72,23 @@ export class ProjectFiles implements UserFiles {
       }),
     );
 
-  readonly namesIn = (folder: string): string[] => this.#trying(folder, () => readdirSync(folder)) ?? [];
+  readonly namesIn = (folder: string): string[] =>
+    this.#tryFileOperation(folder, () => readdirSync(folder)) ?? [];
 
   readonly isOpenToAll = (path: string): boolean =>
-    this.#trying(path, () => {
+    this.#tryFileOperation(path, () => {
       const { mode, uid } = statSync(path);
-      return (mode & 0o002) !== 0 || IMAGE_USERS.includes(uid);
+      return (mode & 0o002) !== 0 || IMAGE_USER_IDS.includes(uid);
     }) ?? false;
 
   readonly isExecutable = (file: string): boolean | undefined =>
-    process.platform === 'win32' ? undefined : this.#trying(file, () => (statSync(file).mode & 0o111) !== 0);
+    process.platform === 'win32'
+      ? undefined
+      : this.#tryFileOperation(file, () => (statSync(file).mode & 0o111) !== 0);
 
   readonly filesNamed = (name: string): string[] => {
     this.#allFiles ??= this.projects.flatMap(
-      ({ folder }) => filesBelow(folder, this.log, { depth: 4, entries: 2000 }).files,
+      ({ folder }) => listFilesBelow(folder, this.log, { depth: 4, entries: 2000 }).files,
     );
     return this.#allFiles.filter((file) => basename(file) === name);
   };
@@ -94,31 +97,32 @@ export class ProjectFiles implements UserFiles {
     resolve(folder, path.replace(/^~(?=$|[\\/])/, homedir));
 
   readonly read = (file: string): string | undefined => {
-    if (!file.startsWith('container:')) return getOrCreate(this.#contents, file, () => this.#readHere(file));
-    if (!this.#contents.has(file)) this.#wanted.add(file);
+    if (!file.startsWith('container:'))
+      return getOrCreate(this.#contents, file, () => this.#readLocalFile(file));
+    if (!this.#contents.has(file)) this.#pendingContainerFiles.add(file);
     return this.#contents.get(file);
   };
 
   readonly troubleWith = (file: string): 'tooLarge' | 'unreadable' | 'utf16' | undefined => {
     this.read(file);
-    return this.#encodings.get(file)?.startsWith('utf16') ? 'utf16' : this.#troubles.get(file);
+    return this.#encodings.get(file)?.startsWith('utf16') ? 'utf16' : this.#readProblems.get(file);
   };
 
   readonly invalidUtf8At = (file: string): number | undefined => {
     const content = this.read(file);
     if (content === undefined || this.#encodings.get(file) !== 'latin1') return undefined;
-    const [valid = ''] = encode(content, 'latin1').toString('utf8').split('\uFFFD', 1);
+    const [valid = ''] = encodeFile(content, 'latin1').toString('utf8').split('\uFFFD', 1);
     return Buffer.byteLength(valid);
   };
 
   /** Some content in the encoding of a file that has been read. */
   encode(file: string, content: string): Buffer {
-    return encode(content, this.#encodings.get(file) ?? 'utf8');
+    return encodeFile(content, this.#encodings.get(file) ?? 'utf8');
   }
 
   /** Labels are not trusted, so only what is in a project's folder is written, and no link is followed out of it. */
   readonly mayWrite = (file: string): boolean =>
-    this.#trying(file, () => {
+    this.#tryFileOperation(file, () => {
       accessSync(file, constants.W_OK);
       // For root, the check above passes even after `chmod a-w`. Such a file is still meant to be left alone.
       const isProtected = (statSync(file).mode & 0o222) === 0;
@@ -127,9 +131,10 @@ export class ProjectFiles implements UserFiles {
       );
     }) ?? false;
 
-  readonly modifiedAt = (file: string): number => this.#trying(file, () => statSync(file).mtimeMs) ?? 0;
+  readonly modifiedAt = (file: string): number =>
+    this.#tryFileOperation(file, () => statSync(file).mtimeMs) ?? 0;
 
-  readonly nameOf = (file: string): string => {
+  readonly displayNameOf = (file: string): string => {
     const folder = this.projects[0]?.folder;
     if (folder === undefined || file.startsWith('container:')) return file.replace(/^container:\w+:/, '');
     // The output of Compose is read as a file named "docker compose config", which is no path.
@@ -138,17 +143,17 @@ export class ProjectFiles implements UserFiles {
 
   /** Whether one of the files that were read on this machine has been saved with other content since. */
   hasChanged(): boolean {
-    const now = new ProjectFiles(this.projects, this.log, this.unsaved);
+    const freshFiles = new ProjectFiles(this.projects, this.log, this.readUnsaved);
     return [...this.#contents].some(
-      ([file, read]) => !file.startsWith('container:') && now.read(file) !== read,
+      ([file, content]) => !file.startsWith('container:') && freshFiles.read(file) !== content,
     );
   }
 
   /** Fetches the files of containers that were asked for. @returns whether there were any */
-  async fetchWanted(engine: Engine): Promise<boolean> {
-    const wanted = [...this.#wanted];
-    this.#wanted.clear();
-    const fetched = wanted.map(async (file) => {
+  async fetchContainerFiles(engine: Engine): Promise<boolean> {
+    const pendingFiles = [...this.#pendingContainerFiles];
+    this.#pendingContainerFiles.clear();
+    const fetches = pendingFiles.map(async (file) => {
       const [, inImage, id = '', path = ''] = /^container:(image_)?(\w+):(.*)$/s.exec(file) ?? [];
       const content =
         imageFiles.get(file) ??
@@ -156,35 +161,35 @@ export class ProjectFiles implements UserFiles {
       if (inImage && content !== undefined) imageFiles.set(file, content);
       this.#contents.set(file, content);
     });
-    await Promise.all(fetched);
-    return wanted.length > 0;
+    await Promise.all(fetches);
+    return pendingFiles.length > 0;
   }
 
-  #readHere(file: string): string | undefined {
-    const open = this.unsaved(file);
-    if (open !== undefined && open.length <= MAX_FILE_BYTES) return open;
+  #readLocalFile(file: string): string | undefined {
+    const unsavedText = this.readUnsaved(file);
+    if (unsavedText !== undefined && unsavedText.length <= MAX_FILE_BYTES) return unsavedText;
     try {
       const status = statSync(file);
       // A Python environment is often a folder named `.env`.
       if (status.isDirectory()) return undefined;
       if (!status.isFile() || status.size > MAX_FILE_BYTES) {
         if (!status.isCharacterDevice())
-          this.#troubles.set(file, status.isFile() ? 'tooLarge' : 'unreadable');
+          this.#readProblems.set(file, status.isFile() ? 'tooLarge' : 'unreadable');
         return undefined;
       }
       const bytes = readFileSync(file);
-      this.#encodings.set(file, encodingOf(bytes));
-      return decode(bytes);
+      this.#encodings.set(file, detectEncoding(bytes));
+      return decodeFile(bytes);
     } catch (error) {
       const isMissing = isRecord(error) && (error.code === 'ENOENT' || error.code === 'ENOTDIR');
-      if (!isMissing) this.#troubles.set(file, 'unreadable');
+      if (!isMissing) this.#readProblems.set(file, 'unreadable');
       this.log.debug(`${file}: ${errorMessage(error)}`);
       return undefined;
     }
   }
 
   /** Runs a file operation. A failure is logged and gives undefined; the caller then reports the file as unreadable. */
-  #trying<T>(file: string, work: () => T): T | undefined {
+  #tryFileOperation<T>(file: string, work: () => T): T | undefined {
     try {
       return work();
     } catch (error) {

@@ -1,9 +1,9 @@
 import type { Application } from '../../core/application';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { containersOf } from '../../diagnosis/discovery/name-members';
-import { withoutServers } from '../checks/check-context';
-import { groupsIn } from '../checks/groups';
-import { readSetup } from '../setup';
+import { identifyingContainersOf } from '../../diagnosis/discovery/name-members';
+import { stateWithoutServers } from '../checks/check-context';
+import { findTopologyGroups } from '../checks/groups';
+import { readComposeSetup } from '../setup';
 import { projectsOnEngine } from './project-containers';
 import { ProjectFiles } from './project-files';
 
@@ -24,12 +24,12 @@ export async function rejoinProject(
   const { projects, containers } = await projectsOnEngine(engine, { ...parts[0], nodes });
   if (projects.length !== 1 || projects[0]?.name !== name) return false;
   const machine = new ProjectFiles(projects, log);
-  const setup = readSetup({ projects, containers, machine, nodes, resolved: [] });
-  const isOne = groupsIn(setup, withoutServers([])).some(
+  const setup = readComposeSetup({ projects, containers, machine, nodes, resolvedServices: [] });
+  const isOneTopology = findTopologyGroups(setup, stateWithoutServers([])).some(
     ({ shape, members }) =>
       shape !== 'none' &&
       parts.every((part) => members.some(({ node }) => node && part.nodes.includes(node))),
   );
-  if (isOne) monitor.discovery.nameMembers(name, parts.flatMap(containersOf));
-  return isOne;
+  if (isOneTopology) monitor.discovery.groupContainers(name, parts.flatMap(identifyingContainersOf));
+  return isOneTopology;
 }

@@ -1,20 +1,20 @@
 /** A running server would take writes after its backup, which the next `up` then deletes. So it is stopped with the backup. */
 
 import { basename } from 'node:path';
-import { stopServer } from '../../core/docker/containers/stop-server';
+import { stopServerContainer } from '../../core/docker/containers/stop-server';
 import { text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
-import { dumpFileOf } from '../../topologies/backup/snapshots/consistent-save';
-import type { Server, Work } from '../../topologies/nodes/node-handle';
+import { readDumpFileLocation } from '../../topologies/backup/snapshots/consistent-save';
+import type { NodeInTopology, Work } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
 import type { WriteBlocks } from '../../topologies/nodes/write-blocks';
-import type { ContainerPlace } from './data-places';
+import type { ContainerDataLocation } from './data-places';
 
-export interface RunningServer extends Server {
-  readonly place: ContainerPlace;
+export interface RunningServer extends NodeInTopology {
+  readonly location: ContainerDataLocation;
   /** Whether it has data that no master of its has. */
   readonly hasOwnData: boolean;
 }
@@ -24,7 +24,7 @@ export interface RunningServer extends Server {
  * would then take such writes.
  * @throws Failure, NoRoute, NoReply
  */
-export async function serversToStop(
+export async function selectServersToStop(
   monitor: NodeControl,
   servers: readonly RunningServer[],
 ): Promise<RunningServer[]> {
@@ -34,55 +34,61 @@ export async function serversToStop(
       endangered.push(server);
   return servers.filter((server) =>
     endangered.some(
-      (one) =>
-        one.place === server.place ||
-        (one.topology.id === server.topology.id && one.topology.shape !== 'replication'),
+      (endangeredServer) =>
+        endangeredServer.location === server.location ||
+        (endangeredServer.topology.id === server.topology.id &&
+          endangeredServer.topology.shape !== 'replication'),
     ),
   );
 }
 
-function takesWrites({ node: { answer } }: Server): boolean {
+function takesWrites({ node: { answer } }: NodeInTopology): boolean {
   return answer.kind === 'data' && !(answer.replication.role === 'replica' && answer.replication.readOnly);
 }
 
 /** Whether the server that runs saves its data where, and in the way that, its next container will look for it. */
-async function keepsItsKeys(monitor: NodeControl, { node, place }: RunningServer): Promise<boolean> {
-  const { reloads, folders } = place.server;
+async function keepsItsKeys(monitor: NodeControl, { node, location }: RunningServer): Promise<boolean> {
+  const { reloads, folders } = location.server;
   const [folder] = folders;
   if (!reloads || !folder || node.answer.kind !== 'data') return false;
-  const mounted = (place.row.mountSources ?? []).map((source) => basename(source));
-  if (!folder.kept.every(({ mount }) => mounted.includes(basename(mount.source)))) return false;
-  const saving = await dumpFileOf({ name: node.name, connection: await monitor.connectionTo(node.id) });
-  if (`${saving.folder}/${saving.file}` !== folder.snapshotFile) return false;
+  const mountedNames = (location.row.mountSources ?? []).map((source) => basename(source));
+  if (!folder.kept.every(({ mount }) => mountedNames.includes(basename(mount.source)))) return false;
+  const dumpFile = await readDumpFileLocation({
+    name: node.name,
+    connection: await monitor.connectionTo(node.id),
+  });
+  if (`${dumpFile.folder}/${dumpFile.file}` !== folder.snapshotFile) return false;
   if (reloads === 'aof') return node.answer.server.appendOnlyFile === true;
   // A shell may keep the stop signal from the server, which is then killed before it can save.
-  const { runsOnlyServer } = await readStartup(await monitor.connect(), place.row.facts.id);
-  return saving.itsOwn && runsOnlyServer === true;
+  const { runsOnlyServer } = await readStartup(await monitor.connect(), location.row.facts.id);
+  return dumpFile.hasSavePoints && runsOnlyServer === true;
 }
 
 /**
  * Stops the containers of servers that take no writes any more. Replicas go first, so that none is promoted.
- * @param stopped gets the name of each container before it is told to stop
+ * @param stoppedNames gets the name of each container before it is told to stop
  * @throws Failure
  */
 export async function stopServers(
   { monitor, operation }: Work,
   servers: readonly RunningServer[],
   blocks: WriteBlocks,
-  stopped: string[],
+  stoppedNames: string[],
 ): Promise<void> {
   const engine = await monitor.connect();
-  const withMaster = servers.filter(({ node }) => observedRole(node) === 'master').map(({ place }) => place);
-  const containers = firstOfEach(servers, ({ node }) => containerOf(node).id);
+  const masterLocations = servers
+    .filter(({ node }) => observedRole(node) === 'master')
+    .map(({ location }) => location);
+  const containers = firstOfEach(servers, ({ node }) => requireContainer(node).id);
   for (const hasMaster of [false, true]) {
-    const wave = containers.filter(({ place }) => withMaster.includes(place) === hasMaster);
-    blocks.confirm();
+    const wave = containers.filter(({ location }) => masterLocations.includes(location) === hasMaster);
+    blocks.assertUnbroken();
     await settleAll(
-      wave.map(async ({ node, place }) => {
-        operation.step(text('Stopping {0}, which may save its data first', place.name));
-        stopped.push(place.name);
-        await stopServer(engine, containerOf(node).id);
-        for (const one of servers) if (one.place === place) await blocks.forget(one.node);
+      wave.map(async ({ node, location }) => {
+        operation.step(text('Stopping {0}, which may save its data first', location.name));
+        stoppedNames.push(location.name);
+        await stopServerContainer(engine, requireContainer(node).id);
+        for (const server of servers) if (server.location === location) await blocks.forget(server.node);
       }),
     );
   }

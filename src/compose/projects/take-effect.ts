@@ -1,60 +1,73 @@
 /** Works out the commands that make a patch take effect. */
 
-import { type Engine, request } from '../../core/docker/engine';
+import { type Engine, requestEngine } from '../../core/docker/engine';
 import { inspectImage } from '../../core/docker/images/images';
 import { errorMessage, onFailure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import type { NextStep, Patch } from '../../core/model/observed/next-start';
+import type { ComposePatch, PatchRolloutStep } from '../../core/model/observed/next-start';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
-import { engineOf } from '../../diagnosis/repair/plans/by-hand';
-import { type ProjectState, planNextStep } from '../next-step';
-import type { Project } from '../read/model';
-import type { Setup } from '../setup';
-import { commandLine } from './compose-command';
-import { type Compose, namedProfiles } from './compose-config';
-import { CONFIG_HASH, type LabeledContainer, type Projects } from './project-containers';
+import { shellAccessOf } from '../../diagnosis/repair/plans/by-hand';
+import { type ComposeProjectState, planNextStep } from '../next-step';
+import type { ComposeProject } from '../read/model';
+import type { ComposeSetup } from '../setup';
+import { formatProjectCommand } from './compose-command';
+import { type ComposeCli, explicitProfilesOf } from './compose-config';
+import { CONFIG_HASH_LABEL, type EngineProjects, type LabeledContainer } from './project-containers';
 
 /** A topology, and the projects that have started it. */
-export interface Started {
+export interface RunningProject {
   readonly engine: Engine;
-  readonly found: Projects;
+  readonly engineProjects: EngineProjects;
   readonly topology: TopologySnapshot;
   readonly log: Log;
 }
 
 /** The commands to run after a patch: one step for each project that it changes. */
-export async function nextSteps(
-  patch: Patch,
-  setups: { readonly before: Setup; readonly after: Setup },
-  started: Started,
-  compose: Compose,
-): Promise<NextStep[]> {
-  const { found, topology } = started;
+export async function planStepsAfterPatch(
+  patch: ComposePatch,
+  setups: { readonly before: ComposeSetup; readonly after: ComposeSetup },
+  runningProject: RunningProject,
+  compose: ComposeCli,
+): Promise<PatchRolloutStep[]> {
+  const { engineProjects, topology } = runningProject;
   const { machine } = setups.after;
-  const engineOptions = engineOf(topology).docker?.slice(1);
-  const steps: NextStep[] = [];
-  for (const [i, project] of setups.before.projects.entries()) {
-    const planned = planNextStep(project.name, setups, patch, await stateOf(project, started, compose));
-    if (!planned) continue;
-    const { invocations, ...effect } = planned;
-    const patched = setups.after.projects[i] ?? project;
+  const engineOptions = shellAccessOf(topology).docker?.slice(1);
+  const steps: PatchRolloutStep[] = [];
+  for (const [index, project] of setups.before.projects.entries()) {
+    const plannedStep = planNextStep(
+      project.name,
+      setups,
+      patch,
+      await readProjectState(project, runningProject, compose),
+    );
+    if (!plannedStep) continue;
+    const { invocations, ...effect } = plannedStep;
+    const patchedProject = setups.after.projects[index] ?? project;
     steps.push({
       ...effect,
-      folder: found.startedIn.get(project.name) ?? project.shellFolder ?? project.folder,
-      commands: invocations.map((one) => commandLine(one, compose.program, patched, machine, engineOptions)),
+      folder: engineProjects.originalFolders.get(project.name) ?? project.shellFolder ?? project.folder,
+      commands: invocations.map((one) =>
+        formatProjectCommand(one, compose.command, patchedProject, machine, engineOptions),
+      ),
     });
   }
   return steps;
 }
 
-async function stateOf(project: Project, started: Started, compose: Compose): Promise<ProjectState> {
-  const { engine, found, topology, log } = started;
+async function readProjectState(
+  project: ComposeProject,
+  runningProject: RunningProject,
+  compose: ComposeCli,
+): Promise<ComposeProjectState> {
+  const { engine, engineProjects, topology, log } = runningProject;
   /** Without an answer, the commands name their services, and remove a network themselves. */
-  const orUnknown = onFailure((failure) => void log.debug(errorMessage(failure)));
-  const containers = found.containers.filter((one) => one.project === project.name);
-  const hashes = await compose.hashes({ ...project, profiles: namedProfiles(project) }).catch(orUnknown);
+  const logAndIgnore = onFailure((failure) => void log.debug(errorMessage(failure)));
+  const containers = engineProjects.containers.filter((one) => one.project === project.name);
+  const hashes = await compose
+    .readConfigHashes({ ...project, profiles: explicitProfilesOf(project) })
+    .catch(logAndIgnore);
   const imageIds = new Map<string, Promise<string | undefined>>();
   // Image ids are compared too: after a pull or a build, `redis:8` may be another image than the container runs.
   const isUpToDate = async ({ service, configHash, imageName, imageId }: LabeledContainer) =>
@@ -62,23 +75,24 @@ async function stateOf(project: Project, started: Started, compose: Compose): Pr
     hashes?.get(service) === configHash &&
     imageId ===
       (await getOrCreate(imageIds, imageName, () =>
-        inspectImage(engine, imageName).then(({ id }) => id, orUnknown),
+        inspectImage(engine, imageName).then(({ id }) => id, logAndIgnore),
       ));
-  const upToDate = new Set(containers.map(({ service }) => service));
-  for (const container of containers) if (!(await isUpToDate(container))) upToDate.delete(container.service);
-  const replaceable = new Set<string>();
+  const upToDateServices = new Set(containers.map(({ service }) => service));
+  for (const container of containers)
+    if (!(await isUpToDate(container))) upToDateServices.delete(container.service);
+  const replaceableNetworks = new Set<string>();
   for (const { name } of project.networks) {
     const what = text('Network {0} could not be inspected', name);
-    const network = await request(engine, what, () => engine.docker.getNetwork(name).inspect()).catch(
-      orUnknown,
+    const network = await requestEngine(engine, what, () => engine.docker.getNetwork(name).inspect()).catch(
+      logAndIgnore,
     );
-    if (network?.Labels?.[CONFIG_HASH]) replaceable.add(name);
+    if (network?.Labels?.[CONFIG_HASH_LABEL]) replaceableNetworks.add(name);
   }
   const { shape } = topology;
   return {
     containers,
-    upToDate,
-    replaceable,
+    upToDateServices,
+    replaceableNetworks,
     shape: shape === 'cluster' || shape === 'sentinel' ? shape : 'other',
   };
 }

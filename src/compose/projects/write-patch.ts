@@ -1,36 +1,37 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { causedBy, Failure } from '../../core/model/failure';
-import type { Patch, PatchedFile } from '../../core/model/observed/next-start';
+import type { ComposePatch, PatchedFile } from '../../core/model/observed/next-start';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { decode, encode, encodingOf } from './encoding';
+import { decodeFile, detectEncoding, encodeFile } from './encoding';
 
 /**
  * Changes all files of a patch, or none. They are written in place: a container that has mounted one would not see a
  * new file, and owners and links stay as they are.
  * @throws Failure
  */
-export async function writePatch({ files, review }: Pick<Patch, 'files' | 'review'>): Promise<void> {
+export async function writePatch({ files, review }: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
   // Fails if a file that is not patched, such as .env, has changed: the patch was made and checked with its old content.
-  await Promise.all((review?.otherInputs ?? []).map(unchangedBytes));
+  await Promise.all((review?.otherInputs ?? []).map(readUnchangedFile));
   const originals = await Promise.all(
-    files.map(async (file) => ({ file, bytes: await unchangedBytes(file) })),
+    files.map(async (file) => ({ file, bytes: await readUnchangedFile(file) })),
   );
-  for (const [i, { file, bytes }] of originals.entries()) {
+  for (const [index, { file, bytes }] of originals.entries()) {
     try {
-      await writeFile(file.path, encode(file.after, encodingOf(bytes)));
+      await writeFile(file.path, encodeFile(file.after, detectEncoding(bytes)));
     } catch (error) {
-      const restored = originals.slice(0, i + 1).map(async (one) => {
-        if (!(await readFile(one.file.path)).equals(one.bytes)) await writeFile(one.file.path, one.bytes);
+      const restores = originals.slice(0, index + 1).map(async (original) => {
+        if (!(await readFile(original.file.path)).equals(original.bytes))
+          await writeFile(original.file.path, original.bytes);
       });
-      const broken = (await Promise.allSettled(restored)).flatMap(({ status }, n) =>
-        status === 'rejected' ? (files[n]?.path ?? []) : [],
+      const unrestoredPaths = (await Promise.allSettled(restores)).flatMap(({ status }, fileIndex) =>
+        status === 'rejected' ? (files[fileIndex]?.path ?? []) : [],
       );
       throw new Failure(text('{0} could not be written', file.path), {
         ...causedBy(error),
         next:
-          broken.length > 0
-            ? text('Check these files, which could not be restored: {0}', broken.join(', '))
+          unrestoredPaths.length > 0
+            ? text('Check these files, which could not be restored: {0}', unrestoredPaths.join(', '))
             : text('No file was changed.'),
       });
     }
@@ -38,15 +39,18 @@ export async function writePatch({ files, review }: Pick<Patch, 'files' | 'revie
 }
 
 /** @throws Failure if the patch no longer fits the files */
-export async function assertUnchanged({ files, review }: Pick<Patch, 'files' | 'review'>): Promise<void> {
-  await Promise.all([...(review?.otherInputs ?? []), ...files].map(unchangedBytes));
+export async function assertFilesUnchanged({
+  files,
+  review,
+}: Pick<ComposePatch, 'files' | 'review'>): Promise<void> {
+  await Promise.all([...(review?.otherInputs ?? []), ...files].map(readUnchangedFile));
 }
 
-async function unchangedBytes({ path, before }: Pick<PatchedFile, 'path' | 'before'>): Promise<Buffer> {
+async function readUnchangedFile({ path, before }: Pick<PatchedFile, 'path' | 'before'>): Promise<Buffer> {
   const bytes = await readFile(path).catch((error: unknown) => {
     throw new Failure(text('{0} is missing or cannot be read', path), causedBy(error));
   });
-  if (decode(bytes) !== before)
+  if (decodeFile(bytes) !== before)
     throw new Failure(text('{0} has changed since the patch was made, so no file was changed', path), {
       next: text('Use {0} again to see the current plan.', userAction('repair')),
     });

@@ -1,5 +1,5 @@
 /** How Compose splits a `command` or an `entrypoint` that is written as one string. No shell takes part in that. */
-import { type Char, spanOf, type Traced, type Word, wordOf } from '../../core/startup/traced';
+import { spanOf, type TracedChar, type TracedText, type Word, wordOf } from '../../core/startup/traced';
 
 const SPACES = ' \t\r\n';
 
@@ -9,68 +9,74 @@ const OPERATORS = ';&|<>';
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
 
 /** The words of a command. Compose rejects one with an unclosed quote or a bare parenthesis; this reads on. */
-export const splitCommand = (command: Traced): Word[] => split(command).words;
+export const splitCommand = (command: TracedText): Word[] => splitWords(command).words;
 
 /** What Compose drops from a command; empty if it keeps all. */
-export function droppedFrom(command: Traced): Traced {
-  const { operator } = split(command);
+export function droppedPartOf(command: TracedText): TracedText {
+  const { operator } = splitWords(command);
   return operator ? command.slice(command.indexOf(operator)) : [];
 }
 
-function split(command: Traced): { words: Word[]; operator?: Char } {
+function splitWords(command: TracedText): { words: Word[]; operator?: TracedChar } {
   const words: Word[] = [];
   /** The characters of the current word, without and with its quotes. */
-  let chars: Char[] = [];
-  let written: Char[] = [];
+  let chars: TracedChar[] = [];
+  let rawChars: TracedChar[] = [];
   /** What ends the quotation or the substitution that is open. */
-  let closer = '';
-  let backslash: Char | undefined;
+  let closingChar = '';
+  let backslash: TracedChar | undefined;
   /** The place of the word's value, in case that is empty. */
-  let mark: Char | undefined;
+  let emptyMark: TracedChar | undefined;
   const endWord = (): void => {
-    if (written.length > 0) words.push(wordOf(chars.length > 0 || !mark ? chars : [mark], spanOf(written)));
+    if (rawChars.length > 0)
+      words.push(wordOf(chars.length > 0 || !emptyMark ? chars : [emptyMark], spanOf(rawChars)));
     chars = [];
-    written = [];
-    mark = undefined;
+    rawChars = [];
+    emptyMark = undefined;
   };
-  for (const one of command) {
-    const { char } = one;
-    const isQuoted = closer === '"' || closer === "'";
+  for (const tracedChar of command) {
+    const { char } = tracedChar;
+    const isQuoted = closingChar === '"' || closingChar === "'";
     if (char === '') {
-      if (isQuoted) mark = one;
+      if (isQuoted) emptyMark = tracedChar;
       continue;
     }
-    if (closer === '' && !backslash && OPERATORS.includes(char)) {
+    if (closingChar === '' && !backslash && OPERATORS.includes(char)) {
       const isDescriptor = char === '>' && chars.every((digit) => /\d/.test(digit.char));
       if (!isDescriptor || chars.length === 0) endWord();
-      return { words, operator: one };
+      return { words, operator: tracedChar };
     }
-    if (closer === '' && !backslash && SPACES.includes(char)) {
+    if (closingChar === '' && !backslash && SPACES.includes(char)) {
       endWord();
       continue;
     }
-    written.push(one);
+    rawChars.push(tracedChar);
     if (backslash) {
-      chars.push(...(isQuoted || closer === '' ? [escaped(backslash, one)] : [backslash, one]));
+      chars.push(
+        ...(isQuoted || closingChar === '' ? [unescapeChar(backslash, tracedChar)] : [backslash, tracedChar]),
+      );
       backslash = undefined;
-    } else if (char === '\\' && closer !== "'") backslash = one;
-    else if (char === closer) {
-      if (!isQuoted) chars.push(one);
-      closer = '';
-    } else if (closer === '' && (char === '"' || char === "'")) {
-      closer = char;
-      mark ??= { char: '', spans: one.spans.slice(0, 1).map((span) => ({ ...span, start: span.end })) };
+    } else if (char === '\\' && closingChar !== "'") backslash = tracedChar;
+    else if (char === closingChar) {
+      if (!isQuoted) chars.push(tracedChar);
+      closingChar = '';
+    } else if (closingChar === '' && (char === '"' || char === "'")) {
+      closingChar = char;
+      emptyMark ??= {
+        char: '',
+        spans: tracedChar.spans.slice(0, 1).map((span) => ({ ...span, start: span.end })),
+      };
     } else {
-      if (closer === '' && char === '`') closer = '`';
-      if (closer === '' && char === '(' && chars.at(-1)?.char === '$') closer = ')';
-      chars.push(one);
+      if (closingChar === '' && char === '`') closingChar = '`';
+      if (closingChar === '' && char === '(' && chars.at(-1)?.char === '$') closingChar = ')';
+      chars.push(tracedChar);
     }
   }
   endWord();
   return { words };
 }
 
-function escaped(backslash: Char, next: Char): Char {
+function unescapeChar(backslash: TracedChar, next: TracedChar): TracedChar {
   const span = spanOf([backslash, next]);
   return { ...next, char: ESCAPES[next.char] ?? next.char, spans: span ? [span] : [] };
 }

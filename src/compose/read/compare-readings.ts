@@ -1,11 +1,11 @@
 /** Compares our reading of a project with Compose's, and a project with its patched self. */
 import { textOf } from '../../core/startup/traced';
-import type { Project, Service } from './model';
+import type { ComposeProject, ComposeService } from './model';
 
 /** What the checks use of a service, by the key that decides it, in a form that does not depend on how it is written. */
-export function comparableValues(service: Service): Map<string, string> {
+export function comparableValues(service: ComposeService): Map<string, string> {
   const { entrypoint, command, environment, mounts, networks, ports, dependsOn } = service;
-  const essence = {
+  const values = {
     image: service.image,
     entrypoint: entrypoint?.map(({ value }) => value),
     command: command?.map(({ value }) => value),
@@ -31,7 +31,7 @@ export function comparableValues(service: Service): Map<string, string> {
       .sort(),
     scale: service.scale,
   };
-  return new Map(Object.entries(essence).map(([key, value]) => [key, JSON.stringify(value ?? null)]));
+  return new Map(Object.entries(values).map(([key, value]) => [key, JSON.stringify(value ?? null)]));
 }
 
 /** The keys whose values are not the same in both. */
@@ -42,23 +42,28 @@ export const differingKeys = (a: ReadonlyMap<string, string>, b: ReadonlyMap<str
  * The services that Compose reads differently than we do. Compose is right, so they take the place of ours. They are
  * checked, but nothing leads from them to a line that could be changed.
  */
-export const differingServices = (ours: readonly Service[], resolved: readonly Service[]): Service[] =>
+export const differingServices = (
+  ourServices: readonly ComposeService[],
+  resolved: readonly ComposeService[],
+): ComposeService[] =>
   resolved.flatMap((service) => {
-    const own = ours.find(({ name, project }) => name === service.name && project === service.project);
-    return own && differingKeys(comparableValues(own), comparableValues(service)).length > 0
-      ? { ...service, span: own.span, definitions: [] }
+    const ourService = ourServices.find(
+      ({ name, project }) => name === service.name && project === service.project,
+    );
+    return ourService && differingKeys(comparableValues(ourService), comparableValues(service)).length > 0
+      ? { ...service, span: ourService.span, definitions: [] }
       : [];
   });
 
 /** Keys that Compose prints only through their effect on others, as `env_file` on `environment`. */
-const WRITTEN_OUT = ['env_file', 'extends'];
+const INLINED_KEYS = ['env_file', 'extends'];
 
 /** The keys of a service that differ in what they mean, or in how they are written. Extensions mean nothing. */
-const touchedKeys = (before: Service, after: Service): string[] => [
+const touchedKeys = (before: ComposeService, after: ComposeService): string[] => [
   ...new Set([
     ...differingKeys(comparableValues(before), comparableValues(after)),
-    ...differingKeys(before.meaning, after.meaning).filter(
-      (key) => !WRITTEN_OUT.includes(key) && !key.startsWith('x-'),
+    ...differingKeys(before.resolvedValues, after.resolvedValues).filter(
+      (key) => !INLINED_KEYS.includes(key) && !key.startsWith('x-'),
     ),
   ]),
 ];
@@ -67,79 +72,95 @@ const touchedKeys = (before: Service, after: Service): string[] => [
  * Like `touchedKeys`, but without the keys that are only written in another way, such as a command that has become a
  * list.
  */
-export function changedKeys(before: Service, after: Service): string[] {
-  const old = comparableValues(before);
-  const current = comparableValues(after);
-  return touchedKeys(before, after).filter((key) => !old.has(key) || old.get(key) !== current.get(key));
+export function changedServiceKeys(before: ComposeService, after: ComposeService): string[] {
+  const oldValues = comparableValues(before);
+  const newValues = comparableValues(after);
+  return touchedKeys(before, after).filter(
+    (key) => !oldValues.has(key) || oldValues.get(key) !== newValues.get(key),
+  );
 }
 
-export interface BeforeAndAfter {
-  readonly before: Project;
-  readonly after: Project;
+export interface ProjectBeforeAndAfter {
+  readonly before: ComposeProject;
+  readonly after: ComposeProject;
 }
 
-export const allServices = ({ services, inactive }: Project): Service[] => [...services, ...inactive];
+export const allServices = ({ services, inactiveServices }: ComposeProject): ComposeService[] => [
+  ...services,
+  ...inactiveServices,
+];
 
-const serviceIn = (project: Project, name: string): Service | undefined =>
+const serviceIn = (project: ComposeProject, name: string): ComposeService | undefined =>
   allServices(project).find((service) => service.name === name);
 
 /**
  * Where a patch changes a project in another way for Compose than for us, such as `services.cache.command`.
- * @param theirs what Compose has printed with some profiles
+ * @param composeReadings what Compose has printed with some profiles
  */
 export function unintendedChanges(
-  ours: BeforeAndAfter,
-  theirs: BeforeAndAfter,
-  isEnabled: (service: Service) => boolean,
+  ourReadings: ProjectBeforeAndAfter,
+  composeReadings: ProjectBeforeAndAfter,
+  isEnabled: (service: ComposeService) => boolean,
 ): string[] {
   const services = [
-    ...allServices(theirs.before),
-    ...allServices(theirs.after),
-    ...allServices(ours.after).filter(isEnabled),
+    ...allServices(composeReadings.before),
+    ...allServices(composeReadings.after),
+    ...allServices(ourReadings.after).filter(isEnabled),
   ];
   const names = new Set(services.map(({ name }) => name));
   return [
     ...[...names].flatMap((name) =>
-      unintendedInService(name, ours, theirs).map((key) => `services.${name}${key && `.${key}`}`),
+      unintendedInService(name, ourReadings, composeReadings).map(
+        (key) => `services.${name}${key && `.${key}`}`,
+      ),
     ),
-    ...unintendedAtTop(ours, theirs),
+    ...unintendedAtTop(ourReadings, composeReadings),
   ];
 }
 
 /** @returns keys, or an empty one for the service as a whole */
-function unintendedInService(name: string, ours: BeforeAndAfter, theirs: BeforeAndAfter): string[] {
-  const ourOld = serviceIn(ours.before, name);
-  const ourNew = serviceIn(ours.after, name);
-  const theirOld = serviceIn(theirs.before, name);
-  const theirNew = serviceIn(theirs.after, name);
-  if (!ourNew || !theirNew || (theirOld && !ourOld)) return [''];
-  const disagreed = differingKeys(comparableValues(ourNew), comparableValues(theirNew));
-  if (!ourOld || !theirOld) return disagreed;
-  const happened = touchedKeys(theirOld, theirNew);
+function unintendedInService(
+  name: string,
+  ourReadings: ProjectBeforeAndAfter,
+  composeReadings: ProjectBeforeAndAfter,
+): string[] {
+  const ourOld = serviceIn(ourReadings.before, name);
+  const ourNew = serviceIn(ourReadings.after, name);
+  const composeOld = serviceIn(composeReadings.before, name);
+  const composeNew = serviceIn(composeReadings.after, name);
+  if (!ourNew || !composeNew || (composeOld && !ourOld)) return [''];
+  const disputedKeys = differingKeys(comparableValues(ourNew), comparableValues(composeNew));
+  if (!ourOld || !composeOld) return disputedKeys;
+  const changedForCompose = touchedKeys(composeOld, composeNew);
   // Where we misread the service before, we cannot tell what a change should lead to.
-  const wasMisread = differingKeys(comparableValues(ourOld), comparableValues(theirOld)).length > 0;
-  if (wasMisread) return [...new Set([...happened, ...changedKeys(ourOld, ourNew)])];
-  const intended = touchedKeys(ourOld, ourNew);
-  const surplus = happened.filter((key) => !intended.includes(key));
-  const missing = changedKeys(ourOld, ourNew).filter((key) => !happened.includes(key));
-  return [...new Set([...disagreed, ...surplus, ...missing])];
+  const wasMisread = differingKeys(comparableValues(ourOld), comparableValues(composeOld)).length > 0;
+  if (wasMisread) return [...new Set([...changedForCompose, ...changedServiceKeys(ourOld, ourNew)])];
+  const intendedKeys = touchedKeys(ourOld, ourNew);
+  const surplusKeys = changedForCompose.filter((key) => !intendedKeys.includes(key));
+  const missingKeys = changedServiceKeys(ourOld, ourNew).filter((key) => !changedForCompose.includes(key));
+  return [...new Set([...disputedKeys, ...surplusKeys, ...missingKeys])];
 }
 
 /** Compose prints only the networks, volumes, configs and secrets that its services use. */
-function unintendedAtTop(ours: BeforeAndAfter, theirs: BeforeAndAfter): string[] {
-  const old = theirs.before.meaning();
-  const current = theirs.after.meaning();
-  const intended = differingKeys(ours.before.meaning(), ours.after.meaning());
-  const isInBoth = (key: string) => !key.includes('.') || (old.has(key) && current.has(key));
-  const surplus = differingKeys(old, current).filter((key) => isInBoth(key) && !intended.includes(key));
-  const networkIn = ({ networks }: Project, key: string) =>
+function unintendedAtTop(
+  ourReadings: ProjectBeforeAndAfter,
+  composeReadings: ProjectBeforeAndAfter,
+): string[] {
+  const oldValues = composeReadings.before.resolvedValues();
+  const newValues = composeReadings.after.resolvedValues();
+  const intendedKeys = differingKeys(ourReadings.before.resolvedValues(), ourReadings.after.resolvedValues());
+  const isInBoth = (key: string) => !key.includes('.') || (oldValues.has(key) && newValues.has(key));
+  const surplusKeys = differingKeys(oldValues, newValues).filter(
+    (key) => isInBoth(key) && !intendedKeys.includes(key),
+  );
+  const networkIn = ({ networks }: ComposeProject, key: string) =>
     JSON.stringify(networks.find((one) => `networks.${one.key}` === key));
-  const missing = intended
-    .filter((key) => current.has(key))
+  const missingKeys = intendedKeys
+    .filter((key) => newValues.has(key))
     .filter((key) =>
       key.startsWith('networks.')
-        ? networkIn(ours.after, key) !== networkIn(theirs.after, key)
-        : old.get(key) === current.get(key) && !current.get(key)?.includes('"environment":'),
+        ? networkIn(ourReadings.after, key) !== networkIn(composeReadings.after, key)
+        : oldValues.get(key) === newValues.get(key) && !newValues.get(key)?.includes('"environment":'),
     );
-  return [...surplus, ...missing].filter((key) => !key.startsWith('x-'));
+  return [...surplusKeys, ...missingKeys].filter((key) => !key.startsWith('x-'));
 }

@@ -1,44 +1,58 @@
 /** The files that a service's container has when it is created anew. */
-import { isBelow } from '../../core/model/observed/evidence';
+import { isWithinPath } from '../../core/model/observed/evidence';
 import { getOrCreate } from '../../core/model/util/collections';
-import { baseName, containerPath, type FileState } from '../../core/startup/container';
-import { contentOf, fileContent } from '../../core/startup/content';
-import { type Image, type ImageDefaults, imageNamed, inStockImage } from '../../core/startup/images';
-import { imageInFiles, type Step } from './dockerfile';
-import { hasGap } from './interpolate';
-import type { Machine, Service, ServiceMount } from './model';
+import { containerBaseName, type FileState, resolveContainerPath } from '../../core/startup/container';
+import { cachedFileContent, toFileContent } from '../../core/startup/content';
+import {
+  type ImageDefaults,
+  imageNamed,
+  type KnownImage,
+  stockImageEntryKind,
+} from '../../core/startup/images';
+import { type DockerfileStep, declaredImageOf } from './dockerfile';
+import { hasUnknownPart } from './interpolate';
+import type { ComposeMachine, ComposeService, ServiceMount } from './model';
 
-export { containerPath, type ImageDefaults };
+export { type ImageDefaults, resolveContainerPath };
 
-/** The name under which {@link Machine.read} finds a file of a container. */
-export const inContainer = (containerId: string, path: string): string => `container:${containerId}:${path}`;
+/** The name under which {@link ComposeMachine.read} finds a file of a container. */
+export const containerFileName = (containerId: string, path: string): string =>
+  `container:${containerId}:${path}`;
 
 /** Where the machine has a file that a container sees through a bind mount. */
-export const sourceOf = ({ source, target }: ServiceMount, path: string, machine: Machine): string =>
-  machine.resolve(source, `.${path.slice(target.length)}`);
+export const bindSourceOf = (
+  { source, target }: ServiceMount,
+  path: string,
+  machine: ComposeMachine,
+): string => machine.resolve(source, `.${path.slice(target.length)}`);
 
-export const mountAt = ({ mounts }: Pick<Service, 'mounts'>, path: string): ServiceMount | undefined =>
-  mounts.filter(({ target }) => isBelow(path, target)).sort((a, b) => b.target.length - a.target.length)[0];
+export const serviceMountAt = (
+  { mounts }: Pick<ComposeService, 'mounts'>,
+  path: string,
+): ServiceMount | undefined =>
+  mounts
+    .filter(({ target }) => isWithinPath(path, target))
+    .sort((a, b) => b.target.length - a.target.length)[0];
 
 /** Whether a service sees a file of the machine, or would with some value of a variable that is not set. */
-export const mayMount = ({ mounts }: Pick<Service, 'mounts'>, file: string): boolean =>
+export const mayMount = ({ mounts }: Pick<ComposeService, 'mounts'>, file: string): boolean =>
   mounts.some(
     ({ kind, source }) =>
-      hasGap(source) ||
-      (kind === 'bind' && isBelow(file.replaceAll('\\', '/'), source.replaceAll('\\', '/'))),
+      hasUnknownPart(source) ||
+      (kind === 'bind' && isWithinPath(file.replaceAll('\\', '/'), source.replaceAll('\\', '/'))),
   );
 
 /** Whether what a container writes there outlasts `down` and `up`. */
-export function isKept(service: Service, path: string): boolean {
-  const mount = mountAt(service, path);
+export function isPathPersistent(service: ComposeService, path: string): boolean {
+  const mount = serviceMountAt(service, path);
   return mount !== undefined && mount.kind !== 'fresh' && !mount.isReadOnly;
 }
 
 export class ContainerFiles {
   /** The service's image, or the one on which it is built. */
   readonly baseImage: string;
-  readonly #steps: readonly Step[];
-  readonly #stock: Image | undefined;
+  readonly #steps: readonly DockerfileStep[];
+  readonly #stockImage: KnownImage | undefined;
   readonly #files = new Map<string, FileState>();
 
   /**
@@ -46,62 +60,65 @@ export class ContainerFiles {
    * @param emptyVolumes those that are new, and so have what the image has in their place
    */
   constructor(
-    readonly service: Service,
+    readonly service: ComposeService,
     readonly containerId: string | undefined,
-    readonly machine: Machine,
+    readonly machine: ComposeMachine,
     private readonly emptyVolumes: readonly string[] = [],
   ) {
-    const { base, steps } = imageInFiles(service, machine);
+    const { base, steps } = declaredImageOf(service, machine);
     this.baseImage = base;
     this.#steps = steps;
-    this.#stock = imageNamed(this.baseImage);
+    this.#stockImage = imageNamed(this.baseImage);
   }
 
   /** A file as far as this machine's files tell. */
-  local(path: string): FileState {
-    return getOrCreate(this.#files, path, () => this.#find(path));
+  localFile(path: string): FileState {
+    return getOrCreate(this.#files, path, () => this.#findLocalFile(path));
   }
 
   /** A file as this machine's files tell, or else as the present container has it. */
   file(path: string): FileState {
     const { containerId } = this;
-    const local = this.local(path);
+    const local = this.localFile(path);
     if (local.kind !== 'unseen' || containerId === undefined) return local;
-    const mount = mountAt(this.service, path);
+    const mount = serviceMountAt(this.service, path);
     if (mount?.kind === 'fresh' && mount.target === path) return local;
     const isMounted = mount !== undefined && mount.kind !== 'fresh';
     // A file of the image can be read, but not patched.
-    return this.#firstOf([inContainer(isMounted ? containerId : `image_${containerId}`, path)]) ?? local;
+    return (
+      this.#firstReadable([containerFileName(isMounted ? containerId : `image_${containerId}`, path)]) ??
+      local
+    );
   }
 
   readonly isReplaced = (path: string): boolean =>
-    mountAt(this.service, path) !== undefined ||
-    this.#steps.some((step) => step.kind === 'run' && changes(step.commands, path)) ||
-    this.#firstOf(this.#copies(path)) !== undefined;
+    serviceMountAt(this.service, path) !== undefined ||
+    this.#steps.some((step) => step.kind === 'run' && mayChangeFile(step.commands, path)) ||
+    this.#firstReadable(this.#copySourcesOf(path)) !== undefined;
 
-  #find(path: string): FileState {
+  #findLocalFile(path: string): FileState {
     const { service, machine } = this;
-    const mount = mountAt(service, path);
+    const mount = serviceMountAt(service, path);
     if (mount?.content)
-      return mount.target === path ? { kind: 'text', content: contentOf(mount.content) } : UNSEEN;
+      return mount.target === path ? { kind: 'text', content: toFileContent(mount.content) } : UNSEEN_FILE;
 
     if (mount && mount.kind !== 'fresh' && !this.emptyVolumes.includes(mount.source)) {
-      const here = mount.kind === 'bind' ? [sourceOf(mount, path, machine)] : [];
-      return this.#firstOf(here) ?? UNSEEN;
+      const hostPaths = mount.kind === 'bind' ? [bindSourceOf(mount, path, machine)] : [];
+      return this.#firstReadable(hostPaths) ?? UNSEEN_FILE;
     }
     // A secret whose source is not known, or the folder of a tmpfs or an anonymous volume.
-    if (mount?.target === path) return mount.kind === 'volume' ? { kind: 'folder' } : UNSEEN;
-    const below = path === '/' ? '' : path;
-    if (service.mounts.some(({ target }) => isBelow(target, below))) return { kind: 'folder' };
-    const copy = this.#firstOf(this.#copies(path));
+    if (mount?.target === path) return mount.kind === 'volume' ? { kind: 'folder' } : UNSEEN_FILE;
+    const prefix = path === '/' ? '' : path;
+    if (service.mounts.some(({ target }) => isWithinPath(target, prefix))) return { kind: 'folder' };
+    const copy = this.#firstReadable(this.#copySourcesOf(path));
     if (copy) return copy;
-    return { kind: this.#inStock(path) };
+    return { kind: this.#stateInStockImage(path) };
   }
 
-  #firstOf(files: readonly string[]): FileState | undefined {
+  #firstReadable(files: readonly string[]): FileState | undefined {
     for (const file of files) {
       const text = this.machine.read(file);
-      if (text !== undefined) return { kind: 'text', content: fileContent(file, text) };
+      if (text !== undefined) return { kind: 'text', content: cachedFileContent(file, text) };
     }
     return undefined;
   }
@@ -110,49 +127,54 @@ export class ContainerFiles {
    * What the image itself has at a path. Only an image listed in `startup/images.ts` is known to lack a file, and only
    * if nothing was added that may be that file.
    */
-  #inStock(path: string): 'absent' | 'folder' | 'unseen' {
+  #stateInStockImage(path: string): 'absent' | 'folder' | 'unseen' {
     const { service } = this;
-    const kind = this.#stock ? inStockImage(this.#stock, path) : 'unseen';
+    const kind = this.#stockImage ? stockImageEntryKind(this.#stockImage, path) : 'unseen';
     if (kind !== 'absent') return kind;
-    const mayAdd = (step: Step): boolean =>
+    const mayAdd = (step: DockerfileStep): boolean =>
       step.kind === 'copy'
-        ? isBelow(path, step.to === '/' ? '' : step.to) || isBelow(step.to, path)
-        : !path.startsWith('/tmp/') || step.commands.some((one) => one.includes(baseName(path)));
+        ? isWithinPath(path, step.to === '/' ? '' : step.to) || isWithinPath(step.to, path)
+        : !path.startsWith('/tmp/') || step.commands.some((one) => one.includes(containerBaseName(path)));
     const hasOtherMounts = service.volumesFrom.some((one) => one.startsWith('container:'));
-    const isWorkingFolder = isBelow(service.workingDir ?? '', path);
+    const isWorkingFolder = isWithinPath(service.workingDir ?? '', path);
     return hasOtherMounts || isWorkingFolder || this.#steps.some(mayAdd) ? 'unseen' : 'absent';
   }
 
   /** The files of the build context that the Dockerfile may copy to a path, unless it goes on to change them. */
-  #copies(path: string): string[] {
+  #copySourcesOf(path: string): string[] {
     const context = this.service.build?.context ?? '';
     let sources: string[] = [];
     for (const step of this.#steps) {
       if (step.kind === 'run') {
-        if (changes(step.commands, path)) sources = [];
-      } else if (isBelow(path, step.to === '/' ? '' : step.to) && !(step.isIntoFolder && path === step.to)) {
-        const below = path.slice(step.to.length).replace(/^\//, '');
-        const found = step.from?.map((one) =>
-          below === '' || baseName(one) === below ? one : `${one}/${below}`,
+        if (mayChangeFile(step.commands, path)) sources = [];
+      } else if (
+        isWithinPath(path, step.to === '/' ? '' : step.to) &&
+        !(step.isIntoFolder && path === step.to)
+      ) {
+        const relativePath = path.slice(step.to.length).replace(/^\//, '');
+        const stepSources = step.from?.map((one) =>
+          relativePath === '' || containerBaseName(one) === relativePath ? one : `${one}/${relativePath}`,
         );
-        sources = found ? [...found.map((one) => this.machine.resolve(context, `./${one}`)), ...sources] : [];
+        sources = stepSources
+          ? [...stepSources.map((one) => this.machine.resolve(context, `./${one}`)), ...sources]
+          : [];
       }
     }
     return sources;
   }
 }
 
-const UNSEEN: FileState = { kind: 'unseen' };
+const UNSEEN_FILE: FileState = { kind: 'unseen' };
 
 /** Whether a command names a file, or has a pattern that may match it. */
-function mentions(command: string, path: string): boolean {
+function mentionsFile(command: string, path: string): boolean {
   const patterns = command.split(/\s+/).filter((word) => /^[\w./-]*[*?]/.test(word));
-  const starts = patterns.map((word) => word.slice(0, word.search(/[*?]/)));
+  const prefixes = patterns.map((word) => word.slice(0, word.search(/[*?]/)));
   return (
-    command.includes(baseName(path)) ||
-    starts.some((start) => !start.startsWith('/') || path.startsWith(start))
+    command.includes(containerBaseName(path)) ||
+    prefixes.some((start) => !start.startsWith('/') || path.startsWith(start))
   );
 }
 
-const changes = (commands: readonly string[], path: string): boolean =>
-  commands.some((one) => mentions(one, path) && !/^\s*ch(?:mod|own)\b/.test(one));
+const mayChangeFile = (commands: readonly string[], path: string): boolean =>
+  commands.some((one) => mentionsFile(one, path) && !/^\s*ch(?:mod|own)\b/.test(one));

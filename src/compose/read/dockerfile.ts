@@ -1,12 +1,12 @@
 /** What a service's image does, as far as its name and its Dockerfile tell. */
 
 import { parseJson } from '../../core/model/util/json';
-import { containerPath } from '../../core/startup/container';
+import { resolveContainerPath } from '../../core/startup/container';
 import { type ImageDefaults, imageNamed } from '../../core/startup/images';
-import type { Build, Machine, Service } from './model';
+import type { ComposeMachine, ComposeService, ServiceBuild } from './model';
 
 /** An instruction of the last stage of a Dockerfile. */
-export type Step =
+export type DockerfileStep =
   | { readonly kind: 'run'; readonly commands: readonly string[] }
   /** `from` is undefined if the files come from elsewhere than the build context. */
   | {
@@ -16,22 +16,22 @@ export type Step =
       readonly isIntoFolder: boolean;
     };
 
-export interface ImageInFiles {
+export interface DeclaredImage {
   /** The image itself, or the one on which it is built. */
   readonly base: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly DockerfileStep[];
   /** Undefined unless the base is in the table of images, and all that the Dockerfile changes about it is understood. */
   readonly defaults: ImageDefaults | undefined;
 }
 
-export function imageInFiles({ build, image }: Service, machine: Machine): ImageInFiles {
+export function declaredImageOf({ build, image }: ComposeService, machine: ComposeMachine): DeclaredImage {
   if (!build) return { base: image, steps: [], defaults: imageNamed(image)?.defaults };
   const stage = lastStage(machine.read(build.dockerfile) ?? '', build);
   return build.isLastStage ? stage : { ...stage, defaults: undefined };
 }
 
-class Stage {
-  readonly steps: Step[] = [];
+class BuildStage {
+  readonly steps: DockerfileStep[] = [];
   defaults: ImageDefaults | undefined;
   folder: string;
   /** Its ENV and ARG values. */
@@ -43,99 +43,99 @@ class Stage {
     this.folder = this.defaults?.workingDir ?? '/';
   }
 
-  change(changed: Partial<ImageDefaults>): void {
-    this.defaults &&= { ...this.defaults, ...changed };
+  changeDefaults(changes: Partial<ImageDefaults>): void {
+    this.defaults &&= { ...this.defaults, ...changes };
   }
 
   /** What cannot be expanded keeps its `$`. */
-  expand(written: string): string {
-    return written.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (whole, bare, braced, fallback) => {
+  expand(source: string): string {
+    return source.replace(/\$(?:(\w+)|\{(\w+)(?::-([^${}]*))?\})/g, (reference, bare, braced, fallback) => {
       const value = this.variables.get(bare ?? braced);
-      return fallback === undefined ? (value ?? whole) : value || fallback;
+      return fallback === undefined ? (value ?? reference) : value || fallback;
     });
   }
 }
 
-function lastStage(dockerfile: string, { args }: Build): ImageInFiles {
-  const global = new Stage('');
-  let stage = global;
+function lastStage(dockerfile: string, { args }: ServiceBuild): DeclaredImage {
+  const globalScope = new BuildStage('');
+  let stage = globalScope;
   const lines = dockerfile
     .replace(/^\uFEFF/, '')
     .replace(/^[ \t]*#.*\r?\n/gm, '')
     .replace(/\\[ \t]*\r?\n/g, '')
     .split(/\r?\n/);
   for (const line of lines) {
-    const [, keyword = '', rest = ''] = /^(\w+)\s+(.*)$/.exec(line.trim()) ?? [];
+    const [, keyword = '', argumentText = ''] = /^(\w+)\s+(.*)$/.exec(line.trim()) ?? [];
     const instruction = keyword.toUpperCase();
-    if (instruction === 'FROM') stage = new Stage(global.expand(wordsOf(rest)[0] ?? ''));
+    if (instruction === 'FROM') stage = new BuildStage(globalScope.expand(wordsOf(argumentText)[0] ?? ''));
     else if (instruction === 'ARG') {
-      const [, name = '', fallback] = /^(\w+)(?:=["']?([^"']*))?/.exec(rest) ?? [];
-      const value = args.get(name) ?? fallback ?? global.variables.get(name);
+      const [, name = '', fallback] = /^(\w+)(?:=["']?([^"']*))?/.exec(argumentText) ?? [];
+      const value = args.get(name) ?? fallback ?? globalScope.variables.get(name);
       if (value !== undefined) stage.variables.set(name, stage.expand(value));
-    } else follow(stage, instruction, rest);
+    } else applyInstruction(stage, instruction, argumentText);
   }
   // The lines of a here-document are no instructions.
   const isUnderstood = !/^\s*(?:RUN|COPY|ADD)\b.*<<|^#\s*escape\s*=/im.test(dockerfile);
   return { base: stage.base, steps: stage.steps, defaults: isUnderstood ? stage.defaults : undefined };
 }
 
-function wordsOf(rest: string): string[] {
-  const list = parseJson(rest);
-  return (Array.isArray(list) ? list.map(String) : rest.split(/\s+/)).filter(
+function wordsOf(argumentText: string): string[] {
+  const list = parseJson(argumentText);
+  return (Array.isArray(list) ? list.map(String) : argumentText.split(/\s+/)).filter(
     (word) => !word.startsWith('--'),
   );
 }
 
-function commandOf(rest: string): string[] {
-  const list = parseJson(rest);
-  return Array.isArray(list) ? list.map(String) : ['/bin/sh', '-c', rest];
+function commandOf(argumentText: string): string[] {
+  const list = parseJson(argumentText);
+  return Array.isArray(list) ? list.map(String) : ['/bin/sh', '-c', argumentText];
 }
 
-function follow(stage: Stage, instruction: string, rest: string): void {
+function applyInstruction(stage: BuildStage, instruction: string, argumentText: string): void {
   switch (instruction) {
     case 'WORKDIR':
-      stage.folder = containerPath(stage.folder, stage.expand(rest));
-      stage.change({ workingDir: stage.folder });
+      stage.folder = resolveContainerPath(stage.folder, stage.expand(argumentText));
+      stage.changeDefaults({ workingDir: stage.folder });
       stage.steps.push({ kind: 'run', commands: [] });
       break;
     case 'RUN':
-      stage.steps.push({ kind: 'run', commands: stage.expand(rest).split(/&&|;/) });
+      stage.steps.push({ kind: 'run', commands: stage.expand(argumentText).split(/&&|;/) });
       break;
     case 'ADD':
     case 'COPY': {
-      const words = wordsOf(stage.expand(rest));
+      const words = wordsOf(stage.expand(argumentText));
       const to = words.at(-1) ?? '';
       stage.steps.push({
         kind: 'copy',
-        from: rest.includes('--from') ? undefined : words.slice(0, -1),
-        to: containerPath(stage.folder, to),
+        from: argumentText.includes('--from') ? undefined : words.slice(0, -1),
+        to: resolveContainerPath(stage.folder, to),
         isIntoFolder: /(?:^\.|\/)$/.test(to),
       });
       break;
     }
     case 'ENV':
-      setVariables(stage, rest);
+      setVariables(stage, argumentText);
       break;
     case 'CMD':
       stage.hasOwnCommand = true;
-      stage.change({ cmd: commandOf(rest) });
+      stage.changeDefaults({ cmd: commandOf(argumentText) });
       break;
     case 'ENTRYPOINT':
       // It resets the command of the base image.
-      stage.change({ entrypoint: commandOf(rest), ...(!stage.hasOwnCommand && { cmd: [] }) });
+      stage.changeDefaults({ entrypoint: commandOf(argumentText), ...(!stage.hasOwnCommand && { cmd: [] }) });
       break;
     case 'SHELL':
       stage.defaults = undefined;
   }
 }
 
-const PAIR = /(\w+)=("[^"\\]*"|'[^'$]*'|[^\s"'\\]*)(?:\s+|$)/gy;
+const ENV_PAIR_PATTERN = /(\w+)=("[^"\\]*"|'[^'$]*'|[^\s"'\\]*)(?:\s+|$)/gy;
 
 /** `ENV NAME=value …`, or the older `ENV NAME value`. */
-function setVariables(stage: Stage, rest: string): void {
-  const older = /^(\w+)\s+("[^"\\]*"|[^"'\\]*)$/.exec(rest);
-  const pairs = older ? [older] : [...rest.matchAll(PAIR)];
-  if (pairs.map(([whole]) => whole).join('') !== rest) stage.defaults = undefined;
+function setVariables(stage: BuildStage, argumentText: string): void {
+  const legacyPair = /^(\w+)\s+("[^"\\]*"|[^"'\\]*)$/.exec(argumentText);
+  const pairs = legacyPair ? [legacyPair] : [...argumentText.matchAll(ENV_PAIR_PATTERN)];
+  if (pairs.map(([pairText]) => pairText).join('') !== argumentText) stage.defaults = undefined;
   const values = pairs.map(
     ([, name = '', value = '']) => [name, stage.expand(value.replace(/^["']|["']$/g, ''))] as const,
   );
@@ -143,6 +143,6 @@ function setVariables(stage: Stage, rest: string): void {
     stage.variables.set(name, value);
     if (name === 'PATH') continue;
     if (value.includes('$')) stage.defaults = undefined;
-    stage.change({ env: [...(stage.defaults?.env ?? []), `${name}=${value}`] });
+    stage.changeDefaults({ env: [...(stage.defaults?.env ?? []), `${name}=${value}`] });
   }
 }

@@ -1,44 +1,52 @@
 /** Where things belong in a Compose file, and how to recognize services that are somewhere else. */
 
 import { type Text, text } from '../../core/model/text';
-import type { Span } from '../../core/startup/traced';
-import { entriesOf, valueAt, type YamlEntry, type YamlMap } from './yaml-tree';
+import type { SourceSpan } from '../../core/startup/traced';
+import { type YamlEntry, type YamlMap, yamlEntriesOf, yamlNodeAt } from './yaml-tree';
 
 /** The keys at the top of a file whose entries have names. Only these are included. */
-export const SECTIONS = ['services', 'networks', 'volumes', 'configs', 'secrets', 'models'];
+export const NAMED_SECTIONS = ['services', 'networks', 'volumes', 'configs', 'secrets', 'models'];
 
 const isService = ({ key, value }: YamlEntry): boolean =>
-  !key.startsWith('x-') && Boolean(valueAt(value, 'image') || valueAt(value, 'build'));
+  !key.startsWith('x-') && Boolean(yamlNodeAt(value, 'image') || yamlNodeAt(value, 'build'));
 
 const isServiceSetting = ({ key, value }: YamlEntry): boolean =>
   (key === 'image' || key === 'build') && value.kind === 'scalar' && !value.isNull;
 
 /** The first service of a file that has them at its top level. */
-export const serviceAtTop = (root: YamlMap): Span | undefined =>
-  valueAt(root, 'services') || valueAt(root, 'include') ? undefined : root.items.find(isService)?.whole;
+export const findTopLevelService = (root: YamlMap): SourceSpan | undefined =>
+  yamlNodeAt(root, 'services') || yamlNodeAt(root, 'include') ? undefined : root.items.find(isService)?.whole;
 
 /** The settings of a service whose keys the user chooses, so that one of them may be `image` or `build`. */
-const FREE_FORM = ['annotations', 'depends_on', 'environment', 'extra_hosts', 'labels', 'models', 'networks'];
+const FREE_FORM_KEYS = [
+  'annotations',
+  'depends_on',
+  'environment',
+  'extra_hosts',
+  'labels',
+  'models',
+  'networks',
+];
 
 /** Names what looks like a service, but stands next to `services:` or inside another service. */
-export function strayServices(root: YamlMap): Text[] {
+export function describeMisplacedServices(root: YamlMap): Text[] {
   const outside = root.items
-    .filter((entry) => !SECTIONS.includes(entry.key) && isService(entry))
+    .filter((entry) => !NAMED_SECTIONS.includes(entry.key) && isService(entry))
     .map(({ key }) => text('{0}, which is not indented under “services:”', key));
-  const inside = entriesOf(valueAt(root, 'services')).flatMap((service) =>
-    entriesOf(service.value)
-      .filter((entry) => !FREE_FORM.includes(entry.key) && isService(entry))
+  const inside = yamlEntriesOf(yamlNodeAt(root, 'services')).flatMap((service) =>
+    yamlEntriesOf(service.value)
+      .filter((entry) => !FREE_FORM_KEYS.includes(entry.key) && isService(entry))
       .map(({ key }) => text('{0}, which is indented as a setting of {1}', key, service.key)),
   );
   return [...outside, ...inside];
 }
 
 /** A file that has lost its indentation can still be valid YAML, and would then seem to have no services. */
-export function misindentedService(root: YamlMap): Span | undefined {
-  const services = valueAt(root, 'services');
+export function findMisindentedService(root: YamlMap): SourceSpan | undefined {
+  const services = yamlNodeAt(root, 'services');
   if (!services) return undefined;
   if (services.kind === 'list') return services.items[0]?.whole;
-  if (services.kind === 'map') return entriesOf(services).find(isServiceSetting)?.whole;
-  const others = root.items.filter(({ key }) => !SECTIONS.includes(key));
-  return others.find((entry) => isService(entry) || isServiceSetting(entry))?.whole;
+  if (services.kind === 'map') return yamlEntriesOf(services).find(isServiceSetting)?.whole;
+  const otherEntries = root.items.filter(({ key }) => !NAMED_SECTIONS.includes(key));
+  return otherEntries.find((entry) => isService(entry) || isServiceSetting(entry))?.whole;
 }

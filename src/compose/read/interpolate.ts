@@ -2,94 +2,98 @@
 
 import { text } from '../../core/model/text';
 import {
-  type Span,
-  standingFor,
-  substituted,
-  type Traced,
+  type SourceSpan,
+  substituteVariable,
+  type TracedText,
   textOf,
+  unescapedChar,
   withoutEmptyMarks,
 } from '../../core/startup/traced';
-import { hasUnknown, unknownValue } from '../../core/startup/unknown-text';
-import { type Budget, MAX_DEPTH, tooDeep } from './limits';
+import { hasUnknownChars, unknownValue } from '../../core/startup/unknown-text';
+import { describeTooDeep, MAX_NESTING_DEPTH, type ReadBudget } from './limits';
 
-export type Lookup = (name: string) => Traced | undefined;
+export type VariableLookup = (name: string) => TracedText | undefined;
 
-const START = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
+const REFERENCE_START_PATTERN = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
 
-export interface Interpolation {
-  readonly variables: Lookup;
-  readonly budget: Budget;
+export interface InterpolationScope {
+  readonly variables: VariableLookup;
+  readonly budget: ReadBudget;
   /** Whether a variable that is not set is unknown. Otherwise it is empty, as for Compose. */
   readonly isUnsetUnknown?: boolean | undefined;
 }
 
 /** Whether a name, an address or a path has an unknown part, for which a question mark stands. */
-export const hasGap = (value: string | undefined): boolean => value?.includes('?') === true;
+export const hasUnknownPart = (value: string | undefined): boolean => value?.includes('?') === true;
 
 /**
  * A variable that is required but not set is no error: the user's shell may define it.
  * @throws UnreadableFile
  */
-export function interpolate(source: Traced, scope: Interpolation, depth = 0): Traced {
+export function interpolate(source: TracedText, scope: InterpolationScope, depth = 0): TracedText {
   const { variables: lookUp, budget, isUnsetUnknown } = scope;
   if (!source.some(({ char }) => char === '$')) return source;
   const chars = withoutEmptyMarks(source);
-  const written = textOf(chars);
-  const parts: Traced[] = [];
-  let closers: ReadonlyMap<number, number> | undefined;
-  let done = 0;
-  for (const { 0: start, 1: bare, 2: braced, 3: operator = '}', index } of written.matchAll(START)) {
-    if (index < done) continue;
-    parts.push(chars.slice(done, index));
-    done = index + start.length;
-    if (start === '$$') {
-      parts.push([standingFor('$', chars.slice(index, done))]);
+  const sourceText = textOf(chars);
+  const parts: TracedText[] = [];
+  let closingBraceIndexes: ReadonlyMap<number, number> | undefined;
+  let position = 0;
+  for (const { 0: referenceStart, 1: bare, 2: braced, 3: operator = '}', index } of sourceText.matchAll(
+    REFERENCE_START_PATTERN,
+  )) {
+    if (index < position) continue;
+    parts.push(chars.slice(position, index));
+    position = index + referenceStart.length;
+    if (referenceStart === '$$') {
+      parts.push([unescapedChar('$', chars.slice(index, position))]);
       continue;
     }
-    const at: Span = chars[index]?.spans[0] ?? { file: '', start: 0, end: 0 };
+    const span: SourceSpan = chars[index]?.spans[0] ?? { file: '', start: 0, end: 0 };
     const name = bare ?? braced;
     if (operator !== '}') {
-      closers ??= closingBraces(written);
-      done = (closers.get(index + 1) ?? lastBraceInLine(written, done)) + 1;
+      closingBraceIndexes ??= closingBraces(sourceText);
+      position = (closingBraceIndexes.get(index + 1) ?? lastBraceInLine(sourceText, position)) + 1;
     }
-    if (name === undefined || done === 0)
-      return budget.refuse(text('{0} has an invalid reference to a variable', at.file), at);
-    if (depth > MAX_DEPTH) budget.refuse(tooDeep(at.file), at);
-    budget.spend(done - index, at);
+    if (name === undefined || position === 0)
+      return budget.refuse(text('{0} has an invalid reference to a variable', span.file), span);
+    if (depth > MAX_NESTING_DEPTH) budget.refuse(describeTooDeep(span.file), span);
+    budget.spend(position - index, span);
     const value = lookUp(name);
     const isSet = value !== undefined && (!operator.startsWith(':') || value.some(({ char }) => char !== ''));
-    const takesOther = operator.endsWith('-') ? !isSet : operator.endsWith('+') && isSet;
-    const result = takesOther
-      ? interpolate(chars.slice(index + start.length, done - 1), scope, depth + 1)
+    const usesAlternative = operator.endsWith('-') ? !isSet : operator.endsWith('+') && isSet;
+    const result = usesAlternative
+      ? interpolate(chars.slice(index + referenceStart.length, position - 1), scope, depth + 1)
       : (value ?? (isUnsetUnknown && !operator.endsWith('+') ? unknownValue() : []));
     // Each character remembers every definition that it has come through.
     budget.spend(
       result.reduce((size, { spans }) => size + 1 + spans.length, 0),
-      at,
+      span,
     );
     // In `${A:-$B}`, the variable that is missing is B.
-    const isOwn = value === undefined && !(takesOther && hasUnknown(result));
-    parts.push(substituted(result, chars.slice(index, done), name, isOwn ? name : undefined));
+    const isThisVariableUnset = value === undefined && !(usesAlternative && hasUnknownChars(result));
+    parts.push(
+      substituteVariable(result, chars.slice(index, position), name, isThisVariableUnset ? name : undefined),
+    );
   }
-  parts.push(chars.slice(done));
+  parts.push(chars.slice(position));
   return parts.flat();
 }
 
 /** By the position of each opening brace. Compose skips the character after one, and stops at the end of a line. */
-function closingBraces(written: string): Map<number, number> {
-  const closers = new Map<number, number>();
-  let open: number[] = [];
-  for (const { 0: char, index } of written.matchAll(/\{[^\n]?|[}\n]/g)) {
-    if (char === '\n') open = [];
-    else if (char !== '}') open.push(index);
-    else closers.set(open.pop() ?? -1, index);
+function closingBraces(sourceText: string): Map<number, number> {
+  const closingBraceIndexes = new Map<number, number>();
+  let openIndexes: number[] = [];
+  for (const { 0: char, index } of sourceText.matchAll(/\{[^\n]?|[}\n]/g)) {
+    if (char === '\n') openIndexes = [];
+    else if (char !== '}') openIndexes.push(index);
+    else closingBraceIndexes.set(openIndexes.pop() ?? -1, index);
   }
-  return closers;
+  return closingBraceIndexes;
 }
 
 /** Where Compose ends a reference whose braces do not match; -1 if nowhere. */
-function lastBraceInLine(written: string, from: number): number {
-  const lineEnd = written.indexOf('\n', from);
-  const last = written.lastIndexOf('}', lineEnd < 0 ? undefined : lineEnd);
+function lastBraceInLine(sourceText: string, from: number): number {
+  const lineEnd = sourceText.indexOf('\n', from);
+  const last = sourceText.lastIndexOf('}', lineEnd < 0 ? undefined : lineEnd);
   return last < from ? -1 : last;
 }

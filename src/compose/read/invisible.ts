@@ -1,7 +1,7 @@
 /** Characters that come with text from a web page or a Chinese input method, and that look like a space or like nothing. */
-import type { Range } from '../../core/startup/traced';
+import type { OffsetRange } from '../../core/startup/traced';
 
-const SPACES: Readonly<Record<string, string>> = {
+const INVISIBLE_SPACES: Readonly<Record<string, string>> = {
   '\u00a0': 'NO-BREAK SPACE',
   '\u1680': 'OGHAM SPACE MARK',
   '\u2000': 'EN QUAD',
@@ -20,8 +20,8 @@ const SPACES: Readonly<Record<string, string>> = {
   '\u3000': 'IDEOGRAPHIC SPACE',
 };
 
-const NAMES: Readonly<Record<string, string>> = {
-  ...SPACES,
+const UNICODE_NAMES: Readonly<Record<string, string>> = {
+  ...INVISIBLE_SPACES,
   '\u00ad': 'SOFT HYPHEN',
   '\u200b': 'ZERO WIDTH SPACE',
   '\u200c': 'ZERO WIDTH NON-JOINER',
@@ -35,31 +35,31 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 
 /** For the brackets of a regular expression. */
-export const INVISIBLE = Object.keys(NAMES).join('');
+export const INVISIBLE_CHARS = Object.keys(UNICODE_NAMES).join('');
 
-const ALL = new RegExp(`[${INVISIBLE}]`, 'g');
+const INVISIBLE_PATTERN = new RegExp(`[${INVISIBLE_CHARS}]`, 'g');
 
-export const hasInvisible = (written: string): boolean => written.search(ALL) >= 0;
+export const hasInvisibleChar = (source: string): boolean => source.search(INVISIBLE_PATTERN) >= 0;
 
-export const isInvisibleSpace = (char: string): boolean => char in SPACES;
+export const isInvisibleSpace = (char: string): boolean => char in INVISIBLE_SPACES;
 
 /** Such as `U+00A0 NO-BREAK SPACE`. */
 export const nameOfInvisible = (char: string): string =>
-  `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')} ${NAMES[char]}`;
+  `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')} ${UNICODE_NAMES[char]}`;
 
 /** Text as it looks. */
-export const asSeen = (written: string): string =>
-  written.replace(ALL, (char) => (isInvisibleSpace(char) ? ' ' : ''));
+export const visibleTextOf = (source: string): string =>
+  source.replace(INVISIBLE_PATTERN, (char) => (isInvisibleSpace(char) ? ' ' : ''));
 
 /** An invisible character, and what is meant in its place: a space or nothing. */
-export interface Slip extends Range {
+export interface StrayChar extends OffsetRange {
   readonly text: string;
 }
 
 /** Each invisible character in a part of a file, as it looks. @param from the offset of that part */
-export const slipsIn = (part: string, from: number): Slip[] =>
-  [...part.matchAll(ALL)].map(({ 0: char, index }) => ({
+export const strayCharsIn = (part: string, from: number): StrayChar[] =>
+  [...part.matchAll(INVISIBLE_PATTERN)].map(({ 0: char, index }) => ({
     start: from + index,
     end: from + index + 1,
-    text: asSeen(char),
+    text: visibleTextOf(char),
   }));

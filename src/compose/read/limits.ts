@@ -1,7 +1,7 @@
 /** How much of a project is read. Reading is synchronous, so a file of a few lines must not expand without end. */
 import { Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
-import { type Place, placeOf, type Span } from '../../core/startup/traced';
+import { type FilePosition, filePositionOf, type SourceSpan } from '../../core/startup/traced';
 
 const MB = 1024 * 1024;
 
@@ -12,53 +12,55 @@ export const MAX_FILE_BYTES = MB;
  * The largest size of a project with its aliases, variables, `extends`, `include` and port ranges written out, in
  * characters.
  */
-export const MAX_EXPANDED = 4 * MB;
+export const MAX_EXPANDED_CHARS = 4 * MB;
 
 /** What a value counts besides its text: about what indentation and punctuation would take. */
-export const VALUE_SIZE = 16;
+export const VALUE_OVERHEAD = 16;
 
 /** What a Compose file counts besides its values, each time that it is included or extended. */
-export const FILE_SIZE = 2048;
+export const FILE_OVERHEAD = 2048;
 
 /** The deepest nesting of collections in YAML, defaults in defaults, `extends`, `include` and `volumes_from`. */
-export const MAX_DEPTH = 64;
+export const MAX_NESTING_DEPTH = 64;
 
 /** The most services of a project that is linted. */
 export const MAX_SERVICES = 2000;
 
-export const tooLarge = (file: string): Text =>
+export const describeTooLarge = (file: string): Text =>
   text('{0} is larger than the limit of {1} MB', file, MAX_FILE_BYTES / MB);
 
-export const expandsTooFar = (file: string): Text =>
+export const describeExpansionLimit = (file: string): Text =>
   text(
     'With the aliases, variables and includes of {0} written out, the project exceeds the limit of {1} MB',
     file,
-    MAX_EXPANDED / MB,
+    MAX_EXPANDED_CHARS / MB,
   );
 
-export const tooDeep = (file: string): Text =>
-  text('{0} refers to itself, or is nested deeper than the limit of {1} levels', file, MAX_DEPTH);
+export const describeTooDeep = (file: string): Text =>
+  text('{0} refers to itself, or is nested deeper than the limit of {1} levels', file, MAX_NESTING_DEPTH);
 
-export const tooManyServices = (file: string): Text =>
+export const describeTooManyServices = (file: string): Text =>
   text('The project of {0} has more services than the limit of {1}', file, MAX_SERVICES);
 
 /** Whether reading stopped at a limit, so that it is unknown what the project has. */
 export const isBeyondLimit = ({ what }: Failure): boolean =>
-  [expandsTooFar, tooDeep, tooManyServices].some((limit) => limit('').key === what.key);
+  [describeExpansionLimit, describeTooDeep, describeTooManyServices].some(
+    (limit) => limit('').key === what.key,
+  );
 
 /** Says where a file cannot be read. It never quotes the line, which may have a password. */
 export class UnreadableFile extends Failure {
-  readonly place: Place;
+  readonly place: FilePosition;
 
-  constructor(what: Text, span: Span, content: string, reason?: string) {
-    const place = placeOf(span, content);
+  constructor(what: Text, span: SourceSpan, content: string, reason?: string) {
+    const place = filePositionOf(span, content);
     super(what, { why: `line ${place.line}, column ${place.column}${reason ? `: ${reason}` : ''}` });
     this.place = place;
   }
 }
 
 /** Counts the work of reading one project. */
-export class Budget {
+export class ReadBudget {
   #spent = 0;
 
   constructor(private readonly read: (file: string) => string | undefined) {}
@@ -68,17 +70,17 @@ export class Budget {
   }
 
   get isSpent(): boolean {
-    return this.#spent > MAX_EXPANDED;
+    return this.#spent > MAX_EXPANDED_CHARS;
   }
 
   /** @throws UnreadableFile once the project has become too large */
-  spend(size: number, at: Span): void {
+  spend(size: number, span: SourceSpan): void {
     this.#spent += size;
-    if (this.isSpent) this.refuse(expandsTooFar(at.file), at);
+    if (this.isSpent) this.refuse(describeExpansionLimit(span.file), span);
   }
 
-  refuse(what: Text, at: Span, reason?: string): never {
-    throw new UnreadableFile(what, at, this.read(at.file) ?? '', reason);
+  refuse(what: Text, span: SourceSpan, reason?: string): never {
+    throw new UnreadableFile(what, span, this.read(span.file) ?? '', reason);
   }
 }
 
@@ -92,15 +94,15 @@ export function cachedByContent<T>(
   const maxEntries = 64;
   let recent: { readonly file: string; readonly content: string; readonly parsed: T }[] = [];
   return (file, content) => {
-    const known = recent.find((one) => one.file === file && one.content === content);
-    const entry = known ?? { file, content, parsed: parse(file, content) };
+    const cached = recent.find((one) => one.file === file && one.content === content);
+    const entry = cached ?? { file, content, parsed: parse(file, content) };
 
     let size = 0;
     let versions = 0;
-    recent = [entry, ...recent.filter((one) => one !== entry)].filter((one, i) => {
-      size += one.content.length;
+    recent = [entry, ...recent.filter((cacheEntry) => cacheEntry !== entry)].filter((cacheEntry, i) => {
+      size += cacheEntry.content.length;
       // A fix goes through many versions of one file, and returns only to the latest.
-      if (one.file === file && ++versions > 2) return false;
+      if (cacheEntry.file === file && ++versions > 2) return false;
       return i === 0 || (i < maxEntries && size <= MAX_FILE_BYTES);
     });
     return entry.parsed;
@@ -108,7 +110,7 @@ export function cachedByContent<T>(
 }
 
 /** The result of a reading that is only tried: undefined if the files cannot be read. */
-export function readable<T>(read: () => T): T | undefined {
+export function tryRead<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {

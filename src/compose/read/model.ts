@@ -1,7 +1,7 @@
 /** What a Compose project is made of, once its files are merged. */
 
 import type { Failure } from '../../core/model/failure';
-import type { Span, Traced, Word } from '../../core/startup/traced';
+import type { SourceSpan, TracedText, Word } from '../../core/startup/traced';
 import type { YamlMap, YamlNode } from './yaml-tree';
 
 /** What Compose writes on a container about its project. Anyone else can write the same. */
@@ -26,7 +26,7 @@ export interface ProjectLabels {
 export type PathKind = 'file' | 'absent' | 'emptyFolder' | 'folderOfOne' | 'folder';
 
 /** The machine on which Compose runs. */
-export interface Machine {
+export interface ComposeMachine {
   /** Undefined if there is no such file, or if it cannot be read. */
   readonly read: (file: string) => string | undefined;
   /** What is special about a file that exists. One in UTF-16 can be read all the same. */
@@ -48,28 +48,28 @@ export interface Machine {
 }
 
 /** The machine, with what it takes to show and to change the files of a project. */
-export interface UserFiles extends Machine {
+export interface UserFiles extends ComposeMachine {
   /** Whether a file belongs to the project, and can be written. */
   readonly mayWrite: (file: string) => boolean;
   /** ms since 1970. */
   readonly modifiedAt: (file: string) => number;
   /** Its path from the project's folder. */
-  readonly nameOf: (file: string) => string;
+  readonly displayNameOf: (file: string) => string;
 }
 
-export interface Project extends ProjectLabels {
+export interface ComposeProject extends ProjectLabels {
   /** What its variables or files call it, which `--project-name` overrides. */
-  readonly writtenName: string | undefined;
+  readonly declaredName: string | undefined;
   readonly roots: readonly YamlMap[];
   /** The services that `up` starts with the active profiles. */
-  readonly services: readonly Service[];
+  readonly services: readonly ComposeService[];
   /** The services of the other profiles. */
-  readonly inactive: readonly Service[];
+  readonly inactiveServices: readonly ComposeService[];
   /** The active profiles: those of `COMPOSE_PROFILES`, and as few more as the existing services need. */
   readonly profiles: readonly string[];
   /** The profiles in `COMPOSE_PROFILES`, which `--profile` replaces. */
   readonly defaultProfiles: readonly string[];
-  readonly networks: readonly Network[];
+  readonly networks: readonly ComposeNetwork[];
   /** Its YAML files, with those that it includes or extends. */
   readonly composeFiles: readonly string[];
   /** Its `.env` files, and those of its services. */
@@ -79,10 +79,10 @@ export interface Project extends ProjectLabels {
   /** The value of a variable in its own files. */
   readonly variable: (name: string) => string | undefined;
   /** What each key at the top means, but for `services`. Networks and the like are apart, as in `networks.default`. */
-  readonly meaning: () => ReadonlyMap<string, string>;
+  readonly resolvedValues: () => ReadonlyMap<string, string>;
 }
 
-export interface Network {
+export interface ComposeNetwork {
   readonly key: string;
   /** The network's name on the engine, such as `shop_default`. */
   readonly name: string;
@@ -104,17 +104,17 @@ export interface ServiceMount {
   readonly target: string;
   readonly isReadOnly: boolean;
   /** Set for a config or a secret that is written in the Compose file, or comes from a variable. */
-  readonly content?: Traced | undefined;
+  readonly content?: TracedText | undefined;
   /** The name of that variable. */
   readonly variable?: string | undefined;
   /** Set if it comes from `secrets`. */
   readonly isSecret?: boolean;
   /** Where the source of a bind mount is written, and the folder from which that path starts. */
-  readonly written?: { readonly span: Span; readonly folder: string } | undefined;
-  readonly span: Span;
+  readonly written?: { readonly span: SourceSpan; readonly folder: string } | undefined;
+  readonly span: SourceSpan;
 }
 
-export interface ServiceNetwork extends Pick<Network, 'key' | 'name'> {
+export interface ServiceNetwork extends Pick<ComposeNetwork, 'key' | 'name'> {
   readonly address: string | undefined;
   readonly aliases: readonly string[];
 }
@@ -128,14 +128,14 @@ export interface ServicePort {
   readonly node: YamlNode;
 }
 
-export interface Dependency {
+export interface ServiceDependency {
   readonly condition: string;
-  readonly span: Span;
+  readonly span: SourceSpan;
   /** Whether Compose restarts the service together with the one that it depends on. */
   readonly restarts: boolean;
 }
 
-export interface Build {
+export interface ServiceBuild {
   readonly context: string;
   readonly dockerfile: string;
   readonly args: ReadonlyMap<string, string>;
@@ -150,30 +150,30 @@ export interface UnsetVariable {
   readonly usedIn: string;
   readonly isInEnvironment: boolean;
   /** The whole value that contains it. */
-  readonly within: string;
-  readonly span: Span;
+  readonly containingValue: string;
+  readonly span: SourceSpan;
 }
 
-export interface Service {
+export interface ComposeService {
   readonly project: string;
   readonly name: string;
   /** Its definitions in the project's files. Later ones override earlier ones. */
   readonly definitions: readonly YamlMap[];
   /** Where each of those definitions is, including the service's name. */
-  readonly extents: readonly Span[];
+  readonly definitionSpans: readonly SourceSpan[];
   /** Where the service's name is in its first definition. */
-  readonly span: Span;
+  readonly span: SourceSpan;
   readonly image: string;
-  readonly imageChars: Traced;
-  readonly build: Build | undefined;
+  readonly imageChars: TracedText;
+  readonly build: ServiceBuild | undefined;
   readonly entrypoint: readonly Word[] | undefined;
   readonly command: readonly Word[] | undefined;
-  readonly environment: ReadonlyMap<string, Traced>;
+  readonly environment: ReadonlyMap<string, TracedText>;
   /** What Compose drops from its command: all from the first operator of a shell on. */
-  readonly dropped: { readonly key: 'entrypoint' | 'command'; readonly chars: Traced } | undefined;
+  readonly droppedCommand: { readonly key: 'entrypoint' | 'command'; readonly chars: TracedText } | undefined;
   readonly unsetVariables: readonly UnsetVariable[];
   /** The first of its env files that a checkout lacks. */
-  readonly missingEnvFile: { readonly path: string; readonly span: Span } | undefined;
+  readonly missingEnvFile: { readonly path: string; readonly span: SourceSpan } | undefined;
   /** Why a part of it could not be read in a checkout. That matters only if it belongs to a topology. */
   readonly failure: Failure | undefined;
   readonly workingDir: string | undefined;
@@ -189,11 +189,11 @@ export interface Service {
   readonly ports: readonly ServicePort[];
   /** Empty if it starts whichever profiles are active. */
   readonly profiles: readonly string[];
-  readonly dependsOn: ReadonlyMap<string, Dependency>;
+  readonly dependsOn: ReadonlyMap<string, ServiceDependency>;
   /** How many containers a plain `up` starts. */
   readonly scale: number;
   /** As written: services, whose mounts are among its own, and `container:NAME`, whose mounts no file tells. */
   readonly volumesFrom: readonly string[];
   /** What each of its keys means, to tell whether an edit has changed it. */
-  readonly meaning: ReadonlyMap<string, string>;
+  readonly resolvedValues: ReadonlyMap<string, string>;
 }

@@ -1,55 +1,70 @@
 /** A Compose project as its files define it (compose-spec, "Services" and "Merge and override"). */
 
 import { textOf } from '../../core/startup/traced';
-import { SECTIONS } from './file-layout';
-import { MAX_SERVICES, tooManyServices } from './limits';
-import { Loader } from './load';
-import type { Machine, Network, Project, ProjectLabels } from './model';
-import { type ProjectContext, resourceOf, withInheritedMounts } from './mounts';
-import { profilesOf, readService } from './service';
-import { fieldAt, fieldsOf, itemsOf, kindOf, plainValue, stringAt, stringsOf, type Value } from './values';
-import { entriesOf, valueAt } from './yaml-tree';
+import { NAMED_SECTIONS } from './file-layout';
+import { describeTooManyServices, MAX_SERVICES } from './limits';
+import { ProjectLoader } from './load';
+import type { ComposeMachine, ComposeNetwork, ComposeProject, ProjectLabels } from './model';
+import { engineResourceOf, type ProjectContext, withInheritedMounts } from './mounts';
+import { profilesOf, readComposeService } from './service';
+import {
+  type ComposeValue,
+  fieldAt,
+  itemsOf,
+  mapFieldsOf,
+  resolveToPlain,
+  stringFieldAt,
+  stringsOf,
+  valueKindOf,
+} from './values';
+import { yamlEntriesOf, yamlNodeAt } from './yaml-tree';
 
 /** @throws Failure if one of its files cannot be read; UnreadableFile if that is due to a place in it */
-export function readProject(labels: ProjectLabels, machine: Machine): Project {
-  const loader = new Loader(labels, machine);
+export function readProject(labels: ProjectLabels, machine: ComposeMachine): ComposeProject {
+  const loader = new ProjectLoader(labels, machine);
   const model = loader.load();
   const projectContext: ProjectContext = { project: labels.name, model, machine };
   const { variable } = loader;
-  const merged = [...fieldsOf(fieldAt(model, 'services'))].filter(([, value]) => kindOf(value) === 'map');
-  const excess = labels.isCheckout ? merged[MAX_SERVICES]?.[1].whole : undefined;
-  if (excess)
+  const mergedServices = [...mapFieldsOf(fieldAt(model, 'services'))].filter(
+    ([, value]) => valueKindOf(value) === 'map',
+  );
+  const firstExcessSpan = labels.isCheckout ? mergedServices[MAX_SERVICES]?.[1].whole : undefined;
+  if (firstExcessSpan)
     loader.budget.refuse(
-      tooManyServices(excess.file),
-      excess,
-      `it has ${merged.length}, which would take too long to check; split it into smaller projects`,
+      describeTooManyServices(firstExcessSpan.file),
+      firstExcessSpan,
+      `it has ${mergedServices.length}, which would take too long to check; split it into smaller projects`,
     );
   const defaultProfiles = (variable('COMPOSE_PROFILES') ?? '').split(',').flatMap((one) => one.trim() || []);
   const profiles = activeProfiles(
-    new Map(merged.map(([name, value]) => [name, profilesOf(value)])),
+    new Map(mergedServices.map(([name, value]) => [name, profilesOf(value)])),
     labels.chosenProfiles ?? defaultProfiles,
     new Set(labels.existing),
   );
-  const services = loader.roots.flatMap((root) => entriesOf(valueAt(root, 'services')));
-  const entries = Map.groupBy(services, ({ key }) => key);
-  const own = merged.flatMap(([name, value]) => {
+  const serviceEntries = loader.roots.flatMap((root) => yamlEntriesOf(yamlNodeAt(root, 'services')));
+  const entries = Map.groupBy(serviceEntries, ({ key }) => key);
+  const servicesWithOwnMounts = mergedServices.flatMap(([name, value]) => {
     const [first, ...later] = entries.get(name) ?? [];
-    const isActive = isEnabled(profilesOf(value), profiles);
+    const isActive = isEnabledByProfiles(profilesOf(value), profiles);
     return first
-      ? readService({ name, merged: value, entries: [first, ...later], isActive }, projectContext, loader)
+      ? readComposeService(
+          { name, merged: value, entries: [first, ...later], isActive },
+          projectContext,
+          loader,
+        )
       : [];
   });
-  const all = withInheritedMounts(own, loader.budget);
-  const labelFiles = merged
+  const projectServices = withInheritedMounts(servicesWithOwnMounts, loader.budget);
+  const labelFiles = mergedServices
     .flatMap(([, value]) => itemsOf(fieldAt(value, 'label_file')))
     .flatMap((item) => stringsOf(item).map((path) => machine.resolve(item.scope.folder, path)));
-  const networkKeys = new Set(['default', ...fieldsOf(fieldAt(model, 'networks')).keys()]);
+  const networkKeys = new Set(['default', ...mapFieldsOf(fieldAt(model, 'networks')).keys()]);
   return {
     ...labels,
-    writtenName: loader.nameInVariable || stringAt(model, 'name') || undefined,
+    declaredName: loader.nameInVariable || stringFieldAt(model, 'name') || undefined,
     roots: loader.roots,
-    services: all.filter((service) => isEnabled(service.profiles, profiles)),
-    inactive: all.filter((service) => !isEnabled(service.profiles, profiles)),
+    services: projectServices.filter((service) => isEnabledByProfiles(service.profiles, profiles)),
+    inactiveServices: projectServices.filter((service) => !isEnabledByProfiles(service.profiles, profiles)),
     profiles: [...profiles],
     defaultProfiles,
     networks: [...networkKeys].map((key) => networkOf(key, projectContext)),
@@ -57,56 +72,61 @@ export function readProject(labels: ProjectLabels, machine: Machine): Project {
     variableFiles: [...loader.variableFiles],
     inputFiles: [...new Set([...loader.composeFiles, ...loader.variableFiles, ...labelFiles])],
     variable,
-    meaning: () => topMeaning(model),
+    resolvedValues: () => resolveTopLevelValues(model),
   };
 }
 
 /** Whether a service with some profiles is started. */
-export const isEnabled = (own: readonly string[], active: ReadonlySet<string>): boolean =>
-  own.length === 0 || active.has('*') || own.some((profile) => active.has(profile));
+export const isEnabledByProfiles = (
+  serviceProfiles: readonly string[],
+  enabledProfiles: ReadonlySet<string>,
+): boolean =>
+  serviceProfiles.length === 0 ||
+  enabledProfiles.has('*') ||
+  serviceProfiles.some((profile) => enabledProfiles.has(profile));
 
 /** Of a service's profiles, the likeliest has the fewest services without containers, and then the most with them. */
 function activeProfiles(
-  byService: ReadonlyMap<string, readonly string[]>,
+  profilesByService: ReadonlyMap<string, readonly string[]>,
   defaults: readonly string[],
   existing: ReadonlySet<string>,
 ): Set<string> {
   const costs = new Map<string, number>();
-  for (const [name, profiles] of byService)
+  for (const [name, profiles] of profilesByService)
     for (const profile of profiles)
-      costs.set(profile, (costs.get(profile) ?? 0) + (existing.has(name) ? -1 : byService.size));
+      costs.set(profile, (costs.get(profile) ?? 0) + (existing.has(name) ? -1 : profilesByService.size));
   const active = new Set(defaults);
-  for (const [name, profiles] of byService) {
-    if (!existing.has(name) || isEnabled(profiles, active)) continue;
+  for (const [name, profiles] of profilesByService) {
+    if (!existing.has(name) || isEnabledByProfiles(profiles, active)) continue;
     active.add(profiles.reduce((best, one) => ((costs.get(one) ?? 0) < (costs.get(best) ?? 0) ? one : best)));
   }
   return active;
 }
 
-function networkOf(key: string, projectContext: ProjectContext): Network {
+function networkOf(key: string, projectContext: ProjectContext): ComposeNetwork {
   const pools = itemsOf(fieldAt(projectContext.model, 'networks', key, 'ipam', 'config'));
-  const pool = pools.find((one) => /[.?]/.test(stringAt(one, 'subnet') ?? ''));
+  const pool = pools.find((one) => /[.?]/.test(stringFieldAt(one, 'subnet') ?? ''));
   return {
     key,
-    ...resourceOf(projectContext, 'networks', key),
-    subnet: stringAt(pool, 'subnet'),
-    gateway: stringAt(pool, 'gateway'),
-    range: stringAt(pool, 'ip_range'),
+    ...engineResourceOf(projectContext, 'networks', key),
+    subnet: stringFieldAt(pool, 'subnet'),
+    gateway: stringFieldAt(pool, 'gateway'),
+    range: stringFieldAt(pool, 'ip_range'),
     pool: pool ? pools.indexOf(pool) : pools.length,
     hasOnePool: pools.length === 1,
   };
 }
 
-function topMeaning(model: Value | undefined): Map<string, string> {
-  const meaning = new Map<string, string>();
-  for (const [key, value] of fieldsOf(model)) {
-    if (!SECTIONS.includes(key)) meaning.set(key, JSON.stringify(plainValue(value)));
+function resolveTopLevelValues(model: ComposeValue | undefined): Map<string, string> {
+  const resolvedValues = new Map<string, string>();
+  for (const [key, value] of mapFieldsOf(model)) {
+    if (!NAMED_SECTIONS.includes(key)) resolvedValues.set(key, JSON.stringify(resolveToPlain(value)));
     else if (key !== 'services')
-      for (const [name, one] of fieldsOf(value)) {
-        const fromVariable = one.scope.variables(stringAt(one, 'environment') ?? '') ?? [];
-        one.scope.budget.spend(fromVariable.length, one.whole);
-        meaning.set(`${key}.${name}`, JSON.stringify([plainValue(one), textOf(fromVariable)]));
+      for (const [name, entry] of mapFieldsOf(value)) {
+        const fromVariable = entry.scope.variables(stringFieldAt(entry, 'environment') ?? '') ?? [];
+        entry.scope.budget.spend(fromVariable.length, entry.whole);
+        resolvedValues.set(`${key}.${name}`, JSON.stringify([resolveToPlain(entry), textOf(fromVariable)]));
       }
   }
-  return meaning;
+  return resolvedValues;
 }

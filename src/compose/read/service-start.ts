@@ -1,23 +1,23 @@
 /** What a service starts, with the origin of each of its server's settings. */
-import { usualName } from '../../core/model/config/directives';
+import { canonicalDirectiveName } from '../../core/model/config/directives';
 import { text } from '../../core/model/text';
-import { getOrCreate, oncePer } from '../../core/model/util/collections';
-import { assignmentIn } from '../../core/startup/container';
-import type { Directive } from '../../core/startup/directives';
-import { type ImageDefaults, imageOf } from '../../core/startup/images';
+import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
+import { parseAssignment } from '../../core/startup/container';
+import type { TracedDirective } from '../../core/startup/directives';
+import { findKnownImage, type ImageDefaults } from '../../core/startup/images';
 import { type KnownServer, type OtherStart, readStart } from '../../core/startup/read-start';
-import { plainWord, type Span, spanOf, type Word } from '../../core/startup/traced';
-import { isKnown } from '../../core/startup/unknown-text';
-import { ContainerFiles, isKept, mountAt } from './container-files';
-import type { Machine, Service, ServiceMount } from './model';
+import { plainWord, type SourceSpan, spanOf, type Word } from '../../core/startup/traced';
+import { isKnownWord } from '../../core/startup/unknown-text';
+import { ContainerFiles, isPathPersistent, serviceMountAt } from './container-files';
+import type { ComposeMachine, ComposeService, ServiceMount } from './model';
 
-export type { Directive };
+export type { TracedDirective };
 
-export interface ServerStart extends Omit<KnownServer, 'file'> {
-  readonly file: ConfigFile | undefined;
+export interface ComposeServerStart extends Omit<KnownServer, 'file'> {
+  readonly file: ServiceConfigFile | undefined;
 }
 
-export interface ConfigFile {
+export interface ServiceConfigFile {
   readonly path: string;
   /** The mount through which the server reads it; undefined if it is in the image, or if a script writes it. */
   readonly mount: ServiceMount | undefined;
@@ -25,7 +25,7 @@ export interface ConfigFile {
   readonly isSaved: boolean;
 }
 
-export type ServiceStart = ServerStart | OtherStart;
+export type ServiceStart = ComposeServerStart | OtherStart;
 
 /** What the engine knows about a service. */
 export interface ServiceFacts {
@@ -39,79 +39,85 @@ export interface ServiceFacts {
 }
 
 export function readServiceStart(
-  service: Service,
+  service: ComposeService,
   { image, containerId, emptyVolumes, masterName }: ServiceFacts,
-  machine: Machine,
+  machine: ComposeMachine,
 ): ServiceStart {
   if (!image) return { kind: 'script', why: text('its image is not known'), span: service.span };
   const files = new ContainerFiles(service, containerId, machine, emptyVolumes);
-  const known = imageOf(files.baseImage, image);
+  const knownImage = findKnownImage(files.baseImage, image);
   const start = readStart({
     command: [
       ...(service.entrypoint ?? image.entrypoint.map(plainWord)),
       ...(service.command ?? (service.entrypoint ? [] : image.cmd.map(plainWord))),
     ],
-    environment: new Map([...image.env.map(assignmentIn), ...service.environment]),
+    environment: new Map([...image.env.map(parseAssignment), ...service.environment]),
     folder: service.workingDir ?? (image.workingDir || '/'),
-    image: known,
+    image: knownImage,
     isRestart: false,
     masterName,
     // The scripts inside other images, such as a database's, are not worth fetching.
-    file: (path) => (known || path.endsWith('.conf') ? files.file(path) : files.local(path)),
-    kindOf: (path) => files.local(path).kind,
-    mountAt: (path) => mountAt(service, path),
+    file: (path) => (knownImage || path.endsWith('.conf') ? files.file(path) : files.localFile(path)),
+    kindOf: (path) => files.localFile(path).kind,
+    mountAt: (path) => serviceMountAt(service, path),
     isReplaced: files.isReplaced,
   });
   if (start.kind !== 'server') return start;
   if (!start.file) return { ...start, file: undefined };
   const { path, isWritten } = start.file;
-  const own = isWritten ? undefined : mountAt(service, path);
-  const mount = own?.kind === 'fresh' && !own.content ? undefined : own;
-  const isSaved = mount !== undefined && mount.target !== path && isKept(service, path);
+  const fileMount = isWritten ? undefined : serviceMountAt(service, path);
+  const mount = fileMount?.kind === 'fresh' && !fileMount.content ? undefined : fileMount;
+  const isSaved = mount !== undefined && mount.target !== path && isPathPersistent(service, path);
   // An image's own script decides what becomes of the file, so no patch may copy it elsewhere.
   return { ...start, file: { path, mount: start.command ? mount : undefined, isSaved } };
 }
 
 /** The directives that begin with these words, such as `sentinel monitor main`, under any spelling. */
-export function directivesNamed({ directives }: ServerStart, name: string): Directive[] {
-  const wanted = name.split(' ');
-  const same = (a: string, b = '', i = 0) =>
-    i === 0 || (i === 1 && wanted[0] === 'sentinel') ? usualName(a) === usualName(b) : a === b;
-  return directives.filter(({ words }) => wanted.every((word, i) => same(word, words[i]?.value, i)));
+export function directivesNamed({ directives }: ComposeServerStart, name: string): TracedDirective[] {
+  const nameWords = name.split(' ');
+  const wordMatches = (a: string, b = '', i = 0) =>
+    i === 0 || (i === 1 && nameWords[0] === 'sentinel')
+      ? canonicalDirectiveName(a) === canonicalDirectiveName(b)
+      : a === b;
+  return directives.filter(({ words }) =>
+    nameWords.every((word, i) => wordMatches(word, words[i]?.value, i)),
+  );
 }
 
 /** A setting as the server takes it. */
-export interface Setting extends Directive {
+export interface EffectiveSetting extends TracedDirective {
   readonly values: readonly Word[];
   /** Its values with spaces between them. */
   readonly text: string;
   /** False if a script, or a variable that is not set, decides a part of a value. */
   readonly isKnown: boolean;
   /** The place to show for it. */
-  readonly span: Span | undefined;
+  readonly span: SourceSpan | undefined;
 }
 
 /** The directive that counts; undefined if there is none, or if it unsets the setting. */
-export const settingOf = (start: ServerStart, name: string): Setting | undefined =>
-  getOrCreate(knownSettings(start), name, () => readSetting(start, name));
+export const effectiveSetting = (start: ComposeServerStart, name: string): EffectiveSetting | undefined =>
+  getOrCreate(settingCache(start), name, () => readSetting(start, name));
 
 /** Caches the settings of a start, because each check asks about every node. */
-const knownSettings = oncePer((_: ServerStart) => new Map<string, Setting | undefined>());
+const settingCache = memoizeByObject(
+  (_: ComposeServerStart) => new Map<string, EffectiveSetting | undefined>(),
+);
 
-function readSetting(start: ServerStart, name: string): Setting | undefined {
+function readSetting(start: ComposeServerStart, name: string): EffectiveSetting | undefined {
   const directive = directivesNamed(start, name).at(-1);
   const values = directive?.words.slice(name.split(' ').length) ?? [];
   const text = values.map(({ value }) => value).join(' ');
   const isUnset = values.length > 0 && name !== 'save' && /^(no one)?$/i.test(text);
   if (!directive || isUnset) return undefined;
-  const written = directive.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0);
-  const span = spanOf(written) ?? written[0]?.spans[0];
-  return { ...directive, values, text, span, isKnown: values.every(isKnown) };
+  const locatedChars = directive.words.flatMap(({ chars }) => chars).filter(({ spans }) => spans.length > 0);
+  const span = spanOf(locatedChars) ?? locatedChars[0]?.spans[0];
+  return { ...directive, values, text, span, isKnown: values.every(isKnownWord) };
 }
 
 /** What identifies the setting that a directive is about. */
-export function settingName({ words }: Directive): string {
-  const [name = '', setting = ''] = words.map(({ value }) => usualName(value));
+export function settingName({ words }: TracedDirective): string {
+  const [name = '', setting = ''] = words.map(({ value }) => canonicalDirectiveName(value));
   if (name === 'user' || name === 'loadmodule') return `${name} ${words[1]?.value}`;
   if (name !== 'sentinel') return name;
   const rest = setting.startsWith('known-') ? words.slice(2, 5) : words.slice(2, words.length > 3 ? 3 : 2);

@@ -1,88 +1,96 @@
 /** What the merged definition of a service means (compose-spec, "Services"). */
 
 import { distinctBy } from '../../core/model/util/collections';
-import { emptyAfter, type Traced, textOf, type Word, wordOf } from '../../core/startup/traced';
+import { emptyMarkAfter, type TracedText, textOf, type Word, wordOf } from '../../core/startup/traced';
 import { unknownValue } from '../../core/startup/unknown-text';
-import { droppedFrom, splitCommand } from './command-words';
-import { hasGap } from './interpolate';
-import { VALUE_SIZE } from './limits';
-import type { Loader } from './load';
+import { droppedPartOf, splitCommand } from './command-words';
+import { hasUnknownPart } from './interpolate';
+import { VALUE_OVERHEAD } from './limits';
+import type { ProjectLoader } from './load';
 import { sequenceOf } from './merge';
-import type { Dependency, Service, ServiceNetwork, ServicePort, UnsetVariable } from './model';
-import { mountsOf, type ProjectContext, resourceOf } from './mounts';
+import type { ComposeService, ServiceDependency, ServiceNetwork, ServicePort, UnsetVariable } from './model';
+import { engineResourceOf, type ProjectContext, readServiceMounts } from './mounts';
 import {
   booleanOf,
-  charsOf,
+  type ComposeValue,
   fieldAt,
-  fieldsOf,
+  interpolatedCharsOf,
   itemsOf,
-  kindOf,
-  plainValue,
-  stringAt,
+  mapFieldsOf,
+  resolveToPlain,
+  stringFieldAt,
   stringOf,
   stringsOf,
-  type Value,
+  valueKindOf,
   withFields,
 } from './values';
 import type { YamlEntry } from './yaml-tree';
 
-export interface Definition {
+export interface ServiceDefinition {
   readonly name: string;
-  readonly merged: Value;
+  readonly merged: ComposeValue;
   /** Its entries in the project's files. */
   readonly entries: readonly [YamlEntry, ...YamlEntry[]];
   readonly isActive: boolean;
 }
 
-export const profilesOf = (service: Value): string[] => [...new Set(stringsOf(fieldAt(service, 'profiles')))];
+export const profilesOf = (service: ComposeValue): string[] => [
+  ...new Set(stringsOf(fieldAt(service, 'profiles'))),
+];
 
 /** @throws Failure */
-export function readService(definition: Definition, projectContext: ProjectContext, loader: Loader): Service {
+export function readComposeService(
+  definition: ServiceDefinition,
+  projectContext: ProjectContext,
+  loader: ProjectLoader,
+): ComposeService {
   const { name, entries } = definition;
-  const meaning = new Map<string, string>();
-  const fields = fieldsOf(definition.merged);
+  const resolvedValues = new Map<string, string>();
+  const fields = mapFieldsOf(definition.merged);
   for (const [key, value] of fields) {
-    const read = loader.partOf(name, () => JSON.stringify(plainValue(value)));
-    if (read === undefined) fields.delete(key);
-    else meaning.set(key, read);
+    const json = loader.readServicePart(name, () => JSON.stringify(resolveToPlain(value)));
+    if (json === undefined) fields.delete(key);
+    else resolvedValues.set(key, json);
   }
   const merged = withFields(definition.merged, fields);
-  const networkMode = stringAt(merged, 'network_mode') ?? '';
+  const networkMode = stringFieldAt(merged, 'network_mode') ?? '';
   const networks = networkMode ? [] : networksOf(merged, projectContext);
   const { environment, missingEnvFile } = environmentOf({ ...definition, merged }, loader);
-  const mounts = mountsOf(merged, projectContext);
-  meaning.set(
+  const mounts = readServiceMounts(merged, projectContext);
+  resolvedValues.set(
     'environment',
     JSON.stringify([...environment].map(([key, value]) => `${key}=${textOf(value)}`).sort()),
   );
-  const settings = [...fieldsOf(fieldAt(merged, 'networks'))].filter(([, value]) => fieldsOf(value).size > 0);
-  meaning.set(
+  const networkSettings = [...mapFieldsOf(fieldAt(merged, 'networks'))].filter(
+    ([, value]) => mapFieldsOf(value).size > 0,
+  );
+  resolvedValues.set(
     'networks',
-    JSON.stringify([networks, settings.map(([key, value]) => [key, plainValue(value)])]),
+    JSON.stringify([networks, networkSettings.map(([key, value]) => [key, resolveToPlain(value)])]),
   );
   return {
     project: projectContext.project,
     name,
     definitions: entries.flatMap(({ value }) => (value.kind === 'map' ? value : [])),
-    extents: entries.map(({ whole }) => whole),
+    definitionSpans: entries.map(({ whole }) => whole),
     span: { ...entries[0].whole, end: entries[0].whole.start + name.length },
-    image: stringAt(merged, 'image') ?? '',
-    imageChars: charsOf(fieldAt(merged, 'image')) ?? [],
+    image: stringFieldAt(merged, 'image') ?? '',
+    imageChars: interpolatedCharsOf(fieldAt(merged, 'image')) ?? [],
     build: buildOf(merged, projectContext),
     entrypoint: wordsOf(fieldAt(merged, 'entrypoint')),
     command: wordsOf(fieldAt(merged, 'command')),
     environment,
-    dropped: droppedOf(merged),
+    droppedCommand: droppedCommandOf(merged),
     unsetVariables: loader.labels.isCheckout
       ? unsetVariablesOf(merged, { environment, mounts, networks }, projectContext)
       : [],
     missingEnvFile,
     failure: loader.failures.get(name),
-    workingDir: stringAt(merged, 'working_dir'),
+    workingDir: stringFieldAt(merged, 'working_dir'),
     mounts,
     networkMode,
     networks,
-    hostnames: [name, ...['container_name', 'hostname'].flatMap((key) => stringAt(merged, key) ?? [])],
+    hostnames: [name, ...['container_name', 'hostname'].flatMap((key) => stringFieldAt(merged, key) ?? [])],
     links: linksOf(merged),
     extraHosts: extraHostsOf(fieldAt(merged, 'extra_hosts')),
     ports: portsOf(fieldAt(merged, 'ports')),
@@ -90,33 +98,33 @@ export function readService(definition: Definition, projectContext: ProjectConte
     dependsOn: dependenciesOf(merged),
     scale: scaleOf(merged),
     volumesFrom: stringsOf(fieldAt(merged, 'volumes_from')),
-    meaning,
+    resolvedValues,
   };
 }
 
-function buildOf(service: Value, { machine }: ProjectContext): Service['build'] {
+function buildOf(service: ComposeValue, { machine }: ProjectContext): ComposeService['build'] {
   const build = fieldAt(service, 'build');
-  if (kindOf(build) === 'null') return undefined;
-  const written = fieldAt(build, 'context');
-  const context = machine.resolve((written ?? service).scope.folder, stringOf(written) ?? '.');
+  if (valueKindOf(build) === 'null') return undefined;
+  const contextField = fieldAt(build, 'context');
+  const context = machine.resolve((contextField ?? service).scope.folder, stringOf(contextField) ?? '.');
   const args = sequenceOf(fieldAt(build, 'args')).map(pairOf);
   return {
     context,
-    dockerfile: machine.resolve(context, stringAt(build, 'dockerfile') ?? 'Dockerfile'),
+    dockerfile: machine.resolve(context, stringFieldAt(build, 'dockerfile') ?? 'Dockerfile'),
     args: new Map(args.flatMap(([name, value]) => (value ? [[name, textOf(value)] as const] : []))),
     isLastStage: !fieldAt(build, 'target') && !fieldAt(build, 'dockerfile_inline'),
   };
 }
 
-function droppedOf(service: Value): Service['dropped'] {
-  const all = (['entrypoint', 'command'] as const).map((key) => {
-    const written = charsOf(fieldAt(service, key)) ?? [];
-    return { key, chars: /[;&|<>]/.test(textOf(written)) ? droppedFrom(written) : [] };
+function droppedCommandOf(service: ComposeValue): ComposeService['droppedCommand'] {
+  const parts = (['entrypoint', 'command'] as const).map((key) => {
+    const commandChars = interpolatedCharsOf(fieldAt(service, key)) ?? [];
+    return { key, chars: /[;&|<>]/.test(textOf(commandChars)) ? droppedPartOf(commandChars) : [] };
   });
-  return all.find(({ chars }) => chars.length > 0);
+  return parts.find(({ chars }) => chars.length > 0);
 }
 
-const linksOf = (service: Value): Map<string, string> =>
+const linksOf = (service: ComposeValue): Map<string, string> =>
   new Map(
     stringsOf(fieldAt(service, 'links')).map((link) => {
       const [name = '', alias = name] = link.split(':');
@@ -124,75 +132,83 @@ const linksOf = (service: Value): Map<string, string> =>
     }),
   );
 
-function scaleOf(service: Value): number {
-  const written = stringAt(service, 'scale') ?? stringAt(service, 'deploy', 'replicas');
-  return hasGap(written) ? 1 : Number(written ?? 1);
+function scaleOf(service: ComposeValue): number {
+  const scale = stringFieldAt(service, 'scale') ?? stringFieldAt(service, 'deploy', 'replicas');
+  return hasUnknownPart(scale) ? 1 : Number(scale ?? 1);
 }
 
-function wordsOf(value: Value | undefined): Word[] | undefined {
-  if (kindOf(value) === 'list')
-    return itemsOf(value).map((item) => ({ ...wordOf(charsOf(item) ?? [], item.written), isItem: true }));
-  const chars = charsOf(value);
+function wordsOf(value: ComposeValue | undefined): Word[] | undefined {
+  if (valueKindOf(value) === 'list')
+    return itemsOf(value).map((item) => ({
+      ...wordOf(interpolatedCharsOf(item) ?? [], item.written),
+      isItem: true,
+    }));
+  const chars = interpolatedCharsOf(value);
   return chars && splitCommand(chars);
 }
 
 /** An entry of a map, or `name=value` in a list. */
-function pairOf(item: Value): [string, Traced | undefined] {
-  if (item.key !== undefined) return [item.key, charsOf(item)];
-  const chars = charsOf(item) ?? [];
-  const at = chars.findIndex(({ char }) => char === '=');
-  const sign = chars[at];
-  if (!sign) return [textOf(chars), undefined];
-  return [textOf(chars.slice(0, at)), at + 1 < chars.length ? chars.slice(at + 1) : [emptyAfter(sign)]];
+function pairOf(item: ComposeValue): [string, TracedText | undefined] {
+  if (item.key !== undefined) return [item.key, interpolatedCharsOf(item)];
+  const chars = interpolatedCharsOf(item) ?? [];
+  const equalsIndex = chars.findIndex(({ char }) => char === '=');
+  const equalsSign = chars[equalsIndex];
+  if (!equalsSign) return [textOf(chars), undefined];
+  return [
+    textOf(chars.slice(0, equalsIndex)),
+    equalsIndex + 1 < chars.length ? chars.slice(equalsIndex + 1) : [emptyMarkAfter(equalsSign)],
+  ];
 }
 
 function environmentOf(
-  { name: service, merged, isActive }: Definition,
-  loader: Loader,
-): Pick<Service, 'environment' | 'missingEnvFile'> {
+  { name: service, merged, isActive }: ServiceDefinition,
+  loader: ProjectLoader,
+): Pick<ComposeService, 'environment' | 'missingEnvFile'> {
   const { machine } = loader;
   const { isCheckout } = loader.labels;
   const { variables } = loader.scope;
-  const own = new Map<string, Traced | undefined>();
-  const written = fieldAt(merged, 'environment');
-  for (const item of sequenceOf(written)) {
-    const [name, given] = pairOf(item);
+  const inlineVariables = new Map<string, TracedText | undefined>();
+  const environmentField = fieldAt(merged, 'environment');
+  for (const item of sequenceOf(environmentField)) {
+    const [name, inlineValue] = pairOf(item);
     // In an included file, `- FOO` also sees the variables of the included project, but `FOO:` only those of the main one.
-    const value = given ?? (kindOf(written) === 'list' ? item.scope.variables : variables)(name);
-    if (!given) loader.budget.spend(value?.length ?? 0, item.whole);
-    const unknown =
+    const value =
+      inlineValue ?? (valueKindOf(environmentField) === 'list' ? item.scope.variables : variables)(name);
+    if (!inlineValue) loader.budget.spend(value?.length ?? 0, item.whole);
+    const unknownChars =
       isCheckout && !value
         ? unknownValue().map((one) => ({ ...one, unset: name, spans: [item.whole] }))
         : undefined;
-    own.set(name, value ?? unknown);
+    inlineVariables.set(name, value ?? unknownChars);
   }
   const files = itemsOf(fieldAt(merged, 'env_file')).map((item) => ({
     span: item.written,
-    path: machine.resolve(item.scope.folder, stringAt(item, 'path') ?? stringOf(item) ?? ''),
-    isRaw: stringAt(item, 'format') === 'raw',
+    path: machine.resolve(item.scope.folder, stringFieldAt(item, 'path') ?? stringOf(item) ?? ''),
+    isRaw: stringFieldAt(item, 'format') === 'raw',
     isOptional: booleanOf(fieldAt(item, 'required')) === false,
   }));
-  const environment = new Map<string, Traced>();
-  const outer = (name: string) => variables(name) ?? own.get(name);
-  const missing = files.filter(
+  const environment = new Map<string, TracedText>();
+  const outerVariables = (name: string) => variables(name) ?? inlineVariables.get(name);
+  const missingFiles = files.filter(
     ({ path, isOptional }) =>
       isCheckout && !isOptional && machine.read(path) === undefined && !machine.troubleWith?.(path),
   );
   for (const file of distinctBy(files, ({ path }) => path))
-    if (missing.includes(file)) loader.variableFiles.add(file.path);
-    else if (isActive) loader.partOf(service, () => loader.readVariables(file, environment, outer));
-    else loader.tryVariables(file, environment, outer);
-  for (const [name, value] of own)
+    if (missingFiles.includes(file)) loader.variableFiles.add(file.path);
+    else if (isActive)
+      loader.readServicePart(service, () => loader.readVariables(file, environment, outerVariables));
+    else loader.tryReadVariables(file, environment, outerVariables);
+  for (const [name, value] of inlineVariables)
     if (value) environment.set(name, value);
     else environment.delete(name);
-  return { environment, missingEnvFile: missing[0] };
+  return { environment, missingEnvFile: missingFiles[0] };
 }
 
-function extraHostsOf(value: Value | undefined): Map<string, string> {
+function extraHostsOf(value: ComposeValue | undefined): Map<string, string> {
   const hosts = sequenceOf(value).flatMap((item) =>
-    stringsOf(item).map((written): [string, string] => {
-      const at = item.key === undefined ? written.indexOf(written.includes('=') ? '=' : ':') : -1;
-      return [item.key ?? written.slice(0, at), withoutBrackets(written.slice(at + 1))];
+    stringsOf(item).map((entry): [string, string] => {
+      const separatorIndex = item.key === undefined ? entry.indexOf(entry.includes('=') ? '=' : ':') : -1;
+      return [item.key ?? entry.slice(0, separatorIndex), withoutBrackets(entry.slice(separatorIndex + 1))];
     }),
   );
   return new Map(hosts);
@@ -200,49 +216,53 @@ function extraHostsOf(value: Value | undefined): Map<string, string> {
 
 const withoutBrackets = (address: string): string => address.replace(/^\[|\]$/g, '');
 
-function networksOf(service: Value, projectContext: ProjectContext): ServiceNetwork[] {
-  const joined = fieldsOf(fieldAt(service, 'networks'));
-  return (joined.size > 0 ? [...joined.keys()] : ['default']).map((key) => ({
+function networksOf(service: ComposeValue, projectContext: ProjectContext): ServiceNetwork[] {
+  const networkFields = mapFieldsOf(fieldAt(service, 'networks'));
+  return (networkFields.size > 0 ? [...networkFields.keys()] : ['default']).map((key) => ({
     key,
-    name: resourceOf(projectContext, 'networks', key).name,
-    address: stringAt(joined.get(key), 'ipv4_address'),
-    aliases: [...new Set(stringsOf(fieldAt(joined.get(key), 'aliases')))],
+    name: engineResourceOf(projectContext, 'networks', key).name,
+    address: stringFieldAt(networkFields.get(key), 'ipv4_address'),
+    aliases: [...new Set(stringsOf(fieldAt(networkFields.get(key), 'aliases')))],
   }));
 }
 
 /** Its TCP ports, each once. */
-function portsOf(value: Value | undefined): ServicePort[] {
+function portsOf(value: ComposeValue | undefined): ServicePort[] {
   const ports = itemsOf(value).flatMap(portsIn);
   return distinctBy(ports, (port) => `${port.hostIp} ${port.published} ${port.target}`);
 }
 
-function portsIn(item: Value): ServicePort[] {
-  const short = stringOf(item)?.split(':');
-  const [inside = '', protocol = 'tcp'] = short
-    ? (short.at(-1)?.split('/') ?? [])
-    : [stringAt(item, 'target'), stringAt(item, 'protocol')];
-  const outside = (short ? short.at(-2) : stringAt(item, 'published')) ?? '';
-  const address = withoutBrackets(short?.slice(0, -2).join(':') ?? stringAt(item, 'host_ip') ?? '');
-  const [first = 0, last = first] = inside.split('-').map(Number);
-  const [from = 0, to = from] = outside.split('-').map(Number);
-  if (protocol.toLowerCase() !== 'tcp' || !(first > 0 && first <= last && last < 65_536)) return [];
-  item.scope.budget.spend((last - first) * VALUE_SIZE, item.whole);
+function portsIn(item: ComposeValue): ServicePort[] {
+  const shortForm = stringOf(item)?.split(':');
+  const [containerPorts = '', protocol = 'tcp'] = shortForm
+    ? (shortForm.at(-1)?.split('/') ?? [])
+    : [stringFieldAt(item, 'target'), stringFieldAt(item, 'protocol')];
+  const hostPorts = (shortForm ? shortForm.at(-2) : stringFieldAt(item, 'published')) ?? '';
+  const address = withoutBrackets(shortForm?.slice(0, -2).join(':') ?? stringFieldAt(item, 'host_ip') ?? '');
+  const [firstTarget = 0, lastTarget = firstTarget] = containerPorts.split('-').map(Number);
+  const [firstPublished = 0, lastPublished = firstPublished] = hostPorts.split('-').map(Number);
+  if (
+    protocol.toLowerCase() !== 'tcp' ||
+    !(firstTarget > 0 && firstTarget <= lastTarget && lastTarget < 65_536)
+  )
+    return [];
+  item.scope.budget.spend((lastTarget - firstTarget) * VALUE_OVERHEAD, item.whole);
   // With "7000-7005:6379", the engine picks one host port of the range, so the published port is unknown.
-  const isFixed = from > 0 && to - from === last - first;
-  return Array.from({ length: last - first + 1 }, (_, i) => ({
+  const isFixed = firstPublished > 0 && lastPublished - firstPublished === lastTarget - firstTarget;
+  return Array.from({ length: lastTarget - firstTarget + 1 }, (_, i) => ({
     hostIp: address === '0.0.0.0' ? '' : address,
-    published: isFixed ? from + i : undefined,
-    target: first + i,
+    published: isFixed ? firstPublished + i : undefined,
+    target: firstTarget + i,
     node: item.node,
   }));
 }
 
-function dependenciesOf(service: Value): Map<string, Dependency> {
-  const dependencies = new Map<string, Dependency>();
-  const started = 'service_started';
-  for (const [name, value] of fieldsOf(fieldAt(service, 'depends_on')))
+function dependenciesOf(service: ComposeValue): Map<string, ServiceDependency> {
+  const dependencies = new Map<string, ServiceDependency>();
+  const defaultCondition = 'service_started';
+  for (const [name, value] of mapFieldsOf(fieldAt(service, 'depends_on')))
     dependencies.set(name, {
-      condition: stringAt(value, 'condition') ?? started,
+      condition: stringFieldAt(value, 'condition') ?? defaultCondition,
       span: value.whole,
       restarts: booleanOf(fieldAt(value, 'restart')) === true,
     });
@@ -252,13 +272,17 @@ function dependenciesOf(service: Value): Map<string, Dependency> {
       const isList = key === 'links' || key === 'volumes_from';
       const name = isList ? first !== 'container' && first : first === 'service' && second;
       if (name && !dependencies.has(name))
-        dependencies.set(name, { condition: started, span: item.written, restarts: key !== 'volumes_from' });
+        dependencies.set(name, {
+          condition: defaultCondition,
+          span: item.written,
+          restarts: key !== 'volumes_from',
+        });
     }
   return dependencies;
 }
 
 /** The keys that the checks read. */
-const KEYS = [
+const CHECKED_KEYS = [
   'image',
   'build',
   'entrypoint',
@@ -278,45 +302,54 @@ const KEYS = [
   'scale',
 ];
 
-function textsIn(value: Value | undefined): Traced[] {
-  if (value?.node.kind === 'scalar' && kindOf(value) === 'scalar')
-    return value.node.text.includes('$') ? [charsOf(value) ?? []] : [];
-  return [...fieldsOf(value).values(), ...itemsOf(value)].flatMap(textsIn);
+function interpolatedTextsIn(value: ComposeValue | undefined): TracedText[] {
+  if (value?.node.kind === 'scalar' && valueKindOf(value) === 'scalar')
+    return value.node.text.includes('$') ? [interpolatedCharsOf(value) ?? []] : [];
+  return [...mapFieldsOf(value).values(), ...itemsOf(value)].flatMap(interpolatedTextsIn);
 }
 
-const usesIn = (usedIn: string, texts: readonly Traced[], isInEnvironment = false): UnsetVariable[] =>
+const unsetVariablesIn = (
+  usedIn: string,
+  texts: readonly TracedText[],
+  isInEnvironment = false,
+): UnsetVariable[] =>
   texts.flatMap((chars) => {
-    const unknown = chars.filter(({ isUnknown }) => isUnknown);
-    const within = unknown.length > 0 ? textOf(chars) : '';
-    return unknown.flatMap(({ unset: name, spans }) => {
+    const unknownChars = chars.filter(({ isUnknown }) => isUnknown);
+    const containingValue = unknownChars.length > 0 ? textOf(chars) : '';
+    return unknownChars.flatMap(({ unset: name, spans }) => {
       const span = spans.at(-1);
-      return name && span ? { name, usedIn, isInEnvironment, within, span } : [];
+      return name && span ? { name, usedIn, isInEnvironment, containingValue, span } : [];
     });
   });
 
 /** Where a service uses variables that nothing sets. */
 function unsetVariablesOf(
-  service: Value,
-  { environment, mounts, networks }: Pick<Service, 'environment' | 'mounts' | 'networks'>,
+  service: ComposeValue,
+  { environment, mounts, networks }: Pick<ComposeService, 'environment' | 'mounts' | 'networks'>,
   { model }: ProjectContext,
 ): UnsetVariable[] {
   const providedFiles = ['configs', 'secrets'].flatMap((section) =>
     itemsOf(fieldAt(service, section)).map((item) =>
-      fieldAt(model, section, stringAt(item, 'source') ?? stringOf(item) ?? '', 'file'),
+      fieldAt(model, section, stringFieldAt(item, 'source') ?? stringOf(item) ?? '', 'file'),
     ),
   );
   return [
-    ...KEYS.flatMap((key) => usesIn(key, textsIn(fieldAt(service, key)))),
-    ...usesIn(
+    ...CHECKED_KEYS.flatMap((key) => unsetVariablesIn(key, interpolatedTextsIn(fieldAt(service, key)))),
+    ...unsetVariablesIn(
       'environment',
-      [...environment.keys()].some(hasGap) ? textsIn(fieldAt(service, 'environment')) : [],
+      [...environment.keys()].some(hasUnknownPart)
+        ? interpolatedTextsIn(fieldAt(service, 'environment'))
+        : [],
     ),
-    ...usesIn('scale', textsIn(fieldAt(service, 'deploy', 'replicas'))),
-    ...usesIn(
+    ...unsetVariablesIn('scale', interpolatedTextsIn(fieldAt(service, 'deploy', 'replicas'))),
+    ...unsetVariablesIn(
       'networks',
-      networks.flatMap(({ key }) => textsIn(fieldAt(model, 'networks', key))),
+      networks.flatMap(({ key }) => interpolatedTextsIn(fieldAt(model, 'networks', key))),
     ),
-    ...usesIn('configs', [...providedFiles.flatMap(textsIn), ...mounts.map(({ content = [] }) => content)]),
-    ...[...environment].flatMap(([name, chars]) => usesIn(name, [chars], true)),
+    ...unsetVariablesIn('configs', [
+      ...providedFiles.flatMap(interpolatedTextsIn),
+      ...mounts.map(({ content = [] }) => content),
+    ]),
+    ...[...environment].flatMap(([name, chars]) => unsetVariablesIn(name, [chars], true)),
   ];
 }

@@ -2,88 +2,99 @@
  * The invisible characters in the layout of a YAML file: in its indentation, its keys and its punctuation. Compose rejects
  * such a file. No parser can find them, because they are what keeps it from telling keys from values.
  */
-import { asSeen, hasInvisible, INVISIBLE, type Slip, slipsIn } from './invisible';
+import { hasInvisibleChar, INVISIBLE_CHARS, type StrayChar, strayCharsIn, visibleTextOf } from './invisible';
 
-const GAP = `[ \\t${INVISIBLE}]`;
-const LEAD = new RegExp(`^${GAP}*(?:-${GAP}+)*`);
-const KEY = new RegExp(`^([\\w./<${INVISIBLE}-]+ *|"[^"]*"|'[^']*'):(?:$|[ \\t]|[${INVISIBLE}]+)`);
-const LEADING_GAP = new RegExp(`^${GAP}*`);
-const QUOTED = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'`;
-const CLOSED = new RegExp(`^(?:${QUOTED}|[|>][-+\\d]*|[&*][\\w-]+)`);
-const IN_FLOW = new RegExp(`${QUOTED}|${GAP}#.*|([${INVISIBLE}]+)`, 'g');
+const BLANK_CLASS = `[ \\t${INVISIBLE_CHARS}]`;
+const INDENT_AND_DASHES_PATTERN = new RegExp(`^${BLANK_CLASS}*(?:-${BLANK_CLASS}+)*`);
+const KEY_PATTERN = new RegExp(
+  `^([\\w./<${INVISIBLE_CHARS}-]+ *|"[^"]*"|'[^']*'):(?:$|[ \\t]|[${INVISIBLE_CHARS}]+)`,
+);
+const LEADING_BLANKS_PATTERN = new RegExp(`^${BLANK_CLASS}*`);
+const QUOTED_STRING = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'`;
+const CLOSED_TOKEN_PATTERN = new RegExp(`^(?:${QUOTED_STRING}|[|>][-+\\d]*|[&*][\\w-]+)`);
+const FLOW_TOKEN_PATTERN = new RegExp(`${QUOTED_STRING}|${BLANK_CLASS}#.*|([${INVISIBLE_CHARS}]+)`, 'g');
 
 /** In a list, any other word before a colon may be the beginning of a text. */
 const KEY_IN_LIST = /^(?:type|source|target|published|subnet|gateway|path)$/;
 
 /** Their keys are the user's own, so Compose takes any character in them. */
-const FREE_FORM = /^(?:environment|labels|annotations|args)$/;
+const FREE_FORM_KEY_PATTERN = /^(?:environment|labels|annotations|args)$/;
 
 /** Compose looks up the names in these. */
-const REFERENCES = /^(?:depends_on|networks)$/;
+const REFERENCE_KEY_PATTERN = /^(?:depends_on|networks)$/;
 
-export function layoutSlips(content: string): Slip[] {
-  if (!hasInvisible(content)) return [];
-  const slips: Slip[] = [];
+export function strayCharsInYamlLayout(content: string): StrayChar[] {
+  if (!hasInvisibleChar(content)) return [];
+  const strayChars: StrayChar[] = [];
   const parents: { readonly column: number; readonly key: string }[] = [];
   /** Lines that are indented further than this continue a value. */
   let valueColumn = Number.POSITIVE_INFINITY;
   for (const { 0: line, index } of content.matchAll(/[^\r\n]+/g)) {
     let visibleEnd = index + line.length;
-    while (visibleEnd > index && asSeen(content.charAt(visibleEnd - 1)).trim() === '') visibleEnd--;
-    const add = (from: number, length: number): void => {
-      for (const slip of slipsIn(line.slice(from, from + length), index + from))
-        slips.push(slip.start < visibleEnd ? slip : { ...slip, text: '' });
+    while (visibleEnd > index && visibleTextOf(content.charAt(visibleEnd - 1)).trim() === '') visibleEnd--;
+    const addStrayChars = (from: number, length: number): void => {
+      for (const strayChar of strayCharsIn(line.slice(from, from + length), index + from))
+        strayChars.push(strayChar.start < visibleEnd ? strayChar : { ...strayChar, text: '' });
     };
-    const indent = LEADING_GAP.exec(line)?.[0] ?? '';
+    const indent = LEADING_BLANKS_PATTERN.exec(line)?.[0] ?? '';
     if (line.search(/[^ ]|$/) > valueColumn) continue;
-    if (asSeen(indent).length > valueColumn || /^(?:#|$)/.test(line.slice(indent.length))) {
-      add(0, indent.length);
+    if (visibleTextOf(indent).length > valueColumn || /^(?:#|$)/.test(line.slice(indent.length))) {
+      addStrayChars(0, indent.length);
       continue;
     }
-    const lead = LEAD.exec(line)?.[0] ?? '';
-    const isItem = lead !== indent;
-    const [written = '', name = ''] = KEY.exec(line.slice(lead.length)) ?? [];
-    const key = asSeen(name).trim();
-    const head = isItem && hasInvisible(written) && !KEY_IN_LIST.test(key) ? '' : written;
-    const column = isItem && !head ? asSeen(indent).length : asSeen(lead).length;
+    const linePrefix = INDENT_AND_DASHES_PATTERN.exec(line)?.[0] ?? '';
+    const isItem = linePrefix !== indent;
+    const [rawKey = '', name = ''] = KEY_PATTERN.exec(line.slice(linePrefix.length)) ?? [];
+    const key = visibleTextOf(name).trim();
+    const keyText = isItem && hasInvisibleChar(rawKey) && !KEY_IN_LIST.test(key) ? '' : rawKey;
+    const column = isItem && !keyText ? visibleTextOf(indent).length : visibleTextOf(linePrefix).length;
     while ((parents.at(-1)?.column ?? -1) >= column) parents.pop();
     // A text may begin on the line below its key.
     if (
       !isItem &&
-      !head &&
+      !keyText &&
       line.search(/[^ ]/) > (parents.at(-1)?.column ?? -1) &&
-      !/^["'[\]{}]/.test(line.slice(lead.length))
+      !/^["'[\]{}]/.test(line.slice(linePrefix.length))
     ) {
       valueColumn = parents.at(-1)?.column ?? valueColumn;
       continue;
     }
     // After a dash and a plain space, the value has begun.
-    add(0, isItem && !head && lead.includes('- ') ? lead.lastIndexOf('- ') : lead.length);
-    const kept = FREE_FORM.test(parents.at(-1)?.key ?? '') || /^["']/.test(name) ? name.length : 0;
-    if (head) add(lead.length + kept, head.length - kept);
-    if (head) parents.push({ column, key });
-    const rest = line.slice(lead.length + head.length);
-    const gap = LEADING_GAP.exec(rest)?.[0].length ?? 0;
-    const value = rest.slice(gap);
-    const at = line.length - value.length;
-    if (/^(?:$|[#[{"'|>&*])/.test(value)) add(at - gap, gap);
-    const closed = CLOSED.exec(value)?.[0].length;
-    if (closed) add(at + closed, LEADING_GAP.exec(value.slice(closed))?.[0].length ?? 0);
-    for (const { 1: run, index: i } of /^[[{]/.test(value) ? value.matchAll(IN_FLOW) : []) {
-      const before = value.charAt(i - 1);
-      const isAtPunctuation = /[\]}"']/.test(before) || (before === ':' && value.startsWith('{'));
-      if (run && (isAtPunctuation || REFERENCES.test(key))) add(at + i, run.length);
+    addStrayChars(
+      0,
+      isItem && !keyText && linePrefix.includes('- ') ? linePrefix.lastIndexOf('- ') : linePrefix.length,
+    );
+    const skippedLength =
+      FREE_FORM_KEY_PATTERN.test(parents.at(-1)?.key ?? '') || /^["']/.test(name) ? name.length : 0;
+    if (keyText) addStrayChars(linePrefix.length + skippedLength, keyText.length - skippedLength);
+    if (keyText) parents.push({ column, key });
+    const rest = line.slice(linePrefix.length + keyText.length);
+    const gapLength = LEADING_BLANKS_PATTERN.exec(rest)?.[0].length ?? 0;
+    const value = rest.slice(gapLength);
+    const valueStart = line.length - value.length;
+    if (/^(?:$|[#[{"'|>&*])/.test(value)) addStrayChars(valueStart - gapLength, gapLength);
+    const closedLength = CLOSED_TOKEN_PATTERN.exec(value)?.[0].length;
+    if (closedLength)
+      addStrayChars(
+        valueStart + closedLength,
+        LEADING_BLANKS_PATTERN.exec(value.slice(closedLength))?.[0].length ?? 0,
+      );
+    for (const { 1: run, index: runIndex } of /^[[{]/.test(value) ? value.matchAll(FLOW_TOKEN_PATTERN) : []) {
+      const previousChar = value.charAt(runIndex - 1);
+      const isAtPunctuation = /[\]}"']/.test(previousChar) || (previousChar === ':' && value.startsWith('{'));
+      if (run && (isAtPunctuation || REFERENCE_KEY_PATTERN.test(key)))
+        addStrayChars(valueStart + runIndex, run.length);
     }
-    const opensCollection = /^(?:[&!]\S*\s*)*(?:#|$)/.test(asSeen(value));
+    const opensCollection = /^(?:[&!]\S*\s*)*(?:#|$)/.test(visibleTextOf(value));
     valueColumn = opensCollection ? Number.POSITIVE_INFINITY : column;
   }
   // A file may begin with a byte order mark.
-  return slips.filter(({ start }) => start > 0 || content[0] !== '\ufeff');
+  return strayChars.filter(({ start }) => start > 0 || content[0] !== '\ufeff');
 }
 
 /** Converts an offset in the text without its slips to that in the file. */
-export function offsetsBefore(slips: readonly Slip[]): (offset: number) => number {
-  const gaps = slips.filter(({ text }) => text === '').map(({ start }, i) => start - i);
+export function createOffsetMapper(strayChars: readonly StrayChar[]): (offset: number) => number {
+  const gaps = strayChars.filter(({ text }) => text === '').map(({ start }, i) => start - i);
   return (offset) => {
     let low = 0;
     for (let high = gaps.length; low < high;) {

@@ -1,101 +1,121 @@
 import { peersOf } from '../model/cluster-facts';
 import { formatDuration } from '../model/format';
-import type { LogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence';
 import { majorityOf } from '../model/sizes';
 import type { ClusterView } from '../model/snapshot';
 import type { Text } from '../model/text';
-import { masterOf, nodeAt } from '../model/topology';
-import { eventWords } from '../stored/event-texts';
-import type { Election, NodeChange, NodeState, Sighting, Vacancy } from './node-state';
-import { nameOf, ROUND_MS, type TimelineEvent, type Witness } from './timeline-event';
+import { findNodeAt, masterOf } from '../model/topology';
+import { storedEventText } from '../stored/event-texts';
+import type {
+  MasterVacancy,
+  NodeObservation,
+  NodeState,
+  NodeStateChange,
+  PendingElection,
+} from './node-state';
+import {
+  type ActivityEvent,
+  type ExplainSources,
+  nodeNameFromId,
+  POLL_ROUND_TOLERANCE_MS,
+} from './timeline-event';
 
-const viewIn = (answer: NodeState['answer']): ClusterView | undefined =>
+const clusterViewIn = (answer: NodeState['answer']): ClusterView | undefined =>
   answer?.kind === 'data' ? answer.cluster : undefined;
 
 /** Votes take milliseconds, so those that are missing after a round of polling have been refused, or cannot come. */
-const isDecided = ({ seenAt }: Election, { at, role }: NodeState): boolean =>
-  role === 'master' || at - seenAt >= ROUND_MS;
+const isDecided = ({ seenAt }: PendingElection, { at, role }: NodeState): boolean =>
+  role === 'master' || at - seenAt >= POLL_ROUND_TOLERANCE_MS;
 
 /** The election that a node's counters show to be under way, or to have ended since its previous answer. */
-export function electionOf({ node, snapshot, before, at }: Sighting): Election | undefined {
-  const was = viewIn(before.answer);
-  const is = viewIn(node.answer);
-  if (!was || !is) return undefined;
-  const requests = (is.voteRequests ?? 0) - (was.voteRequests ?? 0);
+export function electionOf({ node, snapshot, before, at }: NodeObservation): PendingElection | undefined {
+  const previousView = clusterViewIn(before.answer);
+  const currentView = clusterViewIn(node.answer);
+  if (!previousView || !currentView) return undefined;
+  const requests = (currentView.voteRequests ?? 0) - (previousView.voteRequests ?? 0);
   if (requests === 0)
     return before.election && !isDecided(before.election, before) ? before.election : undefined;
-  const old = masterOf(node, snapshot)?.id ?? before.following;
+  const oldMasterId = masterOf(node, snapshot)?.id ?? before.following;
   // One election asks each other node once. The votes of several cannot be told apart.
-  if (old === undefined || requests < 0 || requests >= is.peers.length) return undefined;
-  return { old, after: before.at, seenAt: at, earlierVotes: was.votes ?? 0 };
+  if (oldMasterId === undefined || requests < 0 || requests >= currentView.peers.length) return undefined;
+  return { oldMaster: oldMasterId, after: before.at, seenAt: at, earlierVotes: previousView.votes ?? 0 };
 }
 
 /** The result of an election for the place of a master that has failed. */
-export function electionEvents(change: NodeChange, shard: number): TimelineEvent[] {
-  const { node, snapshot, before, now, at, afterPause } = change;
-  const { election } = now;
-  const view = viewIn(node.answer);
-  if (!election || !view || afterPause || !isDecided(election, now)) return [];
-  const { old, after, earlierVotes } = election;
-  if (![before, now].some(({ failing }) => failing.get(old)?.flag === 'fail')) return [];
+export function electionEvents(change: NodeStateChange, shard: number): ActivityEvent[] {
+  const { node, snapshot, before, current, at, isAfterPollGap } = change;
+  const { election } = current;
+  const view = clusterViewIn(node.answer);
+  if (!election || !view || isAfterPollGap || !isDecided(election, current)) return [];
+  const { oldMaster, after, earlierVotes } = election;
+  if (![before, current].some(({ failing }) => failing.get(oldMaster)?.flag === 'fail')) return [];
   const votes = (view.votes ?? 0) - earlierVotes;
   const voters = view.peers.filter(({ slots }) => slots.length > 0).length;
   const needed = majorityOf(voters);
-  const part = { role: 'begin', shard, old } as const;
+  const part = { role: 'begin', shard, old: oldMaster } as const;
   const event = { at, kind: 'cluster', nodes: [node.id], about: `votes ${node.id}`, part } as const;
-  const details = [eventWords('mastersNeeded', needed)];
-  if (now.role === 'master') {
+  const details = [storedEventText('mastersNeeded', needed)];
+  if (current.role === 'master') {
     if (votes < needed) return [];
-    const explain = async (won: TimelineEvent, { logOf }: Witness): Promise<TimelineEvent[]> => {
-      const rank = rankIn((await logOf(node.id)) ?? [], won.at);
-      if (rank === undefined) return [won];
-      const what = eventWords('electedAtRank', node.name, votes, voters, rank);
-      const why = rank === 0 ? eventWords('firstRank') : eventWords('laterRank', rank);
-      return [{ ...won, what, details: [...details, why] }];
+    const explain = async (
+      wonEvent: ActivityEvent,
+      { readLog }: ExplainSources,
+    ): Promise<ActivityEvent[]> => {
+      const rank = rankIn((await readLog(node.id)) ?? [], wonEvent.at);
+      if (rank === undefined) return [wonEvent];
+      const what = storedEventText('electedAtRank', node.name, votes, voters, rank);
+      const rankExplanation = rank === 0 ? storedEventText('firstRank') : storedEventText('laterRank', rank);
+      return [{ ...wonEvent, what, details: [...details, rankExplanation] }];
     };
-    const what = eventWords('elected', node.name, votes, voters);
+    const what = storedEventText('elected', node.name, votes, voters);
     const logged = { node: node.id, line: /^Failover election won/, since: after };
-    return [{ ...event, state: 'won', severity: 'info', what, details, logged, explain }];
+    return [{ ...event, state: 'won', severity: 'info', what, details, logMatcher: logged, explain }];
   }
-  if (votes >= needed || masterOf(node, snapshot)?.id !== old) return [];
-  const explain = async (lost: TimelineEvent, witness: Witness): Promise<TimelineEvent[]> => [
-    { ...lost, details: [...details, ...(await whyLost(change, election, view.myId, witness))] },
+  if (votes >= needed || masterOf(node, snapshot)?.id !== oldMaster) return [];
+  const explain = async (lostEvent: ActivityEvent, witness: ExplainSources): Promise<ActivityEvent[]> => [
+    {
+      ...lostEvent,
+      details: [...details, ...(await explainLostElection(change, election, view.myId, witness))],
+    },
   ];
-  const what = eventWords('tooFewVotes', node.name, votes, voters);
+  const what = storedEventText('tooFewVotes', node.name, votes, voters);
   const logged = { node: node.id, line: /^Starting a failover election/, since: after };
-  return [{ ...event, state: `${votes}`, severity: 'error', what, logged, explain }];
+  return [{ ...event, state: `${votes}`, severity: 'error', what, logMatcher: logged, explain }];
 }
 
 export function vacancyOf(
-  { node, snapshot, before, at }: Sighting,
+  { node, snapshot, before, at }: NodeObservation,
   { following, failing }: Pick<NodeState, 'following' | 'failing'>,
-): Vacancy | undefined {
-  const old = masterOf(node, snapshot)?.id ?? following;
-  if (old === undefined || failing.get(old)?.flag !== 'fail') return undefined;
-  return before.vacancy?.old === old ? before.vacancy : { old, after: before.at || at };
+): MasterVacancy | undefined {
+  const oldMasterId = masterOf(node, snapshot)?.id ?? following;
+  if (oldMasterId === undefined || failing.get(oldMasterId)?.flag !== 'fail') return undefined;
+  return before.vacancy?.oldMaster === oldMasterId
+    ? before.vacancy
+    : { oldMaster: oldMasterId, after: before.at || at };
 }
 
 /** The other reasons in such a line are the stages of an election. */
-const TOO_STALE = /^Currently unable to failover: (Disconnected from .*)/;
+const TOO_STALE_MESSAGE = /^Currently unable to failover: (Disconnected from .*)/;
 
 /**
  * Why a replica starts no election, if its log says so. Some servers log that only after cluster-node-timeout, so the
  * log is read whenever the wait has doubled.
  */
-export function vacancyEvents({ node, before, now: { vacancy }, at }: NodeChange): TimelineEvent[] {
+export function vacancyEvents({ node, before, current: { vacancy }, at }: NodeStateChange): ActivityEvent[] {
   if (!vacancy || vacancy.isExplained) return [];
-  const doublings = (until: number): number => Math.floor(Math.log2((until - vacancy.after) / ROUND_MS));
+  const doublings = (until: number): number =>
+    Math.floor(Math.log2((until - vacancy.after) / POLL_ROUND_TOLERANCE_MS));
   if (doublings(at) < 0 || doublings(at) === doublings(before.at)) return [];
-  const explain = async (event: TimelineEvent, { logOf }: Witness): Promise<TimelineEvent[]> => {
-    const line = (await logOf(node.id))?.find(
-      ({ at: time = 0, message }) => time >= vacancy.after && TOO_STALE.test(message),
+  const explain = async (event: ActivityEvent, { readLog }: ExplainSources): Promise<ActivityEvent[]> => {
+    const line = (await readLog(node.id))?.find(
+      ({ at: time = 0, message }) => time >= vacancy.after && TOO_STALE_MESSAGE.test(message),
     );
     if (!line?.at || vacancy.isExplained) return [];
     vacancy.isExplained = true;
-    const details = [eventWords('logSays', line.message.replace(TOO_STALE, '$1'))];
+    const details = [storedEventText('logSays', line.message.replace(TOO_STALE_MESSAGE, '$1'))];
     return [{ ...event, at: line.at, isExact: true, details }];
   };
-  const what = eventWords('noCandidacy', node.name, nameOf(vacancy.old));
+  const what = storedEventText('noCandidacy', node.name, nodeNameFromId(vacancy.oldMaster));
   const about = `votes ${node.id}`;
   return [
     { at, kind: 'cluster', severity: 'error', what, nodes: [node.id], about, state: 'barred', explain },
@@ -103,39 +123,42 @@ export function vacancyEvents({ node, before, now: { vacancy }, at }: NodeChange
 }
 
 /** What a replica logs when it works out its rank, and when that changes. A requested failover skips the ranking. */
-const RANKED =
+const RANK_MESSAGE =
   /^(?:Start of election delayed|Election delay adjusted|Replica rank updated)[^#]*#(\d+)|^(?:Manual|Forced) failover user request/;
 
-function rankIn(log: readonly LogEntry[], wonAt: number): number | undefined {
-  const lines = log.filter(({ at = 0, message }) => at <= wonAt && RANKED.test(message));
-  const ranks = lines.map(({ message }) => RANKED.exec(message)?.[1]);
-  const isRequested = lines.some(({ at = 0 }, i) => ranks[i] === undefined && wonAt - at <= REQUEST_MS);
+function rankIn(log: readonly ServerLogEntry[], wonAt: number): number | undefined {
+  const lines = log.filter(({ at = 0, message }) => at <= wonAt && RANK_MESSAGE.test(message));
+  const ranks = lines.map(({ message }) => RANK_MESSAGE.exec(message)?.[1]);
+  const isRequested = lines.some(
+    ({ at = 0 }, i) => ranks[i] === undefined && wonAt - at <= MANUAL_FAILOVER_TIMEOUT_MS,
+  );
   const rank = ranks.at(-1);
   return rank === undefined || isRequested ? undefined : Number(rank);
 }
 
 /** How long CLUSTER FAILOVER stays in force, ms. */
-const REQUEST_MS = 5000;
+const MANUAL_FAILOVER_TIMEOUT_MS = 5000;
 
 /** What is known of the masters that did not vote, and when the replica tries again (clusterHandleSlaveFailover). */
-async function whyLost(
-  { node, snapshot, now }: NodeChange,
-  { old, after }: Election,
+async function explainLostElection(
+  { node, snapshot, current }: NodeStateChange,
+  { oldMaster, after }: PendingElection,
   clusterId: string,
-  { logOf, settingOf }: Witness,
+  { readLog, readSetting }: ExplainSources,
 ): Promise<Text[]> {
   const masters = peersOf(node)
-    .flatMap(({ ip, port, slots }) => (slots.length > 0 && nodeAt(snapshot, ip, port)) || [])
-    .filter(({ id }) => id !== old);
+    .flatMap(({ ip, port, slots }) => (slots.length > 0 && findNodeAt(snapshot, ip, port)) || [])
+    .filter(({ id }) => id !== oldMaster);
   const reasons = masters.map(async ({ id, name, answer }): Promise<Text[]> => {
-    if (now.failing.has(id) || answer.kind === 'notRunning' || answer.kind === 'unreachable')
-      return [eventWords('voterAway', name)];
-    const denial = (await logOf(id))?.findLast(
+    if (current.failing.has(id) || answer.kind === 'notRunning' || answer.kind === 'unreachable')
+      return [storedEventText('voterAway', name)];
+    const denial = (await readLog(id))?.findLast(
       ({ at = 0, message }) => at >= after && message.startsWith(`Failover auth denied to ${clusterId}`),
     );
-    return denial ? [eventWords('voteDenied', name, denial.message.replace(/^.*?: /, ''))] : [];
+    return denial ? [storedEventText('voteDenied', name, denial.message.replace(/^.*?: /, ''))] : [];
   });
-  const timeoutMs = Number(await settingOf(node.id, 'cluster-node-timeout'));
-  const retry = timeoutMs > 0 ? [eventWords('asksAgain', formatDuration(4 * Math.max(timeoutMs, 1000)))] : [];
+  const timeoutMs = Number(await readSetting(node.id, 'cluster-node-timeout'));
+  const retry =
+    timeoutMs > 0 ? [storedEventText('asksAgain', formatDuration(4 * Math.max(timeoutMs, 1000)))] : [];
   return [...(await Promise.all(reasons)).flat(), ...retry];
 }

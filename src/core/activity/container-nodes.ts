@@ -1,4 +1,4 @@
-import { nameBefore } from '../docker/containers/container-row';
+import { nameBeforeSetAside } from '../docker/containers/container-row';
 import type { EngineEvent } from '../docker/events';
 import type { NodeSnapshot } from '../model/snapshot';
 import type { Store } from '../monitor/store';
@@ -11,34 +11,35 @@ interface NodeOfTopology {
 /** Finds the nodes that an event of the engine is about. */
 export class ContainerNodes {
   /** The nodes in the containers that the engine has reported on, by container id, until they are removed. */
-  readonly #inContainers = new Map<string, readonly NodeOfTopology[]>();
+  readonly #nodesByContainer = new Map<string, readonly NodeOfTopology[]>();
 
   constructor(private readonly store: Pick<Store, 'topologies'>) {}
 
   /** When several containers are removed, the listing after the first event may already lack the others. */
   nodesOf(event: EngineEvent): readonly NodeOfTopology[] {
     const { action, containerId } = event;
-    const listed = this.#nodesIn(event);
+    const listed = this.#findListedNodes(event);
     if (action !== 'destroy') {
-      if (listed.length > 0) this.#inContainers.set(containerId, listed);
+      if (listed.length > 0) this.#nodesByContainer.set(containerId, listed);
       return listed;
     }
-    const earlier = this.#inContainers.get(containerId) ?? [];
-    this.#inContainers.delete(containerId);
-    return listed.length > 0 ? listed : earlier;
+    const remembered = this.#nodesByContainer.get(containerId) ?? [];
+    this.#nodesByContainer.delete(containerId);
+    return listed.length > 0 ? listed : remembered;
   }
 
   /** The listed nodes that an event concerns. If a container runs several servers, each may belong to a different topology. */
-  #nodesIn({ containerId, containerName, topology: id, node: name }: EngineEvent): NodeOfTopology[] {
-    const known = this.store.topologies.filter((topology) => topology.state !== 'creating');
-    return known.flatMap((topology) => {
+  #findListedNodes({ containerId, containerName, topology: id, node: name }: EngineEvent): NodeOfTopology[] {
+    const topologies = this.store.topologies.filter((topology) => topology.state !== 'creating');
+    return topologies.flatMap((topology) => {
       // A replacement container has the same name as the original. A container that merely uses an image made from a
       // node has only its labels.
-      const succeeds = ({ container }: NodeSnapshot) =>
-        container && containerName === (nameBefore(container.name, container.id) ?? container.name);
-      const isIt = (n: NodeSnapshot) =>
-        n.container?.id === containerId || (topology.id === id && n.name === name && succeeds(n));
-      return topology.nodes.filter(isIt).map((node) => ({ topologyId: topology.id, node }));
+      const isReplacedByEventContainer = ({ container }: NodeSnapshot) =>
+        container && containerName === (nameBeforeSetAside(container.name, container.id) ?? container.name);
+      const isAffected = (n: NodeSnapshot) =>
+        n.container?.id === containerId ||
+        (topology.id === id && n.name === name && isReplacedByEventContainer(n));
+      return topology.nodes.filter(isAffected).map((node) => ({ topologyId: topology.id, node }));
     });
   }
 }

@@ -1,34 +1,34 @@
 /** Minimum time between two queries of the same topology, ms. */
-const APART_MS = 120;
+const MIN_QUERY_INTERVAL_MS = 120;
 
 /** Queries a topology soon after an event. Events in quick succession share one query. */
 export class Debouncer {
-  readonly #waiting = new Map<string, NodeJS.Timeout>();
-  readonly #last = new Map<string, number>();
+  readonly #timers = new Map<string, NodeJS.Timeout>();
+  readonly #lastQueryAt = new Map<string, number>();
 
-  constructor(private readonly ask: (topologyId: string) => void) {}
+  constructor(private readonly query: (topologyId: string) => void) {}
 
   /** @param now ms */
-  nudge(topologyId: string, now: number): void {
-    if (this.#waiting.has(topologyId)) return;
-    const wait = Math.max(0, (this.#last.get(topologyId) ?? 0) + APART_MS - now);
-    this.#last.set(topologyId, now + wait);
-    this.#waiting.set(
+  schedule(topologyId: string, now: number): void {
+    if (this.#timers.has(topologyId)) return;
+    const delayMs = Math.max(0, (this.#lastQueryAt.get(topologyId) ?? 0) + MIN_QUERY_INTERVAL_MS - now);
+    this.#lastQueryAt.set(topologyId, now + delayMs);
+    this.#timers.set(
       topologyId,
       setTimeout(() => {
-        this.#waiting.delete(topologyId);
-        this.ask(topologyId);
-      }, wait),
+        this.#timers.delete(topologyId);
+        this.query(topologyId);
+      }, delayMs),
     );
   }
 
   forget(topologyId: string): void {
-    clearTimeout(this.#waiting.get(topologyId));
-    this.#waiting.delete(topologyId);
-    this.#last.delete(topologyId);
+    clearTimeout(this.#timers.get(topologyId));
+    this.#timers.delete(topologyId);
+    this.#lastQueryAt.delete(topologyId);
   }
 
   dispose(): void {
-    for (const id of [...this.#waiting.keys()]) this.forget(id);
+    for (const id of [...this.#timers.keys()]) this.forget(id);
   }
 }

@@ -1,24 +1,24 @@
 import type { DataLoss } from '../model/losses/data-loss';
 import type { DrillReport } from '../model/observed/drill-report';
 import type { ProgramsReport } from '../model/observed/program-impact';
-import type { Move } from '../model/slots/migration-progress';
+import type { SlotMove } from '../model/slots/migration-progress';
 import type { Text } from '../model/text';
 
-export const TIMELINE_KINDS = ['engine', 'sentinel', 'role', 'cluster', 'operation', 'failover'] as const;
+export const ACTIVITY_KINDS = ['engine', 'sentinel', 'role', 'cluster', 'operation', 'failover'] as const;
 
 /** The source of an entry. A `failover` combines events from all the others. */
-export type TimelineKind = (typeof TIMELINE_KINDS)[number];
+export type ActivityKind = (typeof ACTIVITY_KINDS)[number];
 
-export const SEVERITIES = ['info', 'good', 'warning', 'error'] as const;
+export const ACTIVITY_SEVERITIES = ['info', 'good', 'warning', 'error'] as const;
 
 /** `good`: something succeeded or recovered. */
-export type Severity = (typeof SEVERITIES)[number];
+export type ActivitySeverity = (typeof ACTIVITY_SEVERITIES)[number];
 
 /** What an operation did, which decides its icon. */
-export type Topic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
+export type ActivityTopic = 'add' | 'remove' | 'start' | 'stop' | 'restart' | 'pause' | 'slots' | 'data';
 
-export interface TimelineStep
-  extends Pick<TimelineEntry, 'kind' | 'severity' | 'what' | 'details' | 'nodes'> {
+export interface ActivityStep
+  extends Pick<ActivityEntry, 'kind' | 'severity' | 'what' | 'details' | 'nodes'> {
   /** Unique within its entry. */
   readonly id: string;
   /** ms after the start of the entry. */
@@ -26,26 +26,26 @@ export interface TimelineStep
 }
 
 /** Something that happened to a topology. */
-export interface TimelineEntry {
+export interface ActivityEntry {
   /** Unique within its topology, even across window reloads. */
   readonly id: string;
   /** When it began, ms since 1970; for a failover, the time of its cause. */
   readonly at: number;
   /** When an operation ended, or a failover came as far as the entry says. */
   readonly resultAt?: number;
-  readonly kind: TimelineKind;
-  readonly severity: Severity;
+  readonly kind: ActivityKind;
+  readonly severity: ActivitySeverity;
   readonly what: Text;
   /** Sentences that explain it, shown once it is opened. */
   readonly details?: readonly Text[];
   /** Ids of the nodes it is about. */
   readonly nodes: readonly string[];
   /** A stored entry may have a topic that is unknown here. */
-  readonly topic?: Topic;
+  readonly topic?: ActivityTopic;
   /** Ids of a failed master and of the node that replaced it, if the entry is about that. */
   readonly takeover?: { readonly from: string; readonly to: string };
   /** Shown once it is opened, in chronological order. */
-  readonly steps?: readonly TimelineStep[];
+  readonly steps?: readonly ActivityStep[];
   /** Set if it tells of lost data. The dashboard's header, `status` and `report` name it until the user dismisses it. */
   readonly loss?: 'new' | 'seen';
   /** What is known of that loss. Release 2.0 stored only the words. */
@@ -55,16 +55,16 @@ export interface TimelineEntry {
   /** What an event meant for the user's programs, if the entry is about that. */
   readonly programs?: ProgramsReport;
   /** The slots that a migration has moved, so that they can be moved back. */
-  readonly moves?: readonly Move[];
+  readonly moves?: readonly SlotMove[];
 }
 
 /** The time under which an entry is listed, ms since 1970. A result would be buried under its beginning. */
-export const filedAt = ({ at, resultAt }: TimelineEntry): number => resultAt ?? at;
+export const sortTimeOf = ({ at, resultAt }: ActivityEntry): number => resultAt ?? at;
 
 /** An incremental update for a view of a timeline. */
-export interface TimelineChange {
+export interface ActivityChange {
   /** New entries, and existing ones (by id) whose content changed. */
-  readonly changed: readonly TimelineEntry[];
+  readonly changed: readonly ActivityEntry[];
   /** Ids of entries that were merged into others or have expired. */
   readonly removed: readonly string[];
 }

@@ -2,22 +2,22 @@
 
 import type { Backup } from '../model/backup';
 import { hasReceivedNoKey, hasRunNoWrite } from '../model/copies/running-copy';
-import { debugOf } from '../model/failure';
+import { debugOnError } from '../model/failure';
 import { writesInRange } from '../model/losses/background-traffic';
-import { type DataLoss, isNothing } from '../model/losses/data-loss';
+import { type DataLoss, isZeroLoss } from '../model/losses/data-loss';
 import { type DiscardedRange, findDiscardedRanges, wasLinkAlive } from '../model/losses/discarded-ranges';
 import { lossesAfterRestart, type Rollback, rollbacksIn } from '../model/losses/restarted-masters';
 import { findReturnedMasters, undoesRollback } from '../model/losses/returned-masters';
 import { lossesToUnrelatedMasters } from '../model/losses/unrelated-masters';
 import { type Info, parseInfo, startTimeOf } from '../model/parse/info';
-import { fieldsOf } from '../model/parse/sentinel';
+import { flatReplyToMap } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { observedRole, sentinelNodes } from '../model/topology';
 import type { LossSource } from './loss-source';
 import { readMatchingLines, readReplicationLogs } from './replication-logs';
 import { lossOfReturnedMaster } from './returned-master-losses';
 
-export interface FoundLosses {
+export interface LossSearchResult {
   readonly losses: readonly DataLoss[];
   /** The replication ids of the streams of which nothing but pings and the sentinels' messages was discarded. */
   readonly harmlessStreams: ReadonlySet<string>;
@@ -29,37 +29,39 @@ const DEFAULT_PING_SECONDS = 10;
 const ASSUMED_SPLIT_SECONDS = 60;
 
 /** A sentinel promotes a replica within this time of the request. */
-const REQUEST_WINDOW_MS = 15_000;
+const MAX_PROMOTION_DELAY_MS = 15_000;
 
 /**
  * Never rejects.
  * @param backups newest first
- * @param enteredStreams the replication ids of which the activity already says what was lost
+ * @param recordedStreams the replication ids of which the activity already says what was lost
  */
 export async function findLosses(
   source: LossSource,
   topology: TopologySnapshot,
   backups: readonly Backup[],
-  enteredStreams: Promise<ReadonlySet<string>>,
-): Promise<FoundLosses> {
+  recordedStreams: Promise<ReadonlySet<string>>,
+): Promise<LossSearchResult> {
   const logs = await readReplicationLogs(source, topology);
   const ranges = findDiscardedRanges(topology, logs, backups);
-  const requests = ranges.length > 0 ? await requestedFailovers(source, topology) : [];
-  const ourTime = (loggedAt: number): number => Math.min(source.now(), loggedAt + clockOffset(topology));
+  const requestTimes = ranges.length > 0 ? await readFailoverRequestTimes(source, topology) : [];
+  const toLocalTime = (loggedAt: number): number => Math.min(source.now(), loggedAt + clockOffset(topology));
   const losses: DataLoss[] = [];
   const harmlessStreams = new Set<string>();
   for (const range of ranges) {
     const amount =
-      countInBackup(range) ?? (await judgeBySize(source, topology, range, wasLinkAlive(range, logs)));
+      countInBackup(range) ?? (await estimateFromSize(source, topology, range, wasLinkAlive(range, logs)));
     const stream = range.end.replicationId;
     if (!amount || amount.writes.most === 0) {
       harmlessStreams.add(stream);
       continue;
     }
     const { node, heir, backup, promotion } = range;
-    const at = range.at === undefined ? (backup?.at ?? source.now()) : ourTime(range.at);
+    const at = range.at === undefined ? (backup?.at ?? source.now()) : toLocalTime(range.at);
     const promotedAt = promotion?.at ?? Number.NaN;
-    const wasRequested = requests.some((one) => one <= promotedAt && promotedAt - one <= REQUEST_WINDOW_MS);
+    const wasRequested = requestTimes.some(
+      (one) => one <= promotedAt && promotedAt - one <= MAX_PROMOTION_DELAY_MS,
+    );
     const hasOverflowed = !('listedAfter' in amount) && backup?.ownWrites?.overflowedBacklog !== undefined;
     const loss = { node, heir, stream, at, ...amount };
     losses.push(
@@ -68,28 +70,35 @@ export async function findLosses(
         : { ...loss, kind: 'crashed' },
     );
   }
-  const explained = ranges.map(({ end }) => end.replicationId);
-  const inPartition = lossesAfterRestart(topology, logs, explained, source.now());
-  const unrelated = lossesToUnrelatedMasters(topology, logs, backups, explained, ourTime).filter(
-    ({ node }) => !inPartition.some((one) => one.node === node),
-  );
+  const explainedStreams = ranges.map(({ end }) => end.replicationId);
+  const partitionLosses = lossesAfterRestart(topology, logs, explainedStreams, source.now());
+  const unrelatedLosses = lossesToUnrelatedMasters(
+    topology,
+    logs,
+    backups,
+    explainedStreams,
+    toLocalTime,
+  ).filter(({ node }) => !partitionLosses.some((one) => one.node === node));
   const returnedMasters = findReturnedMasters(topology, logs);
   const rollbacks = rollbacksIn(logs).filter(
     (rollback) => !returnedMasters.some((returned) => undoesRollback(returned, rollback)),
   );
   for (const rollback of rollbacks)
-    if (!explained.includes(rollback.loss.stream) && (await mayHaveHadWrites(source, topology, rollback)))
-      losses.push({ ...rollback.loss, at: ourTime(rollback.loss.at) });
+    if (
+      !explainedStreams.includes(rollback.loss.stream) &&
+      (await mayHaveHadWrites(source, topology, rollback))
+    )
+      losses.push({ ...rollback.loss, at: toLocalTime(rollback.loss.at) });
   for (const returned of returnedMasters) {
     const { node, stream } = returned;
-    const isKnown = explained.includes(stream) || inPartition.some((one) => one.node === node);
-    if (isKnown || (await enteredStreams).has(stream)) continue;
+    const isKnown = explainedStreams.includes(stream) || partitionLosses.some((one) => one.node === node);
+    if (isKnown || (await recordedStreams).has(stream)) continue;
     const loss = await lossOfReturnedMaster(source, topology, returned);
     if (!loss) continue;
-    if (isNothing(loss)) harmlessStreams.add(stream);
-    losses.push({ ...loss, at: ourTime(loss.at) });
+    if (isZeroLoss(loss)) harmlessStreams.add(stream);
+    losses.push({ ...loss, at: toLocalTime(loss.at) });
   }
-  return { losses: [...losses, ...inPartition, ...unrelated], harmlessStreams };
+  return { losses: [...losses, ...partitionLosses, ...unrelatedLosses], harmlessStreams };
 }
 
 /** False if the replica shows that it had nothing which the restarted master lacks. */
@@ -99,7 +108,8 @@ async function mayHaveHadWrites(
   { loss, replica, linkedAt, hadLoadedKeys, bytes }: Rollback,
 ): Promise<boolean> {
   const node = topology.nodes.find(({ id }) => id === replica);
-  const { info, pingSeconds = DEFAULT_PING_SECONDS } = (node && (await askServer(source, node))) ?? {};
+  const { info, pingSeconds = DEFAULT_PING_SECONDS } =
+    (node && (await readInfoAndPingPeriod(source, node))) ?? {};
   const sameRunInfo = startTimeOf(info) <= linkedAt + 1000 ? info : undefined;
   if (loss.kind === 'restartedEmpty') return hadLoadedKeys || !(sameRunInfo && hasReceivedNoKey(sameRunInfo));
   if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return false;
@@ -107,23 +117,24 @@ async function mayHaveHadWrites(
   return bytes === undefined || writesInRange(topology, { ...facts, bytes }) !== 'none';
 }
 
-type Amount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;
+type LossAmount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;
 
-function countInBackup({ backup, after }: DiscardedRange): Amount | undefined {
+function countInBackup({ backup, after }: DiscardedRange): LossAmount | undefined {
   const count = backup?.ownWrites?.after.find(({ offset }) => offset === after)?.count;
   return count === undefined ? undefined : { writes: { least: count, most: count }, listedAfter: after };
 }
 
 /** @returns undefined if it had no writes */
-async function judgeBySize(
+async function estimateFromSize(
   source: LossSource,
   topology: TopologySnapshot,
   range: DiscardedRange,
   wasLinkAlive: boolean,
-): Promise<Amount | undefined> {
+): Promise<LossAmount | undefined> {
   const { after, end, promotion } = range;
   const master = topology.nodes.find(({ id }) => id === range.node);
-  const { info, pingSeconds = DEFAULT_PING_SECONDS } = (master && (await askServer(source, master))) ?? {};
+  const { info, pingSeconds = DEFAULT_PING_SECONDS } =
+    (master && (await readInfoAndPingPeriod(source, master))) ?? {};
   const endedAt = range.at ?? (range.backup?.at ?? source.now()) - clockOffset(topology);
   const beganAt = promotion?.linkLostAt ?? endedAt - ASSUMED_SPLIT_SECONDS * 1000;
   // A server that has restarted since knows nothing of that time.
@@ -135,12 +146,12 @@ async function judgeBySize(
   return verdict === 'none' ? undefined : { writes: { least: verdict === 'certain' ? 1 : 0 }, bytes };
 }
 
-async function askServer(
+async function readInfoAndPingPeriod(
   source: LossSource,
   node: NodeSnapshot,
 ): Promise<{ info: Info; pingSeconds: number | undefined } | undefined> {
   if (!observedRole(node)) return undefined;
-  const ask = async () => {
+  const query = async () => {
     const setting = 'repl-ping-replica-period';
     const [info, config] =
       (await (
@@ -150,9 +161,9 @@ async function askServer(
         ['CONFIG', 'GET', setting],
       ])) ?? [];
     if (typeof info !== 'string') return undefined;
-    return { info: parseInfo(info), pingSeconds: Number(fieldsOf(config)?.get(setting)) || undefined };
+    return { info: parseInfo(info), pingSeconds: Number(flatReplyToMap(config)?.get(setting)) || undefined };
   };
-  return ask().catch(debugOf(source.log, `asking ${node.name} what it has discarded`));
+  return query().catch(debugOnError(source.log, `asking ${node.name} what it has discarded`));
 }
 
 /** What to add to a time in a server's log to get ours, in ms. */
@@ -165,7 +176,7 @@ function clockOffset({ nodes }: TopologySnapshot): number {
 }
 
 /** When sentinels were sent SENTINEL FAILOVER, by their clock. */
-async function requestedFailovers(source: LossSource, topology: TopologySnapshot): Promise<number[]> {
+async function readFailoverRequestTimes(source: LossSource, topology: TopologySnapshot): Promise<number[]> {
   const logs = sentinelNodes(topology).map((node) =>
     readMatchingLines(source, node, /Executing user requested FAILOVER/),
   );

@@ -1,10 +1,10 @@
-import { knowledgeOf } from '../model/losses/data-loss';
+import { lossDetailScore } from '../model/losses/data-loss';
 import { isMajority } from '../model/sizes';
-import type { TimelineEntry } from './entry';
+import type { ActivityEntry } from './entry';
 
 /** An entry as it is kept for other windows, each of which adds what it knows. */
-export interface KeptEntry {
-  readonly entry: TimelineEntry;
+export interface SharedEntry {
+  readonly entry: ActivityEntry;
   /** Increases when the window that made the entry changes it. */
   readonly revision: number;
   /** What other windows could observe as well: a subject with its new state, and when, ms since 1970. */
@@ -17,14 +17,14 @@ export interface KeptEntry {
 export const DISMISSAL_REVISIONS = 1000;
 
 /** Any process may write the entry of a loss, so its revision says how much it knows. */
-export const lossRevision = ({ loss, lostData }: TimelineEntry): number =>
-  (lostData ? knowledgeOf(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISIONS : 0);
+export const lossRevision = ({ loss, lostData }: ActivityEntry): number =>
+  (lostData ? lossDetailScore(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISIONS : 0);
 
 /** Two windows may observe the same thing this far apart, ms. */
-const APART_MS = 15_000;
+const OBSERVATION_TOLERANCE_MS = 15_000;
 
 /** The same for exact times, which differ only by how well each window knows the servers' clock. ms */
-const EXACT_APART_MS = 2500;
+const EXACT_OBSERVATION_TOLERANCE_MS = 2500;
 
 const PROMOTION = /^role .* master$/;
 
@@ -33,31 +33,38 @@ const PROMOTION = /^role .* master$/;
  * unless the new entry says more: that it was part of a failover or an operation.
  * @returns the remaining entries of the list, followed by those of the others that were added
  */
-export function uniteEntries(present: readonly KeptEntry[], others: readonly KeptEntry[]): KeptEntry[] {
-  const known = new Map(present.map((one) => [one.entry.id, one]));
-  const added = others.filter((one) => {
-    const same = known.get(one.entry.id);
-    return same ? same.revision < one.revision : !present.some((other) => isPartOf(one, other));
+export function mergeEntries(
+  current: readonly SharedEntry[],
+  incoming: readonly SharedEntry[],
+): SharedEntry[] {
+  const currentById = new Map(current.map((one) => [one.entry.id, one]));
+  const added = incoming.filter((candidate) => {
+    const existingEntry = currentById.get(candidate.entry.id);
+    return existingEntry
+      ? existingEntry.revision < candidate.revision
+      : !current.some((other) => isCoveredBy(candidate, other));
   });
-  const changed = new Set(added.map((one) => one.entry.id));
-  const left = present.filter(
-    (one) => !changed.has(one.entry.id) && !added.some((other) => isPartOf(one, other)),
+  const addedIds = new Set(added.map((one) => one.entry.id));
+  const remaining = current.filter(
+    (one) => !addedIds.has(one.entry.id) && !added.some((other) => isCoveredBy(one, other)),
   );
-  return [...left, ...added];
+  return [...remaining, ...added];
 }
 
 /** Whether an entry consists mostly of what another one tells too. No two windows observe exactly the same. */
-export function isPartOf({ entry, observed, unique }: KeptEntry, other: KeptEntry): boolean {
+export function isCoveredBy({ entry, observed, unique }: SharedEntry, other: SharedEntry): boolean {
   if (unique) return false;
-  const told = observed.filter(([what, at, isExact]) =>
+  const sharedObservations = observed.filter(([subject, at, isExact]) =>
     other.observed.some(
-      ([same, then, isToo]) =>
-        same === what && Math.abs(at - then) <= (isExact && isToo ? EXACT_APART_MS : APART_MS),
+      ([otherSubject, otherAt, isOtherExact]) =>
+        otherSubject === subject &&
+        Math.abs(at - otherAt) <=
+          (isExact && isOtherExact ? EXACT_OBSERVATION_TOLERANCE_MS : OBSERVATION_TOLERANCE_MS),
     ),
   );
   // The process that ran a failover may have observed little of it, and so has a window that was not viewing it.
   const saysMore = other.unique || (!entry.takeover && other.observed.length > observed.length);
-  const isItsFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
-  if (isItsFailover && told.some(([what]) => PROMOTION.test(what))) return true;
-  return isMajority(told.length, observed.length);
+  const isSameFailover = entry.kind === 'failover' && other.entry.kind === 'failover' && saysMore;
+  if (isSameFailover && sharedObservations.some(([what]) => PROMOTION.test(what))) return true;
+  return isMajority(sharedObservations.length, observed.length);
 }

@@ -1,56 +1,58 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence';
 import { getOrCreate } from '../model/util/collections';
-import type { TimelineEvent, Witness } from './timeline-event';
+import type { ActivityEvent, ExplainSources } from './timeline-event';
 
 /** The pauses before a log is read again: an engine stores a line a moment after the server has written it. ms */
-const RETRIES_MS = [100, 400] as const;
+const RETRY_DELAYS_MS = [100, 400] as const;
 
 /** Reads the end of a node's log, with times on our clock. Undefined if it has none that we can read. Never rejects. */
-type ReadLog = (nodeId: string) => Promise<readonly LogEntry[] | undefined>;
+type ReadLog = (nodeId: string) => Promise<readonly ServerLogEntry[] | undefined>;
 
 /**
  * Gives events the times at which their servers logged them. Messages and answers carry no such time, and arrive late and
  * in any order on a busy machine. Events wait here until their logs have been read, and they have been explained.
  */
-export class LogTimes {
-  readonly #waiting = new Map<string, TimelineEvent[]>();
-  readonly #running = new Map<string, Promise<void>>();
+export class EventTimestamper {
+  readonly #pendingEvents = new Map<string, ActivityEvent[]>();
+  readonly #workers = new Map<string, Promise<void>>();
   /** When each sentinel logged the last of its messages, which arrive in the order of its log. */
-  readonly #heardUntil = new Map<string, number>();
+  readonly #lastSentinelLogTime = new Map<string, number>();
 
   /** @param onDated gets events in the order in which they happened */
   constructor(
-    private readonly read: ReadLog,
-    private readonly onDated: (topologyId: string, events: readonly TimelineEvent[]) => void,
-    private readonly servers: (topologyId: string) => Omit<Witness, 'logOf'>,
+    private readonly readLog: ReadLog,
+    private readonly onDated: (topologyId: string, events: readonly ActivityEvent[]) => void,
+    private readonly serverAccessOf: (topologyId: string) => Omit<ExplainSources, 'readLog'>,
   ) {}
 
-  add(topologyId: string, events: readonly TimelineEvent[]): void {
-    getOrCreate(this.#waiting, topologyId, () => []).push(...events);
-    getOrCreate(this.#running, topologyId, () => this.#run(topologyId));
+  add(topologyId: string, events: readonly ActivityEvent[]): void {
+    getOrCreate(this.#pendingEvents, topologyId, () => []).push(...events);
+    getOrCreate(this.#workers, topologyId, () => this.#processPending(topologyId));
   }
 
   isBusy(topologyId: string): boolean {
-    return this.#running.has(topologyId);
+    return this.#workers.has(topologyId);
   }
 
   /** Resolves when no event waits any more. */
   async idle(): Promise<void> {
-    await Promise.all(this.#running.values());
+    await Promise.all(this.#workers.values());
   }
 
-  async #run(topologyId: string): Promise<void> {
+  async #processPending(topologyId: string): Promise<void> {
     try {
       for (;;) {
         // What has arrived together is sorted together.
         await sleep(0);
-        const events = this.#waiting.get(topologyId);
+        const events = this.#pendingEvents.get(topologyId);
         if (!events) return;
-        this.#waiting.delete(topologyId);
-        const witness = { ...this.servers(topologyId), logOf: this.#reader() };
-        const byNode = Map.groupBy(events, ({ logged }) => logged?.node);
-        const dated = await Promise.all([...byNode].map(([id, own]) => this.#date(id, own, witness)));
+        this.#pendingEvents.delete(topologyId);
+        const witness = { ...this.serverAccessOf(topologyId), readLog: this.#createLogReader() };
+        const byNode = Map.groupBy(events, ({ logMatcher }) => logMatcher?.node);
+        const dated = await Promise.all(
+          [...byNode].map(([id, nodeEvents]) => this.#applyLogTimes(id, nodeEvents, witness)),
+        );
         const explained = await Promise.all(
           dated.flat().map(async ({ explain, ...event }) => (explain ? explain(event, witness) : event)),
         );
@@ -58,70 +60,74 @@ export class LogTimes {
         this.onDated(topologyId, inOrder);
       }
     } finally {
-      this.#running.delete(topologyId);
+      this.#workers.delete(topologyId);
     }
   }
 
   /** The events of one batch share what has been read. */
-  #reader(): Witness['logOf'] {
-    const readings = new Map<string, ReturnType<ReadLog>[]>();
+  #createLogReader(): ExplainSources['readLog'] {
+    const readsByNode = new Map<string, ReturnType<ReadLog>[]>();
     return async (nodeId, isComplete = () => true) => {
-      const read = getOrCreate(readings, nodeId, () => [this.read(nodeId)]);
-      for (let attempt = read.length - 1; ; attempt++) {
-        const log = await read[attempt];
-        const pause = RETRIES_MS[attempt];
-        if (!log || pause === undefined || isComplete(log)) return log;
-        read[attempt + 1] ??= sleep(pause).then(() => this.read(nodeId));
+      const reads = getOrCreate(readsByNode, nodeId, () => [this.readLog(nodeId)]);
+      for (let attempt = reads.length - 1; ; attempt++) {
+        const log = await reads[attempt];
+        const delayMs = RETRY_DELAYS_MS[attempt];
+        if (!log || delayMs === undefined || isComplete(log)) return log;
+        reads[attempt + 1] ??= sleep(delayMs).then(() => this.readLog(nodeId));
       }
     };
   }
 
-  async #date(
+  async #applyLogTimes(
     nodeId: string | undefined,
-    events: readonly TimelineEvent[],
-    { logOf }: Witness,
-  ): Promise<readonly TimelineEvent[]> {
+    events: readonly ActivityEvent[],
+    { readLog }: ExplainSources,
+  ): Promise<readonly ActivityEvent[]> {
     if (nodeId === undefined) return events;
-    let heardUntil = 0;
-    const datedBy = (log: readonly LogEntry[]): TimelineEvent[] => {
-      heardUntil = this.#heardUntil.get(nodeId) ?? 0;
+    let lastLogTime = 0;
+    const withTimesFrom = (log: readonly ServerLogEntry[]): ActivityEvent[] => {
+      lastLogTime = this.#lastSentinelLogTime.get(nodeId) ?? 0;
       return events.map((event) => {
-        const at = loggedAt(event, log, heardUntil);
+        const at = findLogTime(event, log, lastLogTime);
         if (at === undefined) return event;
-        if (event.kind === 'sentinel') heardUntil = at - DRIFT_MS;
+        if (event.kind === 'sentinel') lastLogTime = at - CLOCK_DRIFT_TOLERANCE_MS;
         return { ...event, at, isExact: true };
       });
     };
-    const log = await logOf(nodeId, (lines) => datedBy(lines).every(({ isExact }) => isExact));
-    const dated = datedBy(log ?? []);
-    if (heardUntil > 0) this.#heardUntil.set(nodeId, heardUntil);
+    const log = await readLog(nodeId, (lines) => withTimesFrom(lines).every(({ isExact }) => isExact));
+    const dated = withTimesFrom(log ?? []);
+    if (lastLogTime > 0) this.#lastSentinelLogTime.set(nodeId, lastLogTime);
     return dated;
   }
 }
 
 /** Looks for something that is about to arrive, as long as for a line of a log. */
-export async function soon<T>(look: () => T | undefined): Promise<T | undefined> {
-  for (const pause of RETRIES_MS) {
-    const found = look();
-    if (found !== undefined) return found;
-    await sleep(pause);
+export async function pollBriefly<T>(check: () => T | undefined): Promise<T | undefined> {
+  for (const delayMs of RETRY_DELAYS_MS) {
+    const result = check();
+    if (result !== undefined) return result;
+    await sleep(delayMs);
   }
-  return look();
+  return check();
 }
 
 /** By how much our idea of a server's clock may change between two readings of its log, ms. */
-export const DRIFT_MS = 100;
+export const CLOCK_DRIFT_TOLERANCE_MS = 100;
 
 /** A node's answer is put together from several replies, so a line may be later than the time in the first. ms */
-const LATER_MS = 1000;
+const LATE_LINE_TOLERANCE_MS = 1000;
 
-function loggedAt({ logged, at }: TimelineEvent, log: readonly LogEntry[], from: number): number | undefined {
-  if (!logged) return undefined;
-  const { line, since } = logged;
+function findLogTime(
+  { logMatcher, at }: ActivityEvent,
+  log: readonly ServerLogEntry[],
+  notBefore: number,
+): number | undefined {
+  if (!logMatcher) return undefined;
+  const { line, since } = logMatcher;
   return log.find(
     ({ at: time = 0, message }) =>
-      time >= Math.max(since, from) &&
-      time <= at + LATER_MS &&
+      time >= Math.max(since, notBefore) &&
+      time <= at + LATE_LINE_TOLERANCE_MS &&
       (typeof line === 'string' ? message === line : line.test(message)),
   )?.at;
 }

@@ -1,56 +1,67 @@
 import { describeWrites, formatBytes, formatCount } from '../model/format';
-import { backupOf, type DataLoss, isCertain, isNothing } from '../model/losses/data-loss';
+import { backupNameOf, type DataLoss, isCertainLoss, isZeroLoss } from '../model/losses/data-loss';
 import type { Shape } from '../model/spec';
 import type { Text } from '../model/text';
-import { eventWords } from '../stored/event-texts';
-import type { TimelineEntry } from './entry';
-import { nameOf } from './timeline-event';
+import { storedEventText } from '../stored/event-texts';
+import type { ActivityEntry } from './entry';
+import { nodeNameFromId } from './timeline-event';
 
 /** What was lost, its cause, and the setting that limits it. */
-function wordsFor(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]] {
-  const name = nameOf(loss.node);
+function describeLoss(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]] {
+  const name = nodeNameFromId(loss.node);
   if (loss.kind === 'restartedEmpty')
     return [
       loss.keys === undefined
-        ? eventWords('emptiedUncounted', name)
-        : eventWords(loss.isEverywhere ? 'allEmptied' : 'emptied', name, formatCount(loss.keys)),
-      eventWords('causeEmpty', name),
-      eventWords('limitPersistence'),
+        ? storedEventText('emptiedUncounted', name)
+        : storedEventText(loss.isEverywhere ? 'allEmptied' : 'emptied', name, formatCount(loss.keys)),
+      storedEventText('causeEmpty', name),
+      storedEventText('limitPersistence'),
     ];
   if (loss.kind === 'restartedStale')
     return [
-      isCertain(loss)
-        ? eventWords('lostAtRestart', name, describeWrites(loss.writes))
-        : eventWords('mayBeLostAtRestart', name),
-      eventWords('causeStale', name),
-      eventWords('limitPersistence'),
+      isCertainLoss(loss)
+        ? storedEventText('lostAtRestart', name, describeWrites(loss.writes))
+        : storedEventText('mayBeLostAtRestart', name),
+      storedEventText('causeStale', name),
+      storedEventText('limitPersistence'),
     ];
-  const heir = nameOf(loss.heir);
+  const successorName = nodeNameFromId(loss.heir);
   if (loss.kind === 'discarded' && loss.wasIdleAfterRestart)
-    return [eventWords('idleAfterRestart', name, heir)];
-  if (isNothing(loss)) return [eventWords('nothingDiscarded', name, heir)];
-  const isCounted = loss.bytes === undefined && (isCertain(loss) || loss.writes.most !== undefined);
-  const writes = isCounted ? describeWrites(loss.writes) : eventWords('someWrites');
-  const size = loss.bytes === undefined ? [] : [eventWords('lostBytes', formatBytes(loss.bytes))];
-  const limit = shape === 'cluster' ? 'limitNodeTimeout' : 'limitMinReplicas';
+    return [storedEventText('idleAfterRestart', name, successorName)];
+  if (isZeroLoss(loss)) return [storedEventText('nothingDiscarded', name, successorName)];
+  const isCounted = loss.bytes === undefined && (isCertainLoss(loss) || loss.writes.most !== undefined);
+  const writes = isCounted ? describeWrites(loss.writes) : storedEventText('someWrites');
+  const sizeDetails = loss.bytes === undefined ? [] : [storedEventText('lostBytes', formatBytes(loss.bytes))];
+  const limitEventId = shape === 'cluster' ? 'limitNodeTimeout' : 'limitMinReplicas';
   const withBackup = (what: Text): Text =>
-    loss.backup === undefined ? what : eventWords('keptInBackup', what, loss.backup);
+    loss.backup === undefined ? what : storedEventText('keptInBackup', what, loss.backup);
   if (loss.kind === 'crashed') {
-    const doubt =
+    const uncertainText =
       loss.bytes === undefined
-        ? eventWords('mayBeLostInCrash', name, heir)
-        : eventWords('mayLackWrites', name, heir);
-    const what = isCertain(loss) ? eventWords('lostInCrash', name, writes, heir) : doubt;
+        ? storedEventText('mayBeLostInCrash', name, successorName)
+        : storedEventText('mayLackWrites', name, successorName);
+    const what = isCertainLoss(loss)
+      ? storedEventText('lostInCrash', name, writes, successorName)
+      : uncertainText;
     if (loss.wasSplit)
-      return [withBackup(what), eventWords('causeSplitCrash', name, heir), eventWords(limit)];
-    return [withBackup(what), eventWords('causeCrash', name, heir), ...size, eventWords('limitLag')];
+      return [
+        withBackup(what),
+        storedEventText('causeSplitCrash', name, successorName),
+        storedEventText(limitEventId),
+      ];
+    return [
+      withBackup(what),
+      storedEventText('causeCrash', name, successorName),
+      ...sizeDetails,
+      storedEventText('limitLag'),
+    ];
   }
-  const what = eventWords(isCertain(loss) ? 'discarded' : 'mayBeDiscarded', name, writes);
+  const what = storedEventText(isCertainLoss(loss) ? 'discarded' : 'mayBeDiscarded', name, writes);
   return [
     withBackup(what),
-    eventWords(loss.wasRequested ? 'causeRequest' : 'causeTwoMasters', name, heir),
-    ...(loss.hasOverflowed ? [eventWords('backlogOverflowed', name)] : size),
-    eventWords(loss.wasRequested ? 'limitPause' : limit),
+    storedEventText(loss.wasRequested ? 'causeRequest' : 'causeTwoMasters', name, successorName),
+    ...(loss.hasOverflowed ? [storedEventText('backlogOverflowed', name)] : sizeDetails),
+    storedEventText(loss.wasRequested ? 'limitPause' : limitEventId),
   ];
 }
 
@@ -59,18 +70,18 @@ export const lossEntryId = (loss: DataLoss): string =>
   // What the node had from before its restart may be lost nevertheless, which is another entry.
   loss.kind === 'discarded' && loss.wasIdleAfterRestart ? `idle.${loss.stream}` : `loss.${loss.stream}`;
 
-export function lossEntry(loss: DataLoss, shape: Shape, isDismissed = false): TimelineEntry {
-  const [what, ...details] = wordsFor(loss, shape);
-  const severity = isCertain(loss) && backupOf(loss) === undefined ? 'error' : 'warning';
+export function lossEntry(loss: DataLoss, shape: Shape, isDismissed = false): ActivityEntry {
+  const [what, ...details] = describeLoss(loss, shape);
+  const severity = isCertainLoss(loss) && backupNameOf(loss) === undefined ? 'error' : 'warning';
   return {
     id: lossEntryId(loss),
     at: loss.at,
     kind: 'role',
-    severity: isNothing(loss) ? 'info' : severity,
+    severity: isZeroLoss(loss) ? 'info' : severity,
     what,
     ...(details.length > 0 && { details }),
     nodes: [loss.node],
-    loss: isDismissed || isNothing(loss) ? 'seen' : 'new',
+    loss: isDismissed || isZeroLoss(loss) ? 'seen' : 'new',
     lostData: loss,
   };
 }

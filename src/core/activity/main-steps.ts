@@ -1,6 +1,6 @@
 import { isText, type Text } from '../model/text';
-import { type EventId, tellsEvent } from '../stored/event-texts';
-import type { TimelineEntry, TimelineStep } from './entry';
+import { type EventId, isEventText } from '../stored/event-texts';
+import type { ActivityEntry, ActivityStep } from './entry';
 
 /** What sentinels report between down, agreed, leader, promoted and clients told. */
 const MINOR_STEPS: readonly EventId[] = [
@@ -20,11 +20,12 @@ const MINOR_STEPS: readonly EventId[] = [
 ];
 
 /** The text may be preceded by the sentinels that said it. */
-const isMinor = (what: Text): boolean =>
-  tellsEvent(what, MINOR_STEPS) || (what.key === '{0}: {1}' && isText(what.args[1]) && isMinor(what.args[1]));
+const isMinor = (message: Text): boolean =>
+  isEventText(message, MINOR_STEPS) ||
+  (message.key === '{0}: {1}' && isText(message.args[1]) && isMinor(message.args[1]));
 
 /** The steps of an entry that are worth showing. If a failover was aborted, all are: they show how far it got. */
-export function mainSteps({ kind, severity, steps = [] }: TimelineEntry): readonly TimelineStep[] {
+export function mainSteps({ kind, severity, steps = [] }: ActivityEntry): readonly ActivityStep[] {
   if (kind !== 'failover' || severity === 'error') return steps;
   return steps.filter((step) => step.kind !== 'sentinel' || !isMinor(step.what));
 }

@@ -1,12 +1,12 @@
 import type { SlotRange } from '../model/slot-ranges';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 
 /** The state of a node with which its next answer is compared. */
 export interface NodeState {
   /** The answer this state was derived from. */
-  readonly answer?: Answer;
+  readonly answer?: NodeAnswer;
   /** `silent`: it did not answer, and that was reported. `unknown`: it was not asked, or is not expected to answer. */
-  readonly reach: 'answers' | 'silent' | 'unknown';
+  readonly reachability: 'answers' | 'silent' | 'unknown';
   /** When it gave its last answer, ms since 1970; 0: never. */
   readonly at: number;
   readonly role?: 'master' | 'replica';
@@ -15,32 +15,32 @@ export interface NodeState {
   readonly linkUp: boolean;
   readonly syncing: boolean;
   /** In how many answers it has asked for a synchronization that its master knew nothing of. */
-  readonly unlisted: number;
-  readonly syncs: SyncWatch;
-  readonly election?: Election;
-  readonly vacancy?: Vacancy;
+  readonly unlistedSyncCount: number;
+  readonly syncs: SyncTracking;
+  readonly election?: PendingElection;
+  readonly vacancy?: MasterVacancy;
   readonly replicationId?: string;
   /** Whether it has had a replica under this replication id. */
   readonly hadReplicas: boolean;
   readonly clusterState?: 'ok' | 'fail';
   readonly slots: readonly SlotRange[];
   /** Nodes that it considers failing, by node id. */
-  readonly failing: ReadonlyMap<string, Failing>;
+  readonly failing: ReadonlyMap<string, FailingPeer>;
 }
 
-export interface Failing {
+export interface FailingPeer {
   /** In the node's own opinion (`fail?`) or by agreement (`fail`). */
   readonly flag: 'fail?' | 'fail';
   /** The failing node's id in the cluster, in hexadecimal digits. */
   readonly peer: string;
 }
 
-export const NEVER_SEEN: NodeState = {
-  reach: 'unknown',
+export const INITIAL_NODE_STATE: NodeState = {
+  reachability: 'unknown',
   at: 0,
   linkUp: false,
   syncing: false,
-  unlisted: 0,
+  unlistedSyncCount: 0,
   syncs: { served: undefined, checkedAt: 0, received: [] },
   hadReplicas: false,
   slots: [],
@@ -48,7 +48,7 @@ export const NEVER_SEEN: NodeState = {
 };
 
 /** What it takes to notice a resynchronization that lies between two answers, and to measure it. */
-export interface SyncWatch {
+export interface SyncTracking {
   /** How many its master had served. */
   readonly served: number | undefined;
   /** Those that it asked for until then have been looked for, ms since 1970. */
@@ -58,9 +58,9 @@ export interface SyncWatch {
 }
 
 /** A replica has asked the masters for their votes, and the result has not been told yet. */
-export interface Election {
+export interface PendingElection {
   /** Id of the master to be replaced. */
-  readonly old: string;
+  readonly oldMaster: string;
   /** It began between these two answers, ms since 1970. */
   readonly after: number;
   readonly seenAt: number;
@@ -69,9 +69,9 @@ export interface Election {
 }
 
 /** A replica's master has been marked FAIL, and has not been replaced. */
-export interface Vacancy {
+export interface MasterVacancy {
   /** Id of the master. */
-  readonly old: string;
+  readonly oldMaster: string;
   /** The replica's last answer before that, ms since 1970. */
   readonly after: number;
   /** Set once its log has said why it starts no election. */
@@ -79,7 +79,7 @@ export interface Vacancy {
 }
 
 /** A node's new answer, and the state with which it is compared. */
-export interface Sighting {
+export interface NodeObservation {
   readonly node: NodeSnapshot;
   readonly snapshot: TopologySnapshot;
   readonly before: NodeState;
@@ -89,8 +89,8 @@ export interface Sighting {
   readonly isDown: (nodeId: string) => boolean;
 }
 
-export interface NodeChange extends Sighting {
-  readonly now: NodeState;
+export interface NodeStateChange extends NodeObservation {
+  readonly current: NodeState;
   /** Whether the node was not polled for a while, so that changes in between have no known time. */
-  readonly afterPause: boolean;
+  readonly isAfterPollGap: boolean;
 }

@@ -2,12 +2,12 @@ import pLimit from 'p-limit';
 import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
 import { parseLog } from '../logs/parse-log';
-import { debugOf } from '../model/failure';
+import { debugOnError } from '../model/failure';
 import type { Log } from '../model/log';
 import { parseReplicationLog, REPLICATION_LINE, type ReplicationLogs } from '../model/losses/replication-log';
-import type { LogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
-import { hasContainer, serversBeside } from '../model/topology';
+import { hasContainer, otherNodesInContainer } from '../model/topology';
 
 /** Only an engine has logs. */
 export interface LogSource {
@@ -27,7 +27,7 @@ export async function readMatchingLines(
   source: LogSource,
   node: NodeSnapshot,
   pattern: RegExp,
-): Promise<LogEntry[]> {
+): Promise<ServerLogEntry[]> {
   const read = async (): Promise<string | undefined> => {
     const engine = await source.connect?.();
     return (
@@ -36,7 +36,7 @@ export async function readMatchingLines(
       readLogTail(engine, node.container.id, TAIL_LINES, AbortSignal.timeout(READ_TIMEOUT_MS))
     );
   };
-  const log = await read().catch(debugOf(source.log, `reading the log of ${node.name}`));
+  const log = await read().catch(debugOnError(source.log, `reading the log of ${node.name}`));
   return (log ?? '').split('\n').flatMap((line) => (pattern.test(line) ? parseLog(line) : []));
 }
 
@@ -48,7 +48,9 @@ export async function readReplicationLogs(
   // The lines of several servers in one container cannot be told apart.
   const nodes = topology.nodes.filter(
     (node) =>
-      node.intended !== 'sentinel' && hasContainer(node) && serversBeside(node, topology.nodes).length === 0,
+      node.intended !== 'sentinel' &&
+      hasContainer(node) &&
+      otherNodesInContainer(node, topology.nodes).length === 0,
   );
   return new Map(
     await pLimit(CONCURRENT_READS).map(

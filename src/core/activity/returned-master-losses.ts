@@ -5,9 +5,9 @@ import { errorMessage } from '../model/failure';
 import type { WriteCount } from '../model/format';
 import type { DataLoss } from '../model/losses/data-loss';
 import { countClientWrites, type ReturnedMaster } from '../model/losses/returned-masters';
-import { isUp } from '../model/node-presence';
-import { writingCommands } from '../model/parse/command-flags';
-import { countsFromStart, type Info, parseInfo, startTimeOf } from '../model/parse/info';
+import { hasProcess } from '../model/node-presence';
+import { parseWriteCommands } from '../model/parse/command-flags';
+import { hasStatsSinceStart, type Info, parseInfo, startTimeOf } from '../model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { observedRole } from '../model/topology';
 import { BacklogReader } from '../redis/replication-stream';
@@ -16,7 +16,7 @@ import { timeLimits } from '../time-limits';
 import type { LossSource } from './loss-source';
 
 /** The servers no longer know, or the server cannot be asked at the moment. */
-type NoCount = 'forgotten' | 'askLater';
+type NoCountReason = 'forgotten' | 'askLater';
 
 /** Sentinels leave a returned master alone for 8 s (sentinel.c, sentinelRefreshInstanceInfo). Our own starts demote it at once. */
 const SENTINEL_DEMOTION_DELAY_MS = 7000;
@@ -25,7 +25,7 @@ const SENTINEL_DEMOTION_DELAY_MS = 7000;
 const DEFAULT_BACKLOG_BYTES = 1024 * 1024;
 
 /** The uptime is rounded down, and the first line of a log comes a moment after the start. */
-const START_TIME_ERROR_MS = 2000;
+const START_TIME_TOLERANCE_MS = 2000;
 
 /** Never rejects. @returns undefined if there is nothing to enter, or not yet */
 export async function lossOfReturnedMaster(
@@ -35,7 +35,7 @@ export async function lossOfReturnedMaster(
 ): Promise<DataLoss | undefined> {
   const { node, heir, stream, startedAt, demotedAt } = returned;
   const server = topology.nodes.find(({ id }) => id === node);
-  const writes = server && isUp(server) ? await askForCount(source, server, returned) : 'forgotten';
+  const writes = server && hasProcess(server) ? await tryCountWrites(source, server, returned) : 'forgotten';
   if (writes === 'askLater') return undefined;
   const loss = { kind: 'discarded', node, heir, stream, at: demotedAt } as const;
   if (writes !== 'forgotten' && writes.most !== 0) return { ...loss, writes };
@@ -46,13 +46,13 @@ export async function lossOfReturnedMaster(
     : { ...loss, writes, wasIdleAfterRestart: true };
 }
 
-async function askForCount(
+async function tryCountWrites(
   source: LossSource,
   server: NodeSnapshot,
   returned: ReturnedMaster,
-): Promise<WriteCount | NoCount> {
+): Promise<WriteCount | NoCountReason> {
   if (!observedRole(server)) return 'askLater';
-  return readCount(source, server, returned).catch((error: unknown) => {
+  return countWritesSinceRestart(source, server, returned).catch((error: unknown) => {
     source.log.debug(`counting the writes of ${server.name} since its restart: ${errorMessage(error)}`);
     return error instanceof ServerError && !['NOMASTERLINK', 'LOADING'].includes(error.code)
       ? 'forgotten'
@@ -60,21 +60,22 @@ async function askForCount(
   });
 }
 
-async function readCount(
+async function countWritesSinceRestart(
   source: LossSource,
   { id }: NodeSnapshot,
   { startedAt, hasSameCopy }: ReturnedMaster,
-): Promise<WriteCount | NoCount> {
+): Promise<WriteCount | NoCountReason> {
   const connection = await source.connectionTo?.(id);
   const target = source.targetTo?.(id);
   if (!connection || !target) return 'forgotten';
   const info = parseInfo(String(await connection.run(['INFO', 'all'])));
-  if (startTimeOf(info) > startedAt + START_TIME_ERROR_MS || !countsFromStart(info)) return 'forgotten';
+  if (startTimeOf(info) > startedAt + START_TIME_TOLERANCE_MS || !hasStatsSinceStart(info))
+    return 'forgotten';
   if (hasRunNoWrite(info)) return { least: 0, most: 0 };
   if (!hasSameCopy || info.get('role') === 'master') return 'forgotten';
   if (info.get('master_link_status') !== 'up') return 'askLater';
   if (!hasWholeBacklog(info)) return 'forgotten';
-  const writeCommands = writingCommands(await connection.run(['COMMAND'], timeLimits.slowReply));
+  const writeCommands = parseWriteCommands(await connection.run(['COMMAND'], timeLimits.slowReply));
   using reader = await BacklogReader.open(target);
   const latest = await reader.readInfo(0);
   if (!hasWholeBacklog(latest) || latest.get('master_replid') !== info.get('master_replid'))

@@ -7,7 +7,7 @@ import { Emitter } from '../model/util/emitter';
 /** Controls a running migration; checked before each batch. */
 export interface MigrationControl {
   /** Resolves when the migration may continue: immediately, or once it is resumed or cancelled. */
-  pass(): Promise<void>;
+  waitToContinue(): Promise<void>;
   /** For batches that are completed while the migration is paused. @throws LockLost, Failure */
   proveLock(): Promise<void>;
   /** Aborted when the migration is to end with no slot left open. */
@@ -15,9 +15,9 @@ export interface MigrationControl {
   readonly paused: boolean;
 }
 
-interface Running {
+interface RunningMigration {
   progress: MigrationProgress | undefined;
-  readonly cancel: AbortController;
+  readonly abortController: AbortController;
   /** Set while it is paused, and resolved when the pause ends. */
   pause?: PromiseWithResolvers<void> | undefined;
 }
@@ -26,31 +26,33 @@ interface Running {
  * The migrations of this window, at most one per topology, with their progress and the user's pause, continue and
  * cancel.
  */
-export class Migrations {
-  readonly #running = new Map<string, Running>();
-  readonly #ended = new Map<string, MigrationEnd>();
+export class MigrationRegistry {
+  readonly #running = new Map<string, RunningMigration>();
+  readonly #lastResults = new Map<string, MigrationEnd>();
   readonly #changed = new Emitter<string>();
   /** Reports the id of a topology whose migration changed. */
   readonly onChange = this.#changed.subscribe;
 
   /** Progress of the topology's migration; undefined when none runs in this window. */
-  of(topologyId: string): MigrationProgress | undefined {
+  progressOf(topologyId: string): MigrationProgress | undefined {
     return this.#running.get(topologyId)?.progress;
   }
 
   /** Topologies with a migration running in this window that has not been cancelled. */
-  get running(): readonly string[] {
-    return [...this.#running].flatMap(([id, { cancel }]) => (cancel.signal.aborted ? [] : [id]));
+  get runningTopologyIds(): readonly string[] {
+    return [...this.#running].flatMap(([id, { abortController }]) =>
+      abortController.signal.aborted ? [] : [id],
+    );
   }
 
   /** Result of the topology's last migration; undefined while one runs or before the first. */
-  ended(topologyId: string): MigrationEnd | undefined {
-    return this.#running.has(topologyId) ? undefined : this.#ended.get(topologyId);
+  lastResultOf(topologyId: string): MigrationEnd | undefined {
+    return this.#running.has(topologyId) ? undefined : this.#lastResults.get(topologyId);
   }
 
   /** Records the result; called after {@link run} has ended. */
-  conclude(topologyId: string, end: MigrationEnd): void {
-    this.#ended.set(topologyId, end);
+  recordResult(topologyId: string, result: MigrationEnd): void {
+    this.#lastResults.set(topologyId, result);
     this.#changed.emit(topologyId);
   }
 
@@ -61,30 +63,30 @@ export class Migrations {
   async run<T>(
     topologyId: string,
     { signal, proveLock = async () => {} }: Pick<OperationContext, 'signal' | 'proveLock'>,
-    act: (control: MigrationControl, tell: (progress: MigrationProgress) => void) => Promise<T>,
+    migrate: (control: MigrationControl, onProgress: (progress: MigrationProgress) => void) => Promise<T>,
   ): Promise<T> {
     if (this.#running.has(topologyId))
       throw new Failure(text('Slots of this topology are already being migrated.'));
-    const running: Running = { progress: undefined, cancel: new AbortController() };
+    const migration: RunningMigration = { progress: undefined, abortController: new AbortController() };
     const cancel = () => this.cancel(topologyId);
-    this.#running.set(topologyId, running);
-    this.#ended.delete(topologyId);
+    this.#running.set(topologyId, migration);
+    this.#lastResults.delete(topologyId);
     signal.addEventListener('abort', cancel, { once: true });
     if (signal.aborted) cancel();
     const control: MigrationControl = {
-      async pass() {
-        if (running.pause) await running.pause.promise;
+      async waitToContinue() {
+        if (migration.pause) await migration.pause.promise;
         await proveLock();
       },
       proveLock,
-      signal: running.cancel.signal,
+      signal: migration.abortController.signal,
       get paused() {
-        return running.pause !== undefined;
+        return migration.pause !== undefined;
       },
     };
     try {
-      return await act(control, (progress) => {
-        running.progress = progress;
+      return await migrate(control, (progress) => {
+        migration.progress = progress;
         this.#changed.emit(topologyId);
       });
     } finally {
@@ -96,35 +98,35 @@ export class Migrations {
 
   /** Starts nothing new; batches in progress are completed. */
   pause(topologyId: string): void {
-    const running = this.#running.get(topologyId);
-    if (!running || running.cancel.signal.aborted) return;
-    running.pause ??= Promise.withResolvers();
-    this.#show(topologyId, running, 'paused');
+    const migration = this.#running.get(topologyId);
+    if (!migration || migration.abortController.signal.aborted) return;
+    migration.pause ??= Promise.withResolvers();
+    this.#setState(topologyId, migration, 'paused');
   }
 
   continue(topologyId: string): void {
-    const running = this.#running.get(topologyId);
-    if (!running?.pause) return;
-    this.#release(running);
-    this.#show(topologyId, running, 'running');
+    const migration = this.#running.get(topologyId);
+    if (!migration?.pause) return;
+    this.#endPause(migration);
+    this.#setState(topologyId, migration, 'running');
   }
 
   /** Ends the migration as soon as no slot is open. */
   cancel(topologyId: string): void {
-    const running = this.#running.get(topologyId);
-    if (!running) return;
-    running.cancel.abort();
-    this.#release(running);
-    this.#show(topologyId, running, 'cancelling');
+    const migration = this.#running.get(topologyId);
+    if (!migration) return;
+    migration.abortController.abort();
+    this.#endPause(migration);
+    this.#setState(topologyId, migration, 'cancelling');
   }
 
-  #release(running: Running): void {
-    running.pause?.resolve();
-    running.pause = undefined;
+  #endPause(migration: RunningMigration): void {
+    migration.pause?.resolve();
+    migration.pause = undefined;
   }
 
-  #show(topologyId: string, running: Running, state: MigrationProgress['state']): void {
-    if (running.progress) running.progress = { ...running.progress, state };
+  #setState(topologyId: string, migration: RunningMigration, state: MigrationProgress['state']): void {
+    if (migration.progress) migration.progress = { ...migration.progress, state };
     this.#changed.emit(topologyId);
   }
 }

@@ -1,18 +1,18 @@
-import { monitoredName } from '../model/health/node-health';
+import { monitoredMasterName } from '../model/health/node-health';
 import { maskSecrets } from '../model/mask';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { nodeAt, topologyStructure, viewsOf } from '../model/topology';
-import { eventWords } from '../stored/event-texts';
-import type { Severity } from './entry';
-import { explainChoice, explainVotes, nextAttempt } from './sentinel-elections';
-import type { FailoverPart, TimelineEvent } from './timeline-event';
+import { findNodeAt, sentinelViewsOf, topologyStructure } from '../model/topology';
+import { storedEventText } from '../stored/event-texts';
+import type { ActivitySeverity } from './entry';
+import { describeNextAttempt, explainChoice, explainVotes } from './sentinel-elections';
+import type { ActivityEvent, FailoverPart } from './timeline-event';
 
 /**
  * Messages left out because other sources say it better: roles and links come from the nodes, epochs from the switch, and known
  * peers from the snapshot.
  */
-const NOT_TOLD = new Set([
+const IGNORED_CHANNELS = new Set([
   '+new-epoch',
   '+config-update-from',
   '+role-change',
@@ -23,192 +23,234 @@ const NOT_TOLD = new Set([
 ]);
 
 /** Turns a sentinel's message into a timeline event; undefined if another source covers it better. */
-export function sentinelTimelineEvent(
+export function sentinelActivityEvent(
   snapshot: TopologySnapshot,
   sentinel: NodeSnapshot,
   channel: string,
   payload: string,
   at: number,
-): TimelineEvent | undefined {
-  if (NOT_TOLD.has(channel) || channel === '__sentinel__:hello') return undefined;
-  const heard = { message: parseSentinelMessage(channel, payload), snapshot, sentinel, at };
-  const { masterName, instance } = heard.message;
-  const isKnownNode = instance !== undefined && nodeAt(snapshot, instance.ip, instance.port) !== undefined;
-  const watchedName = viewsOf(sentinel)[0]?.masterName ?? monitoredName(snapshot);
+): ActivityEvent | undefined {
+  if (IGNORED_CHANNELS.has(channel) || channel === '__sentinel__:hello') return undefined;
+  const context = { message: parseSentinelMessage(channel, payload), snapshot, sentinel, at };
+  const { masterName, instance } = context.message;
+  const isKnownNode =
+    instance !== undefined && findNodeAt(snapshot, instance.ip, instance.port) !== undefined;
+  const watchedName = sentinelViewsOf(sentinel)[0]?.masterName ?? monitoredMasterName(snapshot);
   // A sentinel may also monitor masters of other topologies. A name that is just being added or removed is in no view.
-  const isNamingOurs = isKnownNode && /^[+-]monitor$/.test(channel);
-  if (masterName !== undefined && masterName !== watchedName && !isNamingOurs) return verbatim(heard);
+  const isOurMonitorChange = isKnownNode && /^[+-]monitor$/.test(channel);
+  if (masterName !== undefined && masterName !== watchedName && !isOurMonitorChange)
+    return verbatimEvent(context);
   // Sentinels rediscover all known nodes after each switch. Only an unknown one is worth an event.
   if (isKnownNode && (channel === '+slave' || channel === '+sentinel')) return undefined;
-  const aboutServer = instance && (failoverEvent(heard, instance) ?? instanceEvent(heard, instance));
-  return aboutServer ?? otherEvent(heard) ?? verbatim(heard);
+  const serverEvent = instance && (failoverEvent(context, instance) ?? instanceEvent(context, instance));
+  return serverEvent ?? otherEvent(context) ?? verbatimEvent(context);
 }
 
-function instanceEvent(heard: MessageContext, instance: Instance): TimelineEvent | undefined {
-  const { message, snapshot, sentinel } = heard;
-  const { node, name, nodes } = nodeNameAt(snapshot, instance);
-  const tells = (about: string, state: string, what: Text, more?: Partial<TimelineEvent>): TimelineEvent =>
-    says(heard, about, state, what, { by: sentinel.name, nodes, ...more });
-  const watched = instance.kind !== 'sentinel' && node;
-  const sees = (state: string, severity: Severity, role: 'suspicion' | 'recovery', what: Text) => {
-    const part = watched && { role, shard: SENTINEL_SHARD, node: node.id };
-    return tells(`seen ${name}`, state, what, { severity, ...(part && { part }) });
+function instanceEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
+  const { message, snapshot, sentinel } = context;
+  const { node, name, nodes } = resolveInstance(snapshot, instance);
+  const eventBySentinel = (
+    about: string,
+    state: string,
+    what: Text,
+    overrides?: Partial<ActivityEvent>,
+  ): ActivityEvent =>
+    sentinelEvent(context, about, state, what, { reportedBy: sentinel.name, nodes, ...overrides });
+  const isDataNode = instance.kind !== 'sentinel' && node;
+  const opinionEvent = (
+    state: string,
+    severity: ActivitySeverity,
+    role: 'suspicion' | 'recovery',
+    what: Text,
+  ) => {
+    const part = isDataNode && { role, shard: SENTINEL_SHARD, node: node.id };
+    return eventBySentinel(`seen ${name}`, state, what, { severity, ...(part && { part }) });
   };
   switch (message.event) {
     case '+sdown':
-      return sees('down', 'warning', 'suspicion', isDown(heard, name));
+      return opinionEvent('down', 'warning', 'suspicion', describeDown(context, name));
     case '-sdown':
-      return sees('up', 'good', 'recovery', eventWords('responds', name));
+      return opinionEvent('up', 'good', 'recovery', storedEventText('responds', name));
     case '+convert-to-slave':
-      return says(heard, `made replica ${name}`, 'told', eventWords('converted', name), { nodes });
+      return sentinelEvent(context, `made replica ${name}`, 'told', storedEventText('converted', name), {
+        nodes,
+      });
     case '+fix-slave-config':
-      return tells(`made replica ${name}`, 'fixed', eventWords('repointed', name));
+      return eventBySentinel(`made replica ${name}`, 'fixed', storedEventText('repointed', name));
     case '+reboot':
-      return tells(`rebooted ${name}`, 'restarted', eventWords('rebooted', name), { severity: 'warning' });
+      return eventBySentinel(`rebooted ${name}`, 'restarted', storedEventText('rebooted', name), {
+        severity: 'warning',
+      });
     case '+reset-master':
-      return tells('watch', 'reset', eventWords('reset', name));
+      return eventBySentinel('watch', 'reset', storedEventText('reset', name));
     case '+monitor':
-      return tells('watch', 'begun', eventWords('monitored', name));
+      return eventBySentinel('watch', 'begun', storedEventText('monitored', name));
     case '-monitor':
-      return tells('watch', 'ended', eventWords('unmonitored', name));
+      return eventBySentinel('watch', 'ended', storedEventText('unmonitored', name));
     case '+slave':
     case '+sentinel':
-      return tells(`found ${name}`, message.event, eventWords('found', name));
+      return eventBySentinel(`found ${name}`, message.event, storedEventText('found', name));
     default:
       return undefined;
   }
 }
 
-function isDown({ sentinel }: MessageContext, name: string) {
-  const [view] = viewsOf(sentinel);
-  return view ? eventWords('downAfter', name, view.downAfterMs / 1000) : eventWords('down', name);
+function describeDown({ sentinel }: MessageContext, name: string) {
+  const [view] = sentinelViewsOf(sentinel);
+  return view ? storedEventText('downAfter', name, view.downAfterMs / 1000) : storedEventText('down', name);
 }
 
 /** For the messages that have a format of their own. */
-function otherEvent(heard: MessageContext): TimelineEvent | undefined {
-  const by = heard.sentinel.name;
-  const { event } = heard.message;
-  if (event === '+switch-master') return switched(heard);
-  if (event === '+vote-for-leader') return voted(heard);
+function otherEvent(context: MessageContext): ActivityEvent | undefined {
+  const by = context.sentinel.name;
+  const { event } = context.message;
+  if (event === '+switch-master') return switchMasterEvent(context);
+  if (event === '+vote-for-leader') return voteEvent(context);
   if (event === '+tilt')
-    return says(heard, `tilt ${by}`, 'on', eventWords('tilt'), { by, severity: 'warning' });
+    return sentinelEvent(context, `tilt ${by}`, 'on', storedEventText('tilt'), {
+      reportedBy: by,
+      severity: 'warning',
+    });
   if (event === '-tilt')
-    return says(heard, `tilt ${by}`, 'off', eventWords('tiltEnded'), { by, severity: 'good' });
+    return sentinelEvent(context, `tilt ${by}`, 'off', storedEventText('tiltEnded'), {
+      reportedBy: by,
+      severity: 'good',
+    });
   return undefined;
 }
 
 /** A message that we have no text for, quoted. */
-function verbatim(heard: MessageContext): TimelineEvent {
-  const { event } = heard.message;
-  const payload = maskSecrets(heard.message.payload);
-  return says(heard, `said ${event}`, payload, text('{0} {1}', event, payload), { by: heard.sentinel.name });
+function verbatimEvent(context: MessageContext): ActivityEvent {
+  const { event } = context.message;
+  const payload = maskSecrets(context.message.payload);
+  return sentinelEvent(context, `said ${event}`, payload, text('{0} {1}', event, payload), {
+    reportedBy: context.sentinel.name,
+  });
 }
 
 /** The shard that sentinels monitor: a Sentinel topology has only one. */
 const SENTINEL_SHARD = 0;
 
-const step: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
+const STEP_PART: FailoverPart = { role: 'step', shard: SENTINEL_SHARD };
 
-const end: FailoverPart = { role: 'end', shard: SENTINEL_SHARD };
+const END_PART: FailoverPart = { role: 'end', shard: SENTINEL_SHARD };
 
 /** Turns a message about a step of a failover into a timeline event; undefined for all others. */
-function failoverEvent(heard: MessageContext, instance: Instance): TimelineEvent | undefined {
-  const { message, snapshot, sentinel } = heard;
+function failoverEvent(context: MessageContext, instance: SentinelInstance): ActivityEvent | undefined {
+  const { message, snapshot, sentinel } = context;
   const { event, rest } = message;
   const by = sentinel.name;
-  const { node, name, nodes } = nodeNameAt(snapshot, instance);
+  const { node, name, nodes } = resolveInstance(snapshot, instance);
   const id = node?.id ?? name;
-  const begin: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
-  const enters = (what: Text, more?: Partial<TimelineEvent>) =>
-    says(heard, 'state', event, what, { ...more, part: step });
+  const beginPart: FailoverPart = { role: 'begin', shard: SENTINEL_SHARD, old: node?.id };
+  const stateEvent = (what: Text, overrides?: Partial<ActivityEvent>) =>
+    sentinelEvent(context, 'state', event, what, { ...overrides, part: STEP_PART });
   switch (event) {
     case '+odown': {
-      const [, agree, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
-      const what = eventWords('sentinelsAgree', name, Number(agree), Number(needed));
+      const [, agreeing, needed] = /#quorum (\d+)\/(\d+)/.exec(rest) ?? [];
+      const what = storedEventText('sentinelsAgree', name, Number(agreeing), Number(needed));
       const part = node && ({ role: 'suspicion', shard: SENTINEL_SHARD, node: node.id } as const);
-      return says(heard, `agreed ${name}`, 'down', what, { nodes, severity: 'error', ...(part && { part }) });
+      return sentinelEvent(context, `agreed ${name}`, 'down', what, {
+        nodes,
+        severity: 'error',
+        ...(part && { part }),
+      });
     }
     case '+try-failover':
-      return says(heard, 'try', by, eventWords('failoverRequested', name), { by, nodes, part: begin });
+      return sentinelEvent(context, 'try', by, storedEventText('failoverRequested', name), {
+        reportedBy: by,
+        nodes,
+        part: beginPart,
+      });
     case '+elected-leader':
-      return says(heard, 'leader', by, eventWords('leads'), {
-        by,
-        part: begin,
+      return sentinelEvent(context, 'leader', by, storedEventText('leads'), {
+        reportedBy: by,
+        part: beginPart,
         explain: explainVotes(sentinel),
       });
     case '+failover-state-wait-start':
-      return enters(eventWords('failoverStarts'));
+      return stateEvent(storedEventText('failoverStarts'));
     case '+failover-state-select-slave':
-      return enters(eventWords('choosing'));
+      return stateEvent(storedEventText('choosing'));
     case '+selected-slave':
-      return says(heard, 'chosen', name, eventWords('chosen', name), {
+      return sentinelEvent(context, 'chosen', name, storedEventText('chosen', name), {
         nodes,
-        part: step,
+        part: STEP_PART,
         ...(node && { explain: explainChoice(snapshot, sentinel.id, node) }),
       });
     case '+failover-state-send-slaveof-noone':
-      return enters(eventWords('promoting', name), { nodes });
+      return stateEvent(storedEventText('promoting', name), { nodes });
     case '+failover-state-wait-promotion':
-      return enters(eventWords('awaitingPromotion', name), { nodes });
+      return stateEvent(storedEventText('awaitingPromotion', name), { nodes });
     case '+promoted-slave': {
       const part: FailoverPart = { role: 'promotion', shard: SENTINEL_SHARD, node: id, old: undefined };
-      const what = eventWords('isMaster', name);
-      return says(heard, `role ${id}`, 'master', what, { nodes, severity: 'good', part });
+      const what = storedEventText('isMaster', name);
+      return sentinelEvent(context, `role ${id}`, 'master', what, { nodes, severity: 'good', part });
     }
     case '+failover-state-reconf-slaves':
-      return enters(eventWords('replicasTold'));
+      return stateEvent(storedEventText('replicasTold'));
     case '+slave-reconf-sent':
-      return says(heard, `reconf ${name}`, 'sent', eventWords('replicaTold', name), { nodes, part: step });
+      return sentinelEvent(context, `reconf ${name}`, 'sent', storedEventText('replicaTold', name), {
+        nodes,
+        part: STEP_PART,
+      });
     case '+slave-reconf-done': {
       const part: FailoverPart = { role: 'follows', shard: SENTINEL_SHARD, node: id };
-      const what = eventWords('replicaFollows', name);
-      return says(heard, `follows ${id}`, 'new', what, { nodes, severity: 'good', part });
+      const what = storedEventText('replicaFollows', name);
+      return sentinelEvent(context, `follows ${id}`, 'new', what, { nodes, severity: 'good', part });
     }
     case '+failover-state-update-config':
-      return enters(eventWords('masterSaved'));
+      return stateEvent(storedEventText('masterSaved'));
     case '+failover-end':
-      return says(heard, 'end', event, eventWords('failoverComplete'), { part: end });
+      return sentinelEvent(context, 'end', event, storedEventText('failoverComplete'), { part: END_PART });
     case '+failover-end-for-timeout':
-      return says(heard, 'end', event, eventWords('failoverTimedOut'), { part: end });
+      return sentinelEvent(context, 'end', event, storedEventText('failoverTimedOut'), { part: END_PART });
     default:
-      return event.startsWith('-failover-abort') ? aborted(heard, name) : undefined;
+      return event.startsWith('-failover-abort') ? abortEvent(context, name) : undefined;
   }
 }
 
-function aborted(heard: MessageContext, name: string): TimelineEvent {
+function abortEvent(context: MessageContext, name: string): ActivityEvent {
   const reasons: Readonly<Record<string, Text>> = {
-    '-failover-abort-not-elected': eventWords('notElected'),
-    '-failover-abort-no-good-slave': eventWords('noGoodReplica'),
-    '-failover-abort-slave-timeout': eventWords('promotionTimedOut'),
-    '-failover-abort-master-is-back': eventWords('masterBack'),
+    '-failover-abort-not-elected': storedEventText('notElected'),
+    '-failover-abort-no-good-slave': storedEventText('noGoodReplica'),
+    '-failover-abort-slave-timeout': storedEventText('promotionTimedOut'),
+    '-failover-abort-master-is-back': storedEventText('masterBack'),
   };
-  const { event } = heard.message;
-  const what = eventWords('aborts', name, reasons[event] ?? event);
+  const { event } = context.message;
+  const what = storedEventText('aborts', name, reasons[event] ?? event);
   const part: FailoverPart = { role: 'abort', shard: SENTINEL_SHARD };
-  const { sentinel } = heard;
-  return says(heard, 'end', event, what, {
-    by: sentinel.name,
+  const { sentinel } = context;
+  return sentinelEvent(context, 'end', event, what, {
+    reportedBy: sentinel.name,
     severity: 'error',
     part,
-    details: nextAttempt(sentinel),
+    details: describeNextAttempt(sentinel),
     ...(event === '-failover-abort-not-elected' && { explain: explainVotes(sentinel, name) }),
   });
 }
 
-function voted(heard: MessageContext): TimelineEvent {
-  const { payload } = heard.message;
+function voteEvent(context: MessageContext): ActivityEvent {
+  const { payload } = context.message;
   const [runId = '', epoch = ''] = payload.split(' ');
-  const leader = heard.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
-  const what = eventWords('voted', leader?.name ?? runId.slice(0, 8), epoch);
-  return says(heard, 'vote', payload, what, { by: heard.sentinel.name, part: step });
+  const leader = context.snapshot.nodes.find((n) => n.answer.kind === 'sentinel' && n.answer.myId === runId);
+  const what = storedEventText('voted', leader?.name ?? runId.slice(0, 8), epoch);
+  return sentinelEvent(context, 'vote', payload, what, {
+    reportedBy: context.sentinel.name,
+    part: STEP_PART,
+  });
 }
 
-function switched(heard: MessageContext): TimelineEvent | undefined {
-  const change = parseSwitch(heard.message.payload);
+function switchMasterEvent(context: MessageContext): ActivityEvent | undefined {
+  const change = parseSwitchMaster(context.message.payload);
   if (!change) return undefined;
-  const { name, nodes } = nodeNameAt(heard.snapshot, change.now);
-  const what = eventWords('clientsNotified', name);
-  return says(heard, 'told', name, what, { by: heard.sentinel.name, nodes, part: step });
+  const { name, nodes } = resolveInstance(context.snapshot, change.now);
+  const what = storedEventText('clientsNotified', name);
+  return sentinelEvent(context, 'told', name, what, {
+    reportedBy: context.sentinel.name,
+    nodes,
+    part: STEP_PART,
+  });
 }
 
 /** A message with everything needed to describe it. */
@@ -220,26 +262,26 @@ interface MessageContext {
   readonly at: number;
 }
 
-function says(
+function sentinelEvent(
   { snapshot, sentinel, at }: MessageContext,
   about: string,
   state: string,
-  what: TimelineEvent['what'],
-  more: Partial<TimelineEvent> = {},
-): TimelineEvent {
-  const nodes = more.nodes ?? [sentinel.id];
+  what: ActivityEvent['what'],
+  overrides: Partial<ActivityEvent> = {},
+): ActivityEvent {
+  const nodes = overrides.nodes ?? [sentinel.id];
   const sentinelCount = topologyStructure(snapshot).sentinels.length;
-  return { at, kind: 'sentinel', severity: 'info', what, about, state, sentinelCount, ...more, nodes };
+  return { at, kind: 'sentinel', severity: 'info', what, about, state, sentinelCount, ...overrides, nodes };
 }
 
 /** The node at an address, and its name or, if there is no such node, the address. */
-function nodeNameAt(snapshot: TopologySnapshot, { ip, port }: { ip: string; port: number }) {
-  const node = nodeAt(snapshot, ip, port);
+function resolveInstance(snapshot: TopologySnapshot, { ip, port }: { ip: string; port: number }) {
+  const node = findNodeAt(snapshot, ip, port);
   return { node, name: node?.name ?? `${ip}:${port}`, nodes: node ? [node.id] : [] };
 }
 
 /** A server as named in a sentinel's message. */
-interface Instance {
+interface SentinelInstance {
   readonly kind: 'master' | 'slave' | 'sentinel';
   /** For masters, the name under which they are monitored; for replicas, ip:port; for sentinels, the run id. */
   readonly name: string;
@@ -253,24 +295,26 @@ interface SentinelMessage {
   readonly event: string;
   readonly payload: string;
   /** The server it is about; undefined for messages in another format. */
-  readonly instance: Instance | undefined;
+  readonly instance: SentinelInstance | undefined;
   /** Name of the master it relates to; undefined if none is given. */
   readonly masterName: string | undefined;
   /** Text after the instance, such as "#quorum 2/2". */
   readonly rest: string;
 }
 
-const INSTANCE = /^(master|slave|sentinel) (\S+) (\S+) (\d+)(?: @ (\S+) \S+ \d+)?(?: (.*))?$/;
+const INSTANCE_PAYLOAD = /^(master|slave|sentinel) (\S+) (\S+) (\d+)(?: @ (\S+) \S+ \d+)?(?: (.*))?$/;
 
 /** Parses a message. Never fails: an unknown format is kept as is in `payload`. */
 export function parseSentinelMessage(event: string, payload: string): SentinelMessage {
-  const [, kind, name = '', ip = '', port, master, rest = ''] = INSTANCE.exec(payload) ?? [];
-  const instance = kind ? { kind: kind as Instance['kind'], name, ip, port: Number(port) } : undefined;
+  const [, kind, name = '', ip = '', port, master, rest = ''] = INSTANCE_PAYLOAD.exec(payload) ?? [];
+  const instance = kind
+    ? { kind: kind as SentinelInstance['kind'], name, ip, port: Number(port) }
+    : undefined;
   return { event, payload, instance, masterName: master ?? (kind === 'master' ? name : undefined), rest };
 }
 
 /** Parses `+switch-master NAME oldip oldport newip newport`; undefined if the format differs. */
-export function parseSwitch(payload: string) {
+export function parseSwitchMaster(payload: string) {
   const [, name, oldIp, oldPort, newIp, newPort] = /^(\S+) (\S+) (\d+) (\S+) (\d+)$/.exec(payload) ?? [];
   if (name === undefined || oldIp === undefined || newIp === undefined) return undefined;
   return { name, old: { ip: oldIp, port: Number(oldPort) }, now: { ip: newIp, port: Number(newPort) } };

@@ -1,9 +1,9 @@
 import { errorMessage } from '../model/failure';
 import type { TopologySource } from '../monitor/roles';
-import type { Target } from '../redis/dial';
+import type { ServerTarget } from '../redis/dial';
 import { watchSentinel } from '../redis/sentinel-events';
 
-export type SentinelSource = Pick<TopologySource, 'now' | 'store' | 'log' | 'isLookedAt' | 'targetTo'>;
+export type SentinelSource = Pick<TopologySource, 'now' | 'store' | 'log' | 'isViewed' | 'targetTo'>;
 
 /** @param since when the subscription began, ms since 1970 */
 type OnSentinelMessage = (nodeId: string, channel: string, payload: string, since: number) => void;
@@ -18,28 +18,28 @@ export class SentinelSubscriptions {
   ) {}
 
   /** Starts and stops subscriptions to match the existing sentinels and what is being viewed. */
-  fit(): void {
-    const wanted = new Map<string, Target>();
+  sync(): void {
+    const wantedTargets = new Map<string, ServerTarget>();
     for (const topology of this.source.store.topologies) {
-      if (topology.shape !== 'sentinel' || !this.source.isLookedAt(topology.id)) continue;
+      if (topology.shape !== 'sentinel' || !this.source.isViewed(topology.id)) continue;
       for (const { id, intended, container, answer } of topology.nodes) {
         const isUp = container ? container.state === 'running' : answer.kind === 'sentinel';
         if (intended !== 'sentinel' || !isUp) continue;
         const target = this.source.targetTo(id);
-        if (target) wanted.set(id, target);
+        if (target) wantedTargets.set(id, target);
       }
     }
     for (const [id, { key, watch }] of this.#watches) {
-      if (wanted.get(id)?.key === key) continue;
+      if (wantedTargets.get(id)?.key === key) continue;
       watch.dispose();
       this.#watches.delete(id);
     }
-    for (const [id, target] of wanted) {
+    for (const [id, target] of wantedTargets) {
       if (this.#watches.has(id)) continue;
       const since = this.source.now();
       const watch = watchSentinel(target, {
         onMessage: (channel, payload) => this.onMessage(id, channel, payload, since),
-        onTrouble: (error) => this.source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
+        onError: (error) => this.source.log.debug(`events of ${target.name}: ${errorMessage(error)}`),
       });
       this.#watches.set(id, { key: target.key, watch });
     }

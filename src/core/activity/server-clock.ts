@@ -4,14 +4,14 @@
  * It is corrected only as far as those bounds demand, so a slow answer changes nothing, and equal clocks stay equal.
  */
 export class ServerClock {
-  #behindMs = 0;
+  #offsetMs = 0;
 
-  /** @param time in an answer, on the server's clock. All are ms since 1970 */
-  compare(time: number, asked: number, answered: number): void {
-    this.#behindMs = Math.min(Math.max(this.#behindMs, asked - time), answered - time);
+  /** @param serverTime in an answer, on the server's clock. All are ms since 1970 */
+  calibrate(serverTime: number, askedAt: number, answeredAt: number): void {
+    this.#offsetMs = Math.min(Math.max(this.#offsetMs, askedAt - serverTime), answeredAt - serverTime);
   }
 
-  ours(time: number): number {
-    return time + this.#behindMs;
+  toLocalTime(serverTime: number): number {
+    return serverTime + this.#offsetMs;
   }
 }

@@ -6,30 +6,30 @@ import { createVolume, listActivityVolumes, removeVolume } from '../docker/volum
 import { errorMessage } from '../model/failure';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from '../monitor/engine-monitor';
-import { Turns } from '../monitor/turns';
-import { isKeptEntry } from '../stored/activity';
+import { CoalescingQueue } from '../monitor/turns';
+import { isSharedEntry } from '../stored/activity';
 import { packRecords, unpackRecords } from '../stored/records';
-import { type KeptEntry, uniteEntries } from './kept-entry';
-import { KEPT_MS, withinLimits } from './timeline';
-import type { Timelines } from './timelines';
+import { mergeEntries, type SharedEntry } from './kept-entry';
+import { applyRetention, MAX_ENTRY_AGE_MS } from './timeline';
+import type { ActivityLogs } from './timelines';
 
 /**
  * How long changes are collected before they are written, ms. A random time in between, so that usually one window writes
  * what all have observed, and the others find it there.
  */
-const WRITE_MS = [3000, 5000] as const;
+const WRITE_DELAY_MS = [3000, 5000] as const;
 
 /** How often to look for what others have written while a topology is being viewed, ms. */
-const READ_MS = 10_000;
+const READ_INTERVAL_MS = 10_000;
 
-const DISMISSALS_KEPT_MS = 90 * KEPT_MS;
+const MAX_DISMISSAL_AGE_MS = 90 * MAX_ENTRY_AGE_MS;
 
-const isDismissedLoss = ({ entry }: KeptEntry): boolean => entry.loss === 'seen';
+const isDismissedLoss = ({ entry }: SharedEntry): boolean => entry.loss === 'seen';
 
 interface ActivityVolume {
   readonly topology: string;
   /** Undefined if they cannot be read, for example because a newer version wrote them. */
-  readonly entries: readonly KeptEntry[] | undefined;
+  readonly entries: readonly SharedEntry[] | undefined;
 }
 
 /**
@@ -40,82 +40,83 @@ interface ActivityVolume {
  * change, so whoever has something to add creates a volume with all entries, and then removes those that it has read. This
  * needs no lock: if two do so at once, both new volumes remain until the next change, and readers unite them.
  */
-export class TimelineVolumes {
+export class ActivityVolumes {
   /** The volumes on the engine, by name. */
   #volumes: ReadonlyMap<string, ActivityVolume> = new Map();
   /** The volumes whose entries are in the timelines. */
-  readonly #joined = new Set<string>();
+  readonly #mergedVolumes = new Set<string>();
   /** The topologies whose volumes have been looked for. */
-  #known: ReadonlySet<string> = new Set();
+  #checkedTopologies: ReadonlySet<string> = new Set();
   #hasChanges = false;
   #isWriting = false;
   #writeTimer: NodeJS.Timeout | undefined;
   readonly #readTimer: NodeJS.Timeout;
   readonly #unsubscribe: readonly (() => void)[];
-  readonly #exchanges = new Turns(() => this.#exchange());
-  #trouble = '';
+  readonly #syncs = new CoalescingQueue(() => this.#sync());
+  #lastError = '';
   #isDisposed = false;
 
   constructor(
     private readonly monitor: EngineMonitor,
-    private readonly timelines: Timelines,
+    private readonly activity: ActivityLogs,
   ) {
-    const readNew = () => {
-      if (this.#viewed().some(({ id }) => !this.#known.has(id))) void this.#exchanges.next();
+    const syncIfNewTopology = () => {
+      if (this.#viewedTopologies().some(({ id }) => !this.#checkedTopologies.has(id)))
+        void this.#syncs.enqueue();
     };
-    const write = () => {
+    const onWriteTimer = () => {
       this.#writeTimer = undefined;
-      void this.#exchanges.next();
+      void this.#syncs.enqueue();
     };
     this.#unsubscribe = [
       monitor.store.subscribe(({ kind }) => {
-        if (kind === 'list') readNew();
+        if (kind === 'list') syncIfNewTopology();
       }),
-      monitor.onAttention(readNew),
-      timelines.onChange(() => {
+      monitor.onViewersChange(syncIfNewTopology),
+      activity.onChange(() => {
         this.#hasChanges = true;
-        this.#writeTimer ??= setTimeout(write, randomInt(...WRITE_MS)).unref();
+        this.#writeTimer ??= setTimeout(onWriteTimer, randomInt(...WRITE_DELAY_MS)).unref();
       }),
     ];
-    timelines.readStored = () => this.#exchanges.next();
+    activity.readStored = () => this.#syncs.enqueue();
     this.#readTimer = setInterval(() => {
-      if (this.#viewed().length > 0) void this.#exchanges.next();
-    }, READ_MS).unref();
+      if (this.#viewedTopologies().length > 0) void this.#syncs.enqueue();
+    }, READ_INTERVAL_MS).unref();
   }
 
   /** Writes pending changes immediately, or waits for the write that has begun. */
   async flush(): Promise<void> {
-    if (this.#hasChanges) await this.#exchanges.next();
-    else if (this.#isWriting) await this.#exchanges.last;
+    if (this.#hasChanges) await this.#syncs.enqueue();
+    else if (this.#isWriting) await this.#syncs.latestRun;
   }
 
   dispose(): void {
     this.#isDisposed = true;
     clearTimeout(this.#writeTimer);
     clearInterval(this.#readTimer);
-    for (const end of this.#unsubscribe) end();
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
   }
 
-  #viewed(): TopologySnapshot[] {
-    return this.monitor.store.topologies.filter(({ id }) => this.monitor.isLookedAt(id));
+  #viewedTopologies(): TopologySnapshot[] {
+    return this.monitor.store.topologies.filter(({ id }) => this.monitor.isViewed(id));
   }
 
   /** Looking at a discovered topology leaves nothing on its engine. Only the losses that the user dismisses are kept there. */
-  #entriesToKeep({ id, origin }: TopologySnapshot): readonly KeptEntry[] {
-    const entries = this.timelines.kept(id);
+  #entriesToKeep({ id, origin }: TopologySnapshot): readonly SharedEntry[] {
+    const entries = this.activity.sharedEntries(id);
     return origin === 'created' ? entries : entries.filter(isDismissedLoss);
   }
 
   /** Reads what others have written, and then writes what is missing there. Never rejects. */
-  async #exchange(): Promise<void> {
+  async #sync(): Promise<void> {
     try {
       await this.#readAndWrite();
-      this.#trouble = '';
+      this.#lastError = '';
     } catch (error) {
       this.#hasChanges = true;
-      const trouble = errorMessage(error);
-      if (trouble !== this.#trouble && !this.#isDisposed) this.monitor.log.warn(`activity: ${trouble}`);
-      this.#trouble = trouble;
+      const message = errorMessage(error);
+      if (message !== this.#lastError && !this.#isDisposed) this.monitor.log.warn(`activity: ${message}`);
+      this.#lastError = message;
     }
   }
 
@@ -137,49 +138,54 @@ export class TimelineVolumes {
 
   async #read(engine: Engine): Promise<void> {
     const rows = await listActivityVolumes(engine);
-    const read = (labels: Readonly<Record<string, string>>): ActivityVolume => ({
+    const parseVolume = (labels: Readonly<Record<string, string>>): ActivityVolume => ({
       topology: labels[LABEL.activity] ?? '',
-      entries: unpackRecords(labels[LABEL.activityEntries] ?? '', isKeptEntry),
+      entries: unpackRecords(labels[LABEL.activityEntries] ?? '', isSharedEntry),
     });
-    this.#volumes = new Map(rows.map(({ name, labels }) => [name, this.#volumes.get(name) ?? read(labels)]));
-    this.#known = new Set(this.monitor.store.topologies.map(({ id }) => id));
-    for (const name of this.#joined) if (!this.#volumes.has(name)) this.#joined.delete(name);
+    this.#volumes = new Map(
+      rows.map(({ name, labels }) => [name, this.#volumes.get(name) ?? parseVolume(labels)]),
+    );
+    this.#checkedTopologies = new Set(this.monitor.store.topologies.map(({ id }) => id));
+    for (const name of this.#mergedVolumes) if (!this.#volumes.has(name)) this.#mergedVolumes.delete(name);
     for (const [name, { topology, entries = [] }] of this.#volumes) {
-      if (!this.#known.has(topology)) await this.#sweep(engine, name, entries);
-      else if (!this.#joined.has(name)) {
-        this.#joined.add(name);
-        this.timelines.join(topology, entries);
+      if (!this.#checkedTopologies.has(topology)) await this.#removeIfExpired(engine, name, entries);
+      else if (!this.#mergedVolumes.has(name)) {
+        this.#mergedVolumes.add(name);
+        this.activity.merge(topology, entries);
       }
     }
   }
 
   /** Removes what a window wrote while another one removed the topology, if it died before it noticed that. */
-  async #sweep(engine: Engine, name: string, entries: readonly KeptEntry[]): Promise<void> {
+  async #removeIfExpired(engine: Engine, name: string, entries: readonly SharedEntry[]): Promise<void> {
     const newest = Math.max(...entries.map(({ entry }) => entry.at));
     const { store, now } = this.monitor;
     // A process that does not discover topologies does not know those whose dismissals are kept here.
-    const keptMs = entries.every(isDismissedLoss) ? DISMISSALS_KEPT_MS : KEPT_MS;
-    if (store.listed && entries.length > 0 && now() - newest > keptMs) await removeVolume(engine, name);
+    const maxAgeMs = entries.every(isDismissedLoss) ? MAX_DISMISSAL_AGE_MS : MAX_ENTRY_AGE_MS;
+    if (store.listed && entries.length > 0 && now() - newest > maxAgeMs) await removeVolume(engine, name);
   }
 
-  async #write(engine: Engine, topology: string, own: readonly KeptEntry[]): Promise<void> {
-    const present = [...this.#volumes].flatMap(([name, { topology: id, entries }]) =>
+  async #write(engine: Engine, topology: string, localEntries: readonly SharedEntry[]): Promise<void> {
+    const oldVolumes = [...this.#volumes].flatMap(([name, { topology: id, entries }]) =>
       id === topology && entries ? [{ name, entries }] : [],
     );
-    const written = present.reduce<KeptEntry[]>((all, { entries }) => uniteEntries(all, entries), []);
-    const all = uniteEntries(written, own);
-    const entries = withinLimits(
-      all.sort((a, b) => a.entry.at - b.entry.at),
+    const storedEntries = oldVolumes.reduce<SharedEntry[]>(
+      (all, { entries }) => mergeEntries(all, entries),
+      [],
+    );
+    const merged = mergeEntries(storedEntries, localEntries);
+    const entries = applyRetention(
+      merged.sort((a, b) => a.entry.at - b.entry.at),
       this.monitor.now(),
     );
-    const known = new Set(written);
-    if (entries.every((one) => known.has(one))) return;
+    const alreadyStored = new Set(storedEntries);
+    if (entries.every((one) => alreadyStored.has(one))) return;
     const name = `redis-topology-lab-activity-${randomUUID()}`;
-    const labels = { [LABEL.activity]: topology, [LABEL.activityEntries]: pack(entries) };
+    const labels = { [LABEL.activity]: topology, [LABEL.activityEntries]: packEntries(entries) };
     await createVolume(engine, { name, labels });
-    this.#joined.add(name);
+    this.#mergedVolumes.add(name);
     this.#volumes = new Map(this.#volumes).set(name, { topology, entries });
-    for (const old of present) await removeVolume(engine, old.name);
+    for (const oldVolume of oldVolumes) await removeVolume(engine, oldVolume.name);
     if (await this.#isRemoved(engine, topology)) await removeVolume(engine, name);
   }
 
@@ -197,5 +203,5 @@ export class TimelineVolumes {
 }
 
 /** A timeline that does not fit into a label loses its oldest entries. */
-const pack = (entries: readonly KeptEntry[]): string =>
-  packRecords(entries) ?? pack(entries.slice(Math.ceil(entries.length / 4)));
+const packEntries = (entries: readonly SharedEntry[]): string =>
+  packRecords(entries) ?? packEntries(entries.slice(Math.ceil(entries.length / 4)));

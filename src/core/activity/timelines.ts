@@ -3,11 +3,11 @@ import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
 import { MAX_LOG_LINES, parseLog } from '../logs/parse-log';
-import { debugOf, errorMessage, warnOf } from '../model/failure';
+import { debugOnError, errorMessage, warnOnError } from '../model/failure';
 import { topologyHealth } from '../model/health/topology-health';
-import { type DataLoss, isNothing } from '../model/losses/data-loss';
-import type { LogEntry } from '../model/observed/evidence';
-import { fieldsOf } from '../model/parse/sentinel';
+import { type DataLoss, isZeroLoss } from '../model/losses/data-loss';
+import type { ServerLogEntry } from '../model/observed/evidence';
+import { flatReplyToMap } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { getOrCreate } from '../model/util/collections';
 import { Emitter } from '../model/util/emitter';
@@ -16,57 +16,57 @@ import type { StoreChange } from '../monitor/store';
 import { ChangeDetector } from './change-detector';
 import { ContainerNodes } from './container-nodes';
 import { Debouncer } from './debouncer';
-import type { TimelineChange, TimelineEntry } from './entry';
-import { UNDER_WAY } from './grouped-events';
-import type { KeptEntry } from './kept-entry';
-import { LogTimes } from './log-times';
+import type { ActivityChange, ActivityEntry } from './entry';
+import { IN_PROGRESS_STATE } from './grouped-events';
+import type { SharedEntry } from './kept-entry';
+import { EventTimestamper } from './log-times';
 import type { LossRecorder } from './loss-recorder';
 import type { LossSource } from './loss-source';
 import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
-import { KEPT_MS, MAX_ENTRIES, Timeline } from './timeline';
-import { aboutContainer, engineTimelineEvent, isOver, type TimelineEvent } from './timeline-event';
+import { ActivityLog, MAX_ACTIVITY_ENTRIES, MAX_ENTRY_AGE_MS } from './timeline';
+import { type ActivityEvent, containerSubjectOf, engineActivityEvent, isEndedState } from './timeline-event';
 
-type Rules = typeof import('./timeline-rules');
+type ActivityRules = typeof import('./timeline-rules');
 
 /** Where timelines get their data. */
-interface TimelineSource
+interface ActivitySource
   extends SentinelSource,
     Pick<LossSource, 'connectionTo'>,
-    Pick<TopologySource, 'onAttention' | 'askAll'> {
+    Pick<TopologySource, 'onViewersChange' | 'queryNodes'> {
   /** Only an engine has logs and events. */
   connect?(): Promise<Engine>;
   onEvent?(listener: (event: EngineEvent) => void): () => void;
 }
 
 /** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
-type OperationEvent = Partial<Pick<TimelineEvent, 'at'>> &
-  Pick<TimelineEvent, 'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves' | 'topic'>;
+type OperationEvent = Partial<Pick<ActivityEvent, 'at'>> &
+  Pick<ActivityEvent, 'severity' | 'what' | 'nodes' | 'part' | 'drill' | 'programs' | 'moves' | 'topic'>;
 
 /**
  * An operation that takes some time, and its effects on its nodes' containers. The engine's events for those become
  * steps of the operation.
  */
-export type OperationStart = Required<Pick<TimelineEvent, 'what' | 'nodes' | 'gathers'>> &
-  Pick<TimelineEvent, 'topic'>;
+export type OperationStart = Required<Pick<ActivityEvent, 'what' | 'nodes' | 'stepActions'>> &
+  Pick<ActivityEvent, 'topic'>;
 
 /** How long a server may take to exit after a signal, ms. */
-const ENDING_MS = 10_000;
+const EXIT_GRACE_MS = 10_000;
 
 /** Sentinels notice a restart within this time, as they ask each server every 10 s. ms */
-const NOTICED_MS = 30_000;
+const MAX_RESTART_NOTICE_DELAY_MS = 30_000;
 
 /** How long a topology has to be healthy and quiet before no report of a recovery is expected any more, ms. */
-const CALM_MS = 2000;
+const QUIET_DURATION_MS = 2000;
 
 /** The time in an engine's event is at most this far from ours, ms. */
-const ENGINE_CLOCK_MS = 3000;
+const ENGINE_CLOCK_TOLERANCE_MS = 3000;
 
 /** No message is on its way for longer. An older line is of one that was missed while we were disconnected. ms */
-const HEARD_MS = 60_000;
+const MAX_MESSAGE_AGE_MS = 60_000;
 
 /** Events wait no longer than this for a log, ms. */
-const LOG_MS = 10_000;
+const LOG_READ_TIMEOUT_MS = 10_000;
 
 /** Maximum number of timelines to keep, as topologies come and go. */
 const MAX_TOPOLOGIES = 100;
@@ -75,90 +75,102 @@ const MAX_TOPOLOGIES = 100;
  * What happened to each topology, from the events of the engine and the sentinels, and from changes in the nodes'
  * answers.
  */
-export class Timelines {
-  readonly #timelines = new Map<string, Timeline>();
-  readonly #sightings = new Map<string, ChangeDetector>();
+export class ActivityLogs {
+  readonly #logs = new Map<string, ActivityLog>();
+  readonly #changeDetectors = new Map<string, ChangeDetector>();
   readonly #containerNodes: ContainerNodes;
   readonly #changed = new Emitter<string>();
   /** Reports the id of a topology whose timeline changed. */
   readonly onChange = this.#changed.subscribe;
   /** By the name of the machine; the empty one for an engine on a single machine. */
   readonly #clocks = new Map<string, ServerClock>();
-  readonly #logTimes = new LogTimes(
-    (nodeId) => this.#logOf(nodeId),
+  readonly #timestamper = new EventTimestamper(
+    (nodeId) => this.#readLog(nodeId),
     (id, events) => this.#add(id, events),
     (id) => ({
-      latest: () => this.source.store.get(id),
-      settingOf: (nodeId, name) => this.#settingOf(nodeId, name),
+      latestSnapshot: () => this.source.store.get(id),
+      readSetting: (nodeId, name) => this.#readSetting(nodeId, name),
     }),
   );
   /** Since when each healthy topology has had no event. Infinity once its entries have been closed. */
-  readonly #calmSince = new Map<string, number>();
+  readonly #quietSince = new Map<string, number>();
   readonly #lossRecorders = new Map<string, Promise<LossRecorder>>();
   /** Joins what other processes have stored. Whoever stores the timelines sets it. Never rejects. */
   readStored: () => Promise<void> = async () => {};
-  #sentinels: SentinelSubscriptions | undefined;
+  #sentinelSubscriptions: SentinelSubscriptions | undefined;
   #isDisposed = false;
-  readonly #nudges: Debouncer;
+  readonly #queryDebouncer: Debouncer;
   readonly #unsubscribe: readonly (() => void)[];
   readonly #origin = `.${randomBytes(4).toString('hex')}`;
-  #operations = 0;
-  #rules: Promise<Rules> | undefined;
+  #operationCount = 0;
+  #rules: Promise<ActivityRules> | undefined;
 
-  constructor(private readonly source: TimelineSource) {
+  constructor(private readonly source: ActivitySource) {
     this.#containerNodes = new ContainerNodes(source.store);
-    this.#nudges = new Debouncer((id) => {
-      source.askAll(id).catch(debugOf(source.log, 'ask after an event'));
+    this.#queryDebouncer = new Debouncer((id) => {
+      source.queryNodes(id).catch(debugOnError(source.log, 'ask after an event'));
     });
     this.#unsubscribe = [
-      source.store.subscribe((change) => this.#saw(change)),
+      source.store.subscribe((change) => this.#onStoreChange(change)),
       source.store.onLoss(({ topology: { id, shape }, loss }) => {
-        const wasRequested = shape === 'sentinel' && this.#timeline(id).wasRequested(loss.node);
+        const wasRequested = shape === 'sentinel' && this.#activityOf(id).wasFailoverRequested(loss.node);
         this.#withRecorder(id, (recorder) =>
           recorder.addPolled(loss.kind === 'discarded' ? { ...loss, wasRequested } : loss),
         );
       }),
-      source.onEvent?.((event) => this.#happened(event)) ?? (() => {}),
-      source.onAttention(() => this.#listen()),
+      source.onEvent?.((event) => this.#onEngineEvent(event)) ?? (() => {}),
+      source.onViewersChange(() => this.#syncSentinelSubscriptions()),
     ];
   }
 
   /** Increases with every change to a topology's timeline. */
   revision(topologyId: string): number {
-    return this.#timelines.get(topologyId)?.revision ?? 0;
+    return this.#logs.get(topologyId)?.revision ?? 0;
   }
 
   /** The latest entries, in chronological order. */
-  latest(topologyId: string, most: number): readonly TimelineEntry[] {
-    return this.#timelines.get(topologyId)?.latest(most) ?? [];
+  latest(topologyId: string, limit: number): readonly ActivityEntry[] {
+    return this.#logs.get(topologyId)?.latest(limit) ?? [];
   }
 
-  since(topologyId: string, revision: number): TimelineChange {
-    return this.#timelines.get(topologyId)?.since(revision) ?? { changed: [], removed: [] };
+  changesSince(topologyId: string, revision: number): ActivityChange {
+    return this.#logs.get(topologyId)?.changesSince(revision) ?? { changed: [], removed: [] };
   }
 
-  get topologies(): readonly string[] {
-    return [...this.#timelines.keys()];
+  get topologyIds(): readonly string[] {
+    return [...this.#logs.keys()];
   }
 
   /** Adds an event reported by an operation. */
-  note(topologyId: string, { at = this.source.now(), ...said }: OperationEvent): void {
-    const about = `operation ${++this.#operations}`;
-    this.#add(topologyId, [{ ...said, at, kind: 'operation', about, state: 'told' }]);
-    if (said.drill) this.#withRecorder(topologyId, (recorder) => recorder.enterAll());
+  addEvent(topologyId: string, { at = this.source.now(), ...event }: OperationEvent): void {
+    const about = `operation ${++this.#operationCount}`;
+    this.#add(topologyId, [{ ...event, at, kind: 'operation', about, state: 'told' }]);
+    if (event.drill) this.#withRecorder(topologyId, (recorder) => recorder.recordAll());
   }
 
   /** Adds an entry for an operation that is starting. @returns a function that records the result in the same entry */
-  begin(
+  beginOperation(
     topologyId: string,
-    begun: OperationStart,
-  ): (ended: Pick<TimelineEvent, 'severity' | 'what' | 'moves'>) => void {
-    const about = `operation ${++this.#operations}`;
-    const note = { ...begun, at: this.source.now(), kind: 'operation', about, severity: 'info' } as const;
-    this.#add(topologyId, [{ ...note, state: UNDER_WAY }]);
-    return (ended) => {
-      const told = { ...note, ...ended, at: this.source.now(), state: 'told', insteadOf: [UNDER_WAY] };
-      this.#add(topologyId, [told]);
+    start: OperationStart,
+  ): (result: Pick<ActivityEvent, 'severity' | 'what' | 'moves'>) => void {
+    const about = `operation ${++this.#operationCount}`;
+    const startEvent = {
+      ...start,
+      at: this.source.now(),
+      kind: 'operation',
+      about,
+      severity: 'info',
+    } as const;
+    this.#add(topologyId, [{ ...startEvent, state: IN_PROGRESS_STATE }]);
+    return (result) => {
+      const endEvent = {
+        ...startEvent,
+        ...result,
+        at: this.source.now(),
+        state: 'told',
+        replacesStates: [IN_PROGRESS_STATE],
+      };
+      this.#add(topologyId, [endEvent]);
     };
   }
 
@@ -166,10 +178,10 @@ export class Timelines {
    * Asks the servers and the backups what has been lost, and enters it. The nodes should just have been queried.
    * @returns the entries of all losses, oldest first, also those that are dismissed
    */
-  async findLosses(topologyId: string): Promise<TimelineEntry[]> {
+  async findLosses(topologyId: string): Promise<ActivityEntry[]> {
     await (await this.#recorderOf(topologyId)).search();
-    return this.latest(topologyId, MAX_ENTRIES).filter(
-      ({ loss, lostData }) => loss && !(lostData && isNothing(lostData)),
+    return this.latest(topologyId, MAX_ACTIVITY_ENTRIES).filter(
+      ({ loss, lostData }) => loss && !(lostData && isZeroLoss(lostData)),
     );
   }
 
@@ -180,65 +192,66 @@ export class Timelines {
 
   /** Ends the naming of these losses, in all windows and commands. */
   dismiss(topologyId: string, ids: readonly string[]): void {
-    this.#timelines.get(topologyId)?.dismiss(ids);
+    this.#logs.get(topologyId)?.dismiss(ids);
     this.#changed.emit(topologyId);
   }
 
   /** Resolves when all that has been observed is in the timelines. */
-  async dated(): Promise<void> {
+  async whenIdle(): Promise<void> {
     await Promise.all([
-      this.#logTimes.idle(),
+      this.#timestamper.idle(),
       ...this.#lossRecorders.values().map(async (recorder) => (await recorder).idle),
     ]);
   }
 
   /** What to keep of a topology's timeline for other windows and later sessions. */
-  kept(topologyId: string): readonly KeptEntry[] {
-    return this.#timelines.get(topologyId)?.kept() ?? [];
+  sharedEntries(topologyId: string): readonly SharedEntry[] {
+    return this.#logs.get(topologyId)?.sharedEntries() ?? [];
   }
 
   /** Adds what other windows and earlier sessions have kept. */
-  join(topologyId: string, entries: readonly KeptEntry[]): void {
+  merge(topologyId: string, entries: readonly SharedEntry[]): void {
     const recent = entries.filter(
-      ({ entry }) => entry.drill || entry.loss || this.source.now() - entry.at <= KEPT_MS,
+      ({ entry }) => entry.drill || entry.loss || this.source.now() - entry.at <= MAX_ENTRY_AGE_MS,
     );
     if (recent.length === 0) return;
-    if (!this.#timeline(topologyId).join(recent)) return;
-    this.#calmSince.delete(topologyId);
+    if (!this.#activityOf(topologyId).merge(recent)) return;
+    this.#quietSince.delete(topologyId);
     this.#changed.emit(topologyId);
   }
 
   dispose(): void {
-    for (const end of this.#unsubscribe) end();
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#isDisposed = true;
-    this.#sentinels?.dispose();
-    this.#nudges.dispose();
+    this.#sentinelSubscriptions?.dispose();
+    this.#queryDebouncer.dispose();
     this.#changed.dispose();
   }
 
-  #saw(change: StoreChange): void {
+  #onStoreChange(change: StoreChange): void {
     if (change.kind === 'engine') {
       if (this.source.store.engine.kind === 'connecting') this.#clocks.clear();
       return;
     }
-    if (change.kind === 'list') this.#listed();
-    const seen = change.kind === 'list' ? this.source.store.topologies : [this.source.store.get(change.id)];
-    for (const topology of seen) {
+    if (change.kind === 'list') this.#onTopologiesListed();
+    const changedTopologies =
+      change.kind === 'list' ? this.source.store.topologies : [this.source.store.get(change.id)];
+    for (const topology of changedTopologies) {
       if (!topology) continue;
       if (topology.state === 'creating') {
         // During creation, everything changes constantly. The entry for the creation itself is enough.
-        this.#sightings.set(topology.id, new ChangeDetector(this.source.now()));
+        this.#changeDetectors.set(topology.id, new ChangeDetector(this.source.now()));
         continue;
       }
       const isDown = (id: string) => this.#isDown(topology.id, id);
-      const sightings = getOrCreate(this.#sightings, topology.id, () => new ChangeDetector());
+      const detector = getOrCreate(this.#changeDetectors, topology.id, () => new ChangeDetector());
       const events = topology.nodes
         .filter(({ id }) => change.kind === 'list' || change.nodes.includes(id))
-        .flatMap((node) => sightings.see(topology, node, this.#answeredAt(node), isDown));
-      this.#observe(topology.id, events);
+        .flatMap((node) => detector.onAnswer(topology, node, this.#answeredAt(node), isDown));
+      this.#addOnceTimed(topology.id, events);
       if (change.kind === 'list') continue;
-      this.#closeIfCalm(topology);
-      if (this.source.isLookedAt(topology.id))
+      this.#closeTroublesIfQuiet(topology);
+      if (this.source.isViewed(topology.id))
         this.#withRecorder(topology.id, (recorder) => recorder.onPoll(topology));
     }
   }
@@ -250,8 +263,10 @@ export class Timelines {
     });
   }
 
-  #withRecorder(topologyId: string, use: (recorder: LossRecorder) => void): void {
-    this.#recorderOf(topologyId).then(use).catch(warnOf(this.source.log, 'looking for lost writes'));
+  #withRecorder(topologyId: string, callback: (recorder: LossRecorder) => void): void {
+    this.#recorderOf(topologyId)
+      .then(callback)
+      .catch(warnOnError(this.source.log, 'looking for lost writes'));
   }
 
   #clockOf({ container }: NodeSnapshot): ServerClock | undefined {
@@ -262,20 +277,26 @@ export class Timelines {
   #answeredAt({ answer, container }: NodeSnapshot): number {
     if (!container || !('server' in answer) || !answer.server.time) return this.source.now();
     const clock = getOrCreate(this.#clocks, container.machine ?? '', () => new ServerClock());
-    clock.compare(answer.server.time, answer.at - answer.tookMs, answer.at);
-    return clock.ours(answer.server.time);
+    clock.calibrate(answer.server.time, answer.at - answer.tookMs, answer.at);
+    return clock.toLocalTime(answer.server.time);
   }
 
-  async #logOf(nodeId: string): Promise<LogEntry[] | undefined> {
+  async #readLog(nodeId: string): Promise<ServerLogEntry[] | undefined> {
     const { node } = this.source.store.findNode(nodeId) ?? {};
     const clock = node && this.#clockOf(node);
     if (!node?.container || !clock) return undefined;
     try {
       const engine = await this.source.connect?.();
       const log =
-        engine && (await readLogTail(engine, node.container.id, MAX_LOG_LINES, AbortSignal.timeout(LOG_MS)));
+        engine &&
+        (await readLogTail(
+          engine,
+          node.container.id,
+          MAX_LOG_LINES,
+          AbortSignal.timeout(LOG_READ_TIMEOUT_MS),
+        ));
       const lines = parseLog(log ?? '').flatMap((line) =>
-        line.at ? { ...line, at: clock.ours(line.at) } : [],
+        line.at ? { ...line, at: clock.toLocalTime(line.at) } : [],
       );
       return lines.length > 0 ? lines : undefined;
     } catch (error) {
@@ -284,155 +305,167 @@ export class Timelines {
     }
   }
 
-  async #settingOf(nodeId: string, name: string): Promise<string | undefined> {
+  async #readSetting(nodeId: string, name: string): Promise<string | undefined> {
     try {
       const connection = await this.source.connectionTo?.(nodeId);
-      return fieldsOf(await connection?.run(['CONFIG', 'GET', name]))?.get(name);
+      return flatReplyToMap(await connection?.run(['CONFIG', 'GET', name]))?.get(name);
     } catch (error) {
       this.source.log.debug(`${name} of ${nodeId}: ${errorMessage(error)}`);
       return undefined;
     }
   }
 
-  #closeIfCalm(topology: TopologySnapshot): void {
+  #closeTroublesIfQuiet(topology: TopologySnapshot): void {
     const { id } = topology;
-    const timeline = this.#timelines.get(id);
+    const activity = this.#logs.get(id);
     const { now } = this.source;
-    if (!timeline || this.#calmSince.get(id) === Number.POSITIVE_INFINITY) return;
-    const isUpToDate = this.source.isLookedAt(id) && !this.#logTimes.isBusy(id);
+    if (!activity || this.#quietSince.get(id) === Number.POSITIVE_INFINITY) return;
+    const isUpToDate = this.source.isViewed(id) && !this.#timestamper.isBusy(id);
     if (!isUpToDate || topologyHealth(topology).level !== 'ok') {
-      this.#calmSince.delete(id);
+      this.#quietSince.delete(id);
       return;
     }
     const at = now();
-    if (at - getOrCreate(this.#calmSince, id, now) < CALM_MS) return;
-    this.#calmSince.set(id, Number.POSITIVE_INFINITY);
-    const { revision } = timeline;
-    this.#withRules(({ troublesOver }) => {
-      if (timeline.revision !== revision) return;
-      timeline.close(troublesOver(topology, at));
-      if (timeline.revision !== revision) this.#changed.emit(id);
+    if (at - getOrCreate(this.#quietSince, id, now) < QUIET_DURATION_MS) return;
+    this.#quietSince.set(id, Number.POSITIVE_INFINITY);
+    const { revision } = activity;
+    this.#withRules(({ resolvedTroubles }) => {
+      if (activity.revision !== revision) return;
+      activity.closeOpenTroubles(resolvedTroubles(topology, at));
+      if (activity.revision !== revision) this.#changed.emit(id);
     });
   }
 
   /** Loads what only a topology that is being viewed needs. Calls run in their order. */
-  #withRules(use: (rules: Rules) => void): void {
+  #withRules(callback: (rules: ActivityRules) => void): void {
     this.#rules ??= import('./timeline-rules');
-    this.#rules.then(use).catch(warnOf(this.source.log, 'activity'));
+    this.#rules.then(callback).catch(warnOnError(this.source.log, 'activity'));
   }
 
   /** Subscribes to the sentinels that are being viewed. */
-  #listen(): void {
+  #syncSentinelSubscriptions(): void {
     const source = this.source;
-    if (this.#sentinels) this.#sentinels.fit();
-    else if (source.store.topologies.some(({ id, shape }) => shape === 'sentinel' && source.isLookedAt(id)))
+    if (this.#sentinelSubscriptions) this.#sentinelSubscriptions.sync();
+    else if (source.store.topologies.some(({ id, shape }) => shape === 'sentinel' && source.isViewed(id)))
       this.#withRules(({ SentinelSubscriptions: Subscriptions }) => {
         if (this.#isDisposed) return;
-        this.#sentinels ??= new Subscriptions(source, (...message) => this.#heard(...message));
-        this.#sentinels.fit();
+        this.#sentinelSubscriptions ??= new Subscriptions(source, (...message) =>
+          this.#onSentinelMessage(...message),
+        );
+        this.#sentinelSubscriptions.sync();
       });
   }
 
-  #listed(): void {
+  #onTopologiesListed(): void {
     const { store, now } = this.source;
-    this.#listen();
-    for (const [id, sightings] of this.#sightings) {
-      const present = store.get(id);
-      if (present) sightings.keepOnly(new Set(present.nodes.map((n) => n.id)));
-      else this.#sightings.delete(id);
+    this.#syncSentinelSubscriptions();
+    for (const [id, detector] of this.#changeDetectors) {
+      const topology = store.get(id);
+      if (topology) detector.keepOnly(new Set(topology.nodes.map((n) => n.id)));
+      else this.#changeDetectors.delete(id);
     }
     for (const id of this.#lossRecorders.keys()) if (!store.get(id)) this.#lossRecorders.delete(id);
-    for (const [id, timeline] of this.#timelines) {
-      const [newest] = timeline.latest(1);
-      if (!store.get(id) && (!newest || now() - newest.at > KEPT_MS)) this.#forget(id);
+    for (const [id, activity] of this.#logs) {
+      const [newest] = activity.latest(1);
+      if (!store.get(id) && (!newest || now() - newest.at > MAX_ENTRY_AGE_MS)) this.#forget(id);
     }
   }
 
-  #happened(event: EngineEvent): void {
+  #onEngineEvent(event: EngineEvent): void {
     for (const { topologyId, node } of this.#containerNodes.nodesOf(event)) {
-      const before = this.#timelines.get(topologyId)?.lastOf(aboutContainer(node.id));
-      const at = this.#happenedAt(event, node);
+      const previous = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(node.id));
+      const at = this.#localTimeOf(event, node);
       // A busy engine takes seconds to notice that a killed server has exited.
-      const isKilled = event.exitCode === 137 && before?.state === 'signalled' && at - before.at < ENDING_MS;
-      const note = engineTimelineEvent({ ...event, at: isKilled ? before.at : at }, node, before?.state);
-      if (note) this.#add(topologyId, [{ ...note, isExact: true }]);
+      const isKilled =
+        event.exitCode === 137 && previous?.state === 'signalled' && at - previous.at < EXIT_GRACE_MS;
+      const activityEvent = engineActivityEvent(
+        { ...event, at: isKilled ? previous.at : at },
+        node,
+        previous?.state,
+      );
+      if (activityEvent) this.#add(topologyId, [{ ...activityEvent, isExact: true }]);
     }
   }
 
   /** The servers' answers tell their clock far better than the engine does, unless it has jumped since the last. */
-  #happenedAt({ at, time }: EngineEvent, node: NodeSnapshot): number {
-    const exact = (time && this.#clockOf(node)?.ours(time)) || at;
-    return Math.min(Math.abs(exact - at) <= ENGINE_CLOCK_MS ? exact : at, this.source.now());
+  #localTimeOf({ at, engineTime }: EngineEvent, node: NodeSnapshot): number {
+    const exact = (engineTime && this.#clockOf(node)?.toLocalTime(engineTime)) || at;
+    return Math.min(Math.abs(exact - at) <= ENGINE_CLOCK_TOLERANCE_MS ? exact : at, this.source.now());
   }
 
   /** Whether the engine reported that a node's server exited or was just sent a signal. */
   #isDown(topologyId: string, nodeId: string): boolean {
-    const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(nodeId));
-    return isOver(last?.state) || (last?.state === 'signalled' && this.source.now() - last.at < ENDING_MS);
+    const last = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(nodeId));
+    return (
+      isEndedState(last?.state) ||
+      (last?.state === 'signalled' && this.source.now() - last.at < EXIT_GRACE_MS)
+    );
   }
 
   /** Sentinels also take back a suspicion when down-after-milliseconds is raised, as it is before a node starts. */
-  #isFalseRecovery(topologyId: string, { kind, state, at, nodes: [id = ''] }: TimelineEvent): boolean {
+  #isFalseRecovery(topologyId: string, { kind, state, at, nodes: [id = ''] }: ActivityEvent): boolean {
     if (kind !== 'sentinel' || state !== 'up') return false;
-    const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(id));
+    const last = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(id));
     if (!last) return (this.source.store.findNode(id)?.node.container?.state ?? 'running') !== 'running';
-    return isOver(last.state) || last.state === 'paused' ? at > last.at : at < last.at - CALM_MS;
+    return isEndedState(last.state) || last.state === 'paused'
+      ? at > last.at
+      : at < last.at - QUIET_DURATION_MS;
   }
 
   #hasJustStarted(topologyId: string, nodeId: string): boolean {
-    const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(nodeId));
-    return last?.happening === 'start' && this.source.now() - last.at < NOTICED_MS;
+    const last = this.#logs.get(topologyId)?.lastContainerEvent(containerSubjectOf(nodeId));
+    return last?.happening === 'start' && this.source.now() - last.at < MAX_RESTART_NOTICE_DELAY_MS;
   }
 
-  #heard(sentinelId: string, channel: string, payload: string, since: number): void {
-    const found = this.source.store.findNode(sentinelId);
-    if (!found || found.topology.state === 'creating') return;
-    const { topology, node } = found;
+  #onSentinelMessage(sentinelId: string, channel: string, payload: string, since: number): void {
+    const location = this.source.store.findNode(sentinelId);
+    if (!location || location.topology.state === 'creating') return;
+    const { topology, node } = location;
     const now = this.source.now();
-    this.#withRules(({ sentinelTimelineEvent }) => {
-      const note = sentinelTimelineEvent(topology, node, channel, payload, now);
+    this.#withRules(({ sentinelActivityEvent }) => {
+      const event = sentinelActivityEvent(topology, node, channel, payload, now);
       const isKnown =
-        channel === '+reboot' && note?.nodes.some((id) => this.#hasJustStarted(topology.id, id));
-      const logged = {
+        channel === '+reboot' && event?.nodes.some((id) => this.#hasJustStarted(topology.id, id));
+      const logMatcher = {
         node: sentinelId,
         line: `${channel} ${payload}`,
-        since: Math.max(since, now - HEARD_MS),
+        since: Math.max(since, now - MAX_MESSAGE_AGE_MS),
       };
-      if (note && !isKnown) this.#observe(topology.id, [{ ...note, logged }]);
+      if (event && !isKnown) this.#addOnceTimed(topology.id, [{ ...event, logMatcher }]);
     });
     // Query the nodes right away, so that a promotion shows up immediately.
-    this.#nudges.nudge(topology.id, now);
+    this.#queryDebouncer.schedule(topology.id, now);
   }
 
   /** Adds what servers have said, once their logs have told when it happened. */
-  #observe(topologyId: string, events: readonly TimelineEvent[]): void {
-    const hasLogs = this.source.connect !== undefined && events.some(({ logged }) => logged);
-    const isBehindOthers = events.length > 0 && this.#logTimes.isBusy(topologyId);
+  #addOnceTimed(topologyId: string, events: readonly ActivityEvent[]): void {
+    const hasLogs = this.source.connect !== undefined && events.some(({ logMatcher }) => logMatcher);
+    const isBehindOthers = events.length > 0 && this.#timestamper.isBusy(topologyId);
     if (hasLogs || isBehindOthers || events.some(({ explain }) => explain))
-      this.#logTimes.add(topologyId, events);
+      this.#timestamper.add(topologyId, events);
     else this.#add(topologyId, events);
   }
 
-  #add(topologyId: string, events: readonly TimelineEvent[]): void {
+  #add(topologyId: string, events: readonly ActivityEvent[]): void {
     if (events.length === 0) return;
-    this.#calmSince.delete(topologyId);
-    const timeline = this.#timeline(topologyId);
-    for (const note of events) if (!this.#isFalseRecovery(topologyId, note)) timeline.add(note);
+    this.#quietSince.delete(topologyId);
+    const activity = this.#activityOf(topologyId);
+    for (const event of events) if (!this.#isFalseRecovery(topologyId, event)) activity.add(event);
     this.#changed.emit(topologyId);
   }
 
-  #timeline(topologyId: string): Timeline {
-    return getOrCreate(this.#timelines, topologyId, () => {
-      const [oldest] = this.#timelines.keys();
-      if (this.#timelines.size >= MAX_TOPOLOGIES && oldest !== undefined) this.#forget(oldest);
-      return new Timeline(this.#origin);
+  #activityOf(topologyId: string): ActivityLog {
+    return getOrCreate(this.#logs, topologyId, () => {
+      const [oldest] = this.#logs.keys();
+      if (this.#logs.size >= MAX_TOPOLOGIES && oldest !== undefined) this.#forget(oldest);
+      return new ActivityLog(this.#origin);
     });
   }
 
   #forget(topologyId: string): void {
-    this.#timelines.delete(topologyId);
-    this.#sightings.delete(topologyId);
-    this.#calmSince.delete(topologyId);
-    this.#nudges.forget(topologyId);
+    this.#logs.delete(topologyId);
+    this.#changeDetectors.delete(topologyId);
+    this.#quietSince.delete(topologyId);
+    this.#queryDebouncer.forget(topologyId);
   }
 }

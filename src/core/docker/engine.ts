@@ -3,16 +3,16 @@ import { addAbortSignal, type Duplex, Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import type Dockerode from 'dockerode';
 import { Cancelled, Failure, throwIfCancelled } from '../model/failure';
-import type { MachineFacts } from '../model/machines';
+import type { SwarmMachineInfo } from '../model/machines';
 import type { AbsentMachine } from '../model/snapshot';
 import { type Text, text } from '../model/text';
 import { Emitter } from '../model/util/emitter';
 import { startTimeout, timeLimits } from '../time-limits';
-import type { Endpoint } from './connection/endpoint';
+import type { EngineEndpoint } from './connection/endpoint';
 import { engineFailure, isHangUp } from './engine-errors';
 
 /** How to open connections to an engine. */
-export interface Route {
+export interface EngineTransport {
   /** If it returns a promise, the connection is open when it resolves. */
   connect(): Duplex | Promise<Duplex>;
   /** Called when the engine does not reply: discards whatever the connections share, so that it is created anew. */
@@ -25,18 +25,18 @@ export interface Route {
 const NO_SERVER_NAME = { servername: '' } as AgentOptions;
 
 /** All connections to one engine, including exec streams, which Node's agent no longer tracks. */
-export class Connections extends Agent {
-  readonly #route: Route;
-  readonly #open = new Set<Duplex>();
+export class EngineAgent extends Agent {
+  readonly #transport: EngineTransport;
+  readonly #openConnections = new Set<Duplex>();
   /** The error that broke the most recent connection; cleared when a new one opens. */
-  #broken: Error | undefined;
+  #lastError: Error | undefined;
   /** Has a single connection, used only for pings. */
-  readonly #pinging = new Agent({ ...NO_SERVER_NAME, keepAlive: true, maxSockets: 1 });
+  readonly #pingAgent = new Agent({ ...NO_SERVER_NAME, keepAlive: true, maxSockets: 1 });
 
-  constructor(route: Route, options?: AgentOptions) {
+  constructor(transport: EngineTransport, options?: AgentOptions) {
     super({ ...NO_SERVER_NAME, ...options });
-    this.#route = route;
-    this.#pinging.createConnection = (request, done) => this.createConnection(request, done);
+    this.#transport = transport;
+    this.#pingAgent.createConnection = (request, done) => this.createConnection(request, done);
   }
 
   /**
@@ -48,13 +48,13 @@ export class Connections extends Agent {
   ping(signal: AbortSignal): Promise<IncomingHttpHeaders> {
     return new Promise((resolve, reject) => {
       // VS Code's proxy support checks the socket path (connect-engine.ts).
-      const asked = { socketPath: '/', path: '/_ping', agent: this.#pinging, signal };
-      get(asked, (reply) => resolve(reply.resume().headers)).once('error', reject);
+      const requestOptions = { socketPath: '/', path: '/_ping', agent: this.#pingAgent, signal };
+      get(requestOptions, (reply) => resolve(reply.resume().headers)).once('error', reject);
     });
   }
 
   override destroy(): void {
-    this.#pinging.destroy();
+    this.#pingAgent.destroy();
     super.destroy();
   }
 
@@ -65,9 +65,9 @@ export class Connections extends Agent {
   ): Duplex | undefined {
     const fail = (error: unknown): void => done?.(error as Error, undefined as never);
     try {
-      const made = this.#route.connect();
-      if (!(made instanceof Promise)) return this.#follow(made);
-      made.then((connection) => done?.(null, this.#follow(connection)), fail);
+      const result = this.#transport.connect();
+      if (!(result instanceof Promise)) return this.#track(result);
+      result.then((connection) => done?.(null, this.#track(connection)), fail);
     } catch (error) {
       // For example, unreadable certificates. When Node calls this from an event, nothing would catch the error.
       fail(error);
@@ -77,24 +77,24 @@ export class Connections extends Agent {
 
   /** Closes all connections with a reason, which is reported to whoever uses them. */
   abandon(reason: Error): void {
-    for (const connection of this.#open) connection.destroy(reason);
-    this.#route.abandon?.();
+    for (const connection of this.#openConnections) connection.destroy(reason);
+    this.#transport.abandon?.();
   }
 
   /** Why a request or stream failed. For a broken connection, Node only says that it closed. */
   async reasonFor(error: unknown): Promise<unknown> {
     if (!isHangUp(error)) return error;
-    const known = this.#broken ?? error;
-    return isHangUp(known) && this.#route.reasonFor ? this.#route.reasonFor(known) : known;
+    const reason = this.#lastError ?? error;
+    return isHangUp(reason) && this.#transport.reasonFor ? this.#transport.reasonFor(reason) : reason;
   }
 
-  #follow(connection: Duplex): Duplex {
-    this.#broken = undefined;
-    this.#open.add(connection);
+  #track(connection: Duplex): Duplex {
+    this.#lastError = undefined;
+    this.#openConnections.add(connection);
     connection.on('error', (error) => {
-      this.#broken = error;
+      this.#lastError = error;
     });
-    connection.once('close', () => this.#open.delete(connection));
+    connection.once('close', () => this.#openConnections.delete(connection));
     return connection;
   }
 
@@ -108,7 +108,7 @@ export class Connections extends Agent {
 }
 
 /** Precision with which an engine's clock can be read, ms. */
-const CLOCK_MS = 2000;
+const CLOCK_TOLERANCE_MS = 2000;
 
 /** The newest version of Docker's API whose changes we have checked is 1.55. */
 const NEWEST_API_MINOR = 55;
@@ -133,7 +133,7 @@ export class Engine {
   dockerVersion: number | undefined;
 
   constructor(
-    readonly endpoint: Endpoint,
+    readonly endpoint: EngineEndpoint,
     readonly docker: Dockerode,
     /** The host where published ports are reachable from this machine. */
     readonly portHost: string,
@@ -142,7 +142,7 @@ export class Engine {
      * addresses may be reachable.
      */
     readonly local: boolean,
-    readonly connections: Connections,
+    readonly connections: EngineAgent,
   ) {
     this.id = endpoint.id;
     this.name = endpoint.name;
@@ -173,12 +173,12 @@ export class Engine {
   }
 
   /** The addresses and versions of a Swarm's machines. */
-  get machineFacts(): readonly MachineFacts[] {
+  get machineFacts(): readonly SwarmMachineInfo[] {
     return [];
   }
 
   /** Call when nothing on a machine of a Swarm responds any more. It then counts as absent until it replies to a ping. */
-  doubt(_machine: string): void {}
+  suspectMachine(_machine: string): void {}
 
   /**
    * Checks whether the engine responds, and updates the version of the API and the difference between the clocks.
@@ -190,16 +190,16 @@ export class Engine {
     Object.assign(this.docker.modem, { version: commonApiVersion(headers['api-version']) });
     const aheadMs = Date.parse(headers.date ?? '') - Date.now();
     // The reply has whole seconds and takes a while to arrive, so smaller differences mean nothing.
-    if (Math.abs(aheadMs - this.#aheadMs) > CLOCK_MS) this.#aheadMs = aheadMs;
+    if (Math.abs(aheadMs - this.#aheadMs) > CLOCK_TOLERANCE_MS) this.#aheadMs = aheadMs;
   }
 
   /** Converts a time reported by the engine to our clock, ms since 1970. The two clocks may differ by hours. */
-  onOurClock(at: number): number {
+  toLocalTime(at: number): number {
     return at - this.#aheadMs;
   }
 
   /** The failure to show for a failed request or stream. */
-  async failure(what: Text, error: unknown): Promise<Failure> {
+  async toFailure(what: Text, error: unknown): Promise<Failure> {
     return engineFailure(this, what, await this.connections.reasonFor(error));
   }
 
@@ -209,7 +209,7 @@ export class Engine {
   }
 }
 
-export interface RequestOptions {
+export interface EngineRequestOptions {
   readonly signal?: AbortSignal | undefined;
   /** ms; by default the limit for ordinary requests. For a stream, it applies only until that is open. */
   readonly timeoutMs?: number;
@@ -220,34 +220,34 @@ export interface RequestOptions {
  * `what` is the sentence shown to the user if it fails.
  * @throws Failure, or Cancelled if the caller's signal was aborted.
  */
-export async function request<T>(
+export async function requestEngine<T>(
   engine: Engine,
   what: Text,
   run: (signal: AbortSignal) => Promise<T>,
-  options: RequestOptions = {},
+  options: EngineRequestOptions = {},
 ): Promise<T> {
   try {
-    return await within(options.timeoutMs ?? timeLimits.engine, options.signal, run);
+    return await runWithTimeout(options.timeoutMs ?? timeLimits.engine, options.signal, run);
   } catch (error) {
     if (error instanceof Cancelled || error instanceof Failure) throw error;
-    throw await engine.failure(what, error);
+    throw await engine.toFailure(what, error);
   }
 }
 
-/** Like {@link request}, for a reply that goes on. The caller's signal also ends the stream. */
-export async function requestStream(
+/** Like {@link requestEngine}, for a reply that goes on. The caller's signal also ends the stream. */
+export async function requestEngineStream(
   engine: Engine,
   what: Text,
   open: (signal: AbortSignal) => Promise<NodeJS.ReadableStream>,
-  options: RequestOptions,
+  options: EngineRequestOptions,
 ): Promise<Readable> {
-  const answer = await request(engine, what, open, options);
-  const stream = answer instanceof Readable ? answer : new Readable().wrap(answer);
+  const response = await requestEngine(engine, what, open, options);
+  const stream = response instanceof Readable ? response : new Readable().wrap(response);
   return options.signal ? addAbortSignal(options.signal, stream) : stream;
 }
 
 /** What has failed if a question about the engine itself has. */
-export const notResponding = ({ name }: Engine): Text =>
+export const engineNotResponding = ({ name }: Engine): Text =>
   text('The Docker engine "{0}" is not responding', name);
 
 export class TimedOut extends Error {
@@ -264,23 +264,23 @@ export class TimedOut extends Error {
  * a stream that was opened in time and must stay open.
  * @throws TimedOut, Cancelled, or whatever `run` throws.
  */
-export async function within<T>(
+export async function runWithTimeout<T>(
   milliseconds: number,
   signal: AbortSignal | undefined,
   run: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   throwIfCancelled(signal);
   const controller = new AbortController();
-  const { promise: givenUp, reject } = Promise.withResolvers<never>();
-  const giveUp = (reason: Error): void => {
+  const { promise: aborted, reject } = Promise.withResolvers<never>();
+  const abort = (reason: Error): void => {
     reject(reason);
     controller.abort(reason);
   };
-  const stopTimeout = startTimeout(milliseconds, () => giveUp(new TimedOut(milliseconds)));
-  const onAbort = (): void => giveUp(new Cancelled());
+  const stopTimeout = startTimeout(milliseconds, () => abort(new TimedOut(milliseconds)));
+  const onAbort = (): void => abort(new Cancelled());
   signal?.addEventListener('abort', onAbort, { once: true });
   try {
-    return await Promise.race([run(controller.signal), givenUp]);
+    return await Promise.race([run(controller.signal), aborted]);
   } finally {
     stopTimeout();
     signal?.removeEventListener('abort', onAbort);
@@ -288,7 +288,7 @@ export async function within<T>(
 }
 
 /** Whether its containers are ordinary processes of this machine. @throws Failure */
-export async function isBuiltIn(engine: Engine): Promise<boolean> {
-  const { Version } = await request(engine, notResponding(engine), () => engine.docker.version());
+export async function isBuiltInEngine(engine: Engine): Promise<boolean> {
+  const { Version } = await requestEngine(engine, engineNotResponding(engine), () => engine.docker.version());
   return Version.endsWith('(built-in)');
 }

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LEASE_VOLUME } from '../locks/lease';
+import { LEASE_VOLUME_PREFIX } from '../locks/lease';
 import { text } from '../model/text';
 import { isRecord } from '../model/util/json';
 import { keepListening } from '../wait';
-import { type Engine, requestStream, TimedOut, within } from './engine';
+import { type Engine, requestEngineStream, runWithTimeout, TimedOut } from './engine';
 import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
-import { APPLIED_VOLUME } from './records/applied-records';
-import { CHANGES_VOLUME } from './records/change-notes';
-import { PARTITION_VOLUME } from './records/partition-records';
-import { RESTORE_VOLUME } from './records/restore-records';
+import { APPLIED_VOLUME_PREFIX } from './records/applied-records';
+import { CHANGES_VOLUME_PREFIX } from './records/change-notes';
+import { PARTITION_VOLUME_PREFIX } from './records/partition-records';
+import { RESTORE_VOLUME_PREFIX } from './records/restore-records';
 
 interface EventHandlers {
   onEvent(event: EngineEvent): void;
@@ -18,28 +18,28 @@ interface EventHandlers {
   /** Anyone has taken or renewed a lease. */
   onLease?(): void;
   /** The connection broke or could not be established. It is retried automatically. */
-  onTrouble(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 interface EventOptions {
   /** Also report containers that this extension did not create. */
-  readonly foreign?: boolean;
+  readonly includeForeign?: boolean;
   /** How often to ping the engine, and how soon it must reply, ms. */
-  readonly pings?: Pings;
+  readonly pings?: PingOptions;
 }
 
-interface Pings {
-  readonly everyMs: number;
-  readonly withinMs: number;
+interface PingOptions {
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
 }
 
 /**
  * Generous: operations on the engine fail when its connections are dropped, and a busy machine takes seconds to reply.
  */
-const PINGS: Pings = { everyMs: 10_000, withinMs: 20_000 };
+const DEFAULT_PINGS: PingOptions = { intervalMs: 10_000, timeoutMs: 20_000 };
 
 /** How many events to remember, to recognize those that the engine repeats after a reconnect. */
-const REMEMBERED = 64;
+const MAX_RECENT_EVENTS = 64;
 
 /**
  * Reports container and network events until disposed. A broken stream resumes where it stopped. The engine keeps only
@@ -50,25 +50,25 @@ export function watchEvents(
   handlers: EventHandlers,
   options: EventOptions = {},
 ): { dispose(): void } {
-  const ended = new AbortController();
-  const away = new Set<Engine>();
+  const abortController = new AbortController();
+  const disconnected = new Set<Engine>();
   const watched = new Set<Engine>();
   const watchMember = (member: Engine): void => {
     if (watched.has(member)) return;
     watched.add(member);
     const onConnected = (): void => {
-      away.delete(member);
+      disconnected.delete(member);
       handlers.onConnected();
     };
-    const onTrouble = (error: unknown): void => {
-      const isNews = !away.has(member);
-      away.add(member);
-      if (away.size === engine.members.length) handlers.onTrouble(error);
+    const onError = (error: unknown): void => {
+      const wasConnected = !disconnected.has(member);
+      disconnected.add(member);
+      if (disconnected.size === engine.members.length) handlers.onError(error);
       // The other machines of a Swarm go on, and the list shows which one does not respond.
-      else if (isNews) handlers.onConnected();
+      else if (wasConnected) handlers.onConnected();
     };
-    void watchForSilence(member, options.pings ?? PINGS, ended.signal);
-    void followEvents(member, { ...handlers, onConnected, onTrouble }, options, ended.signal);
+    void watchForSilence(member, options.pings ?? DEFAULT_PINGS, abortController.signal);
+    void followEvents(member, { ...handlers, onConnected, onError }, options, abortController.signal);
   };
   engine.members.forEach(watchMember);
   const unsubscribe = engine.onMachinesChange(() => {
@@ -78,7 +78,7 @@ export function watchEvents(
   return {
     dispose: () => {
       unsubscribe();
-      ended.abort();
+      abortController.abort();
     },
   };
 }
@@ -87,55 +87,56 @@ export function watchEvents(
 function followEvents(
   engine: Engine,
   handlers: EventHandlers,
-  { foreign }: EventOptions,
+  { includeForeign }: EventOptions,
   signal: AbortSignal,
 ): Promise<void> {
   let since: number | undefined;
-  const seen: string[] = [];
-  const take = (line: unknown): void => {
+  const recentKeys: string[] = [];
+  const onLine = (line: unknown): void => {
     // A topology's spec, settings or data is being changed, which need not touch any container.
-    if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME, CHANGES_VOLUME)) handlers.onConnected();
-    if (isAboutVolume(line, PARTITION_VOLUME)) handlers.onConnected();
-    if (isNewVolume(line, LEASE_VOLUME)) handlers.onLease?.();
-    const read = readEngineEvent(line);
-    if (!read) return;
-    const { event, kind, seconds, key } = read;
+    if (isNewVolume(line, APPLIED_VOLUME_PREFIX, RESTORE_VOLUME_PREFIX, CHANGES_VOLUME_PREFIX))
+      handlers.onConnected();
+    if (isAboutVolume(line, PARTITION_VOLUME_PREFIX)) handlers.onConnected();
+    if (isNewVolume(line, LEASE_VOLUME_PREFIX)) handlers.onLease?.();
+    const parsed = parseEngineEvent(line);
+    if (!parsed) return;
+    const { event, kind, seconds, key } = parsed;
     // In seconds with a fraction, as the engine expects for `since`. That bound is inclusive, so recent events are
     // remembered.
     since = seconds;
-    if (seen.includes(key)) return;
-    seen.push(key);
-    if (seen.length > REMEMBERED) seen.shift();
-    if (kind === 'network' || foreign || event.topology !== undefined)
-      handlers.onEvent({ ...event, at: engine.onOurClock(event.at), time: event.at });
+    if (recentKeys.includes(key)) return;
+    recentKeys.push(key);
+    if (recentKeys.length > MAX_RECENT_EVENTS) recentKeys.shift();
+    if (kind === 'network' || includeForeign || event.topology !== undefined)
+      handlers.onEvent({ ...event, at: engine.toLocalTime(event.at), engineTime: event.at });
   };
   /** Returns when the engine ends the stream, as Docker Desktop may when idle. The next attempt shows whether it is gone. */
   const listen = async (onConnected: () => void): Promise<void> => {
     const what = text('The Docker engine "{0}" stopped sending events', engine.name);
-    const filters = { type: [...TYPES], event: [...ACTIONS] };
+    const filters = { type: [...EVENT_TYPES], event: [...EVENT_ACTIONS] };
     const open = (abortSignal: AbortSignal): Promise<NodeJS.ReadableStream> =>
       engine.docker.getEvents({ filters, ...(since === undefined ? {} : { since }), abortSignal });
-    const stream = await requestStream(engine, what, open, { signal });
+    const stream = await requestEngineStream(engine, what, open, { signal });
     onConnected();
     handlers.onConnected();
     try {
-      for await (const line of readNdjson(stream)) take(line);
+      for await (const line of readNdjson(stream)) onLine(line);
     } catch (error) {
-      throw await engine.failure(what, error);
+      throw await engine.toFailure(what, error);
     }
   };
-  return keepListening(listen, handlers.onTrouble, signal);
+  return keepListening(listen, handlers.onError, signal);
 }
 
 /**
  * A quiet engine sends no events, but neither does a connection that broke unnoticed. So the engine is pinged. If it
  * does not reply, all connections to it are closed, and their users reconnect.
  */
-async function watchForSilence(engine: Engine, pings: Pings, signal: AbortSignal): Promise<void> {
+async function watchForSilence(engine: Engine, pings: PingOptions, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    await sleep(pings.everyMs, undefined, { signal }).catch(() => {});
+    await sleep(pings.intervalMs, undefined, { signal }).catch(() => {});
     try {
-      await within(pings.withinMs, signal, (abortSignal) => engine.ping(abortSignal));
+      await runWithTimeout(pings.timeoutMs, signal, (abortSignal) => engine.ping(abortSignal));
     } catch (error) {
       // Errors other than silence also reach the event stream.
       if (error instanceof TimedOut) engine.connections.abandon(error);
@@ -156,7 +157,7 @@ export interface EngineEvent {
   /** ms since 1970. If the engine is on another machine, it may be off by a second or two. */
   readonly at: number;
   /** The same on the clock of the engine, which is also that of its servers. */
-  readonly time?: number;
+  readonly engineTime?: number;
 }
 
 const isNewVolume = (line: unknown, ...prefixes: string[]): boolean =>
@@ -168,10 +169,10 @@ function isAboutVolume(line: unknown, ...prefixes: string[]): boolean {
   return prefixes.some((name) => JSON.stringify(line.Actor ?? '').includes(name));
 }
 
-const TYPES = ['container', 'network', 'volume'] as const;
+const EVENT_TYPES = ['container', 'network', 'volume'] as const;
 
 /** The events to subscribe to. Excludes the execs of health checks, which make up most events. */
-const ACTIONS = [
+const EVENT_ACTIONS = [
   'create',
   'start',
   'die',
@@ -192,9 +193,9 @@ const ACTIONS = [
 ] as const;
 
 /** Podman's event names and their Docker equivalents. */
-const IN_DOCKERS_WORDS: Readonly<Record<string, string>> = { died: 'die', remove: 'destroy' };
+const DOCKER_ACTION_NAMES: Readonly<Record<string, string>> = { died: 'die', remove: 'destroy' };
 
-interface ReadEvent {
+interface ParsedEvent {
   readonly event: EngineEvent;
   readonly kind: 'container' | 'network';
   /** Seconds since 1970, with a fraction. */
@@ -204,22 +205,22 @@ interface ReadEvent {
 }
 
 /** Reads a message from the event stream, or returns undefined for unknown ones. Never throws. */
-export function readEngineEvent(line: unknown): ReadEvent | undefined {
+export function parseEngineEvent(line: unknown): ParsedEvent | undefined {
   if (!isRecord(line)) return undefined;
   const actor = isRecord(line.Actor) ? line.Actor : {};
   const attributes = isRecord(actor.Attributes) ? actor.Attributes : {};
-  const { Type: kind, Action: said, timeNano } = line;
-  if ((kind !== 'container' && kind !== 'network') || typeof said !== 'string') return undefined;
-  const action = kind === 'container' ? (IN_DOCKERS_WORDS[said] ?? said) : said;
+  const { Type: kind, Action: rawAction, timeNano } = line;
+  if ((kind !== 'container' && kind !== 'network') || typeof rawAction !== 'string') return undefined;
+  const action = kind === 'container' ? (DOCKER_ACTION_NAMES[rawAction] ?? rawAction) : rawAction;
   const containerId = kind === 'container' ? actor.ID : attributes.container;
-  const nano = typeof timeNano === 'number' ? timeNano : Number(line.time) * 1e9;
-  if (typeof containerId !== 'string' || !containerId || !Number.isFinite(nano)) return undefined;
+  const nanoseconds = typeof timeNano === 'number' ? timeNano : Number(line.time) * 1e9;
+  if (typeof containerId !== 'string' || !containerId || !Number.isFinite(nanoseconds)) return undefined;
   const exitCode = Number(attributes.exitCode);
   const { [LABEL.topology]: topology, [LABEL.node]: node } = attributes;
   return {
     kind,
-    seconds: nano / 1e9,
-    key: `${nano} ${action} ${containerId}`,
+    seconds: nanoseconds / 1e9,
+    key: `${nanoseconds} ${action} ${containerId}`,
     event: {
       action: kind === 'network' ? `network ${action}` : action,
       containerId,
@@ -227,7 +228,7 @@ export function readEngineEvent(line: unknown): ReadEvent | undefined {
       ...(typeof topology === 'string' && topology && { topology }),
       ...(typeof node === 'string' && node && { node }),
       ...(action === 'die' && Number.isInteger(exitCode) ? { exitCode } : {}),
-      at: nano / 1e6,
+      at: nanoseconds / 1e6,
     },
   };
 }

@@ -1,6 +1,6 @@
 import type { IntendedRole } from '../model/snapshot';
 import type { Shape, Spec } from '../model/spec';
-import { nameProblem } from '../model/validate-spec';
+import { topologyNameProblem } from '../model/validate-spec';
 import { isShape, readSpec } from '../stored/spec';
 
 const PREFIX = 'redis-topology-lab.';
@@ -91,9 +91,11 @@ export const LABEL = {
  * Has the built-in engine keep a server off 127.0.0.1, which its containers share with the host
  * (built-in-engine/server-address.ts).
  */
-export const OFF_LOOPBACK: Readonly<Record<string, string>> = { 'built-in-engine.off-loopback': 'true' };
+export const OFF_LOOPBACK_LABELS: Readonly<Record<string, string>> = {
+  'built-in-engine.off-loopback': 'true',
+};
 
-const VERSION = '1';
+const LABEL_FORMAT_VERSION = '1';
 
 /** The labels shared by a topology's containers, volumes, and network. */
 export interface TopologyLabels {
@@ -141,7 +143,7 @@ export const writeTopologyLabels = ({
 /** Reads the labels back, as {@link readNodeLabels} does. Volumes of replaced containers have no topology name. */
 export function readTopologyLabels(labels: Readonly<Record<string, string>>): TopologyLabels | undefined {
   const { [LABEL.topology]: topology, [LABEL.name]: name = topology, [LABEL.file]: file } = labels;
-  if (!isWord(topology) || !isWord(name)) return undefined;
+  if (!isSafeName(topology) || !isSafeName(name)) return undefined;
   return { topology, name, file: file || undefined };
 }
 
@@ -162,32 +164,33 @@ export function writeNodeLabels(labels: NodeLabels): Record<string, string> {
     [LABEL.addition]: labels.addition ?? '',
     [LABEL.creator]: labels.creator ?? '',
     [LABEL.spec]: labels.spec === undefined ? '' : JSON.stringify(labels.spec),
-    [LABEL.version]: VERSION,
+    [LABEL.version]: LABEL_FORMAT_VERSION,
   };
 }
 
-const isOurs = (label: string): boolean => label.startsWith(PREFIX);
+const isOurLabel = (label: string): boolean => label.startsWith(PREFIX);
 
 export const hasOurLabels = (labels: Readonly<Record<string, string>>): boolean =>
-  Object.keys(labels).some(isOurs);
+  Object.keys(labels).some(isOurLabel);
 
 /** The labels that mark helper containers. We never write the same value twice. */
-const OF_HELPERS: readonly string[] = [LABEL.held, LABEL.drill, LABEL.temporary];
+const HELPER_LABELS: readonly string[] = [LABEL.held, LABEL.drill, LABEL.temporary];
 
 /**
  * A container's labels without those of this extension that it inherited from its image. Anyone can build an image with
  * such labels, and `docker commit` turns a node into one. A node has all labels of nodes itself, unless its topology is
  * the image's.
  */
-export function ownLabels(
+export function withoutInheritedLabels(
   labels: Readonly<Record<string, string>>,
-  ofImage: Readonly<Record<string, string>>,
+  imageLabels: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const isInherited = (label: string) => Object.hasOwn(ofImage, label) && ofImage[label] === labels[label];
+  const isInherited = (label: string) =>
+    Object.hasOwn(imageLabels, label) && imageLabels[label] === labels[label];
   const isNode = labels[LABEL.topology] !== undefined && !isInherited(LABEL.topology);
-  const isOwn = (label: string) =>
-    !isOurs(label) || (isNode && !OF_HELPERS.includes(label)) || !isInherited(label);
-  return Object.fromEntries(Object.entries(labels).filter(([label]) => isOwn(label)));
+  const shouldKeep = (label: string) =>
+    !isOurLabel(label) || (isNode && !HELPER_LABELS.includes(label)) || !isInherited(label);
+  return Object.fromEntries(Object.entries(labels).filter(([label]) => shouldKeep(label)));
 }
 
 /**
@@ -204,12 +207,13 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
   const shape = get(LABEL.shape);
   const node = get(LABEL.node);
   const role = ROLES.find((one) => one === get(LABEL.role));
-  const index = whole(get(LABEL.index), 0, 100_000);
-  const port = whole(get(LABEL.port), 1, 65_535);
-  const nodes = whole(get(LABEL.nodes), 1, 100_000);
+  const index = parseIntegerInRange(get(LABEL.index), 0, 100_000);
+  const port = parseIntegerInRange(get(LABEL.port), 1, 65_535);
+  const nodes = parseIntegerInRange(get(LABEL.nodes), 1, 100_000);
   const shardText = get(LABEL.shard);
-  const shard = whole(shardText, 0, 16_383);
-  if (!isWord(topology) || !isWord(node) || name === undefined || nameProblem(name, [])) return undefined;
+  const shard = parseIntegerInRange(shardText, 0, 16_383);
+  if (!isSafeName(topology) || !isSafeName(node) || name === undefined || topologyNameProblem(name, []))
+    return undefined;
   if (!isShape(shape) || !role) return undefined;
   if (index === undefined || port === undefined || nodes === undefined) return undefined;
   if (shardText !== undefined && shard === undefined) return undefined;
@@ -232,11 +236,11 @@ export function readNodeLabels(labels: Readonly<Record<string, string>>): NodeLa
 }
 
 /** Ids and node names become part of paths, of other names, and of commands that users copy. */
-const isWord = (value: string | undefined): value is string =>
+const isSafeName = (value: string | undefined): value is string =>
   value !== undefined && /^[a-z0-9][a-z0-9-]*$/i.test(value);
 
-function whole(value: string | undefined, least: number, most: number): number | undefined {
+function parseIntegerInRange(value: string | undefined, min: number, max: number): number | undefined {
   if (value === undefined || !/^\d{1,6}$/.test(value)) return undefined;
   const n = Number(value);
-  return n >= least && n <= most ? n : undefined;
+  return n >= min && n <= max ? n : undefined;
 }

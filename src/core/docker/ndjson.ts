@@ -1,7 +1,8 @@
 import type { Readable } from 'node:stream';
 import { parseJson } from '../model/util/json';
 
-const notJson = (line: string): Error => new Error(`the engine sent invalid JSON: ${line.slice(0, 200)}`);
+const invalidJsonError = (line: string): Error =>
+  new Error(`the engine sent invalid JSON: ${line.slice(0, 200)}`);
 
 /** No engine sends longer JSON messages. Without a limit, a line that never ends would fill the memory. */
 const MAX_LINE_LENGTH = 16 * 1024 * 1024;
@@ -13,21 +14,21 @@ const MAX_LINE_LENGTH = 16 * 1024 * 1024;
  */
 export async function* readNdjson(stream: Readable): AsyncGenerator<unknown, void, undefined> {
   const decoder = new TextDecoder();
-  let rest = '';
+  let buffered = '';
   for await (const chunk of stream) {
-    rest += typeof chunk === 'string' ? chunk : decoder.decode(chunk as Buffer, { stream: true });
-    const lines = rest.split('\n');
-    rest = lines.pop() ?? '';
+    buffered += typeof chunk === 'string' ? chunk : decoder.decode(chunk as Buffer, { stream: true });
+    const lines = buffered.split('\n');
+    buffered = lines.pop() ?? '';
     for (const line of lines) if (line.trim()) yield parse(line.trim());
-    if (rest.length > MAX_LINE_LENGTH) throw notJson(rest);
+    if (buffered.length > MAX_LINE_LENGTH) throw invalidJsonError(buffered);
   }
-  const last = (rest + decoder.decode()).trim();
-  if (last) yield parse(last);
+  const lastLine = (buffered + decoder.decode()).trim();
+  if (lastLine) yield parse(lastLine);
 }
 
 function parse(line: string): unknown {
   const value = parseJson(line);
   // The line itself is more helpful than the position reported by JSON.parse.
-  if (value === undefined) throw notJson(line);
+  if (value === undefined) throw invalidJsonError(line);
   return value;
 }

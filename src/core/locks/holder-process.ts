@@ -6,7 +6,7 @@ import { hostname } from 'node:os';
 import { LABEL } from '../docker/labels';
 
 /** @returns undefined if the system has no such file, or hides it. Nothing is proved then */
-function ifReadable(read: () => string): string | undefined {
+function tryRead(read: () => string): string | undefined {
   try {
     return read();
   } catch {
@@ -15,49 +15,53 @@ function ifReadable(read: () => string): string | undefined {
 }
 
 /** The state of a process, and its start time in clock ticks after boot (proc_pid_stat(5)). */
-function statusOf(pid: number): {
+function readProcessStatus(pid: number): {
   readonly state?: string | undefined;
   readonly started?: string | undefined;
 } {
-  const stat = ifReadable(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  const stat = tryRead(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
   // The name in parentheses may itself contain parentheses.
   const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
   return { state: fields?.[0], started: fields?.[19] };
 }
 
 /** What processes must share for process ids and start times to mean the same to them. Only Linux tells. */
-function readScope(): string | undefined {
-  const boot = ifReadable(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'));
-  const pids = ifReadable(() => readlinkSync('/proc/self/ns/pid'));
+function readProcessScope(): string | undefined {
+  const bootId = tryRead(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1'));
+  const pidNamespace = tryRead(() => readlinkSync('/proc/self/ns/pid'));
   // A sandbox may show the /proc of another namespace.
-  if (!boot || !pids || ifReadable(() => readlinkSync('/proc/self')) !== String(process.pid))
+  if (!bootId || !pidNamespace || tryRead(() => readlinkSync('/proc/self')) !== String(process.pid))
     return undefined;
-  const clock = ifReadable(() => readlinkSync('/proc/self/ns/time'));
+  const timeNamespace = tryRead(() => readlinkSync('/proc/self/ns/time'));
   // Copies of a running virtual machine share their boot id.
-  return createHash('sha256').update([hostname(), boot, pids, clock].join()).digest('hex').slice(0, 32);
+  return createHash('sha256')
+    .update([hostname(), bootId, pidNamespace, timeNamespace].join())
+    .digest('hex')
+    .slice(0, 32);
 }
 
 /** The label by which the volumes of a lease name this process; none where it could not be recognized. */
 export function processLabels(): Record<string, string> {
-  const scope = readScope();
-  const { started } = statusOf(process.pid);
-  return scope && started ? { [LABEL.leaseProcess]: `${scope} ${process.pid} ${started}` } : {};
+  const scope = readProcessScope();
+  const { started: startTime } = readProcessStatus(process.pid);
+  return scope && startTime ? { [LABEL.leaseProcess]: `${scope} ${process.pid} ${startTime}` } : {};
 }
 
-type Labeled = { readonly labels: Readonly<Record<string, string>> };
+type LabeledVolume = { readonly labels: Readonly<Record<string, string>> };
 
 /** Whether the process that made a volume has certainly ended. False if the volume names no process. */
-export const hasMakerEnded = (volume: Labeled): boolean => isMakerGone(volume) === true;
+export const hasCreatorEnded = (volume: LabeledVolume): boolean => isCreatorGone(volume) === true;
 
 /** Whether that process certainly exists, although it may be suspended. */
-export const isMakerAlive = (volume: Labeled): boolean => isMakerGone(volume) === false;
+export const isCreatorAlive = (volume: LabeledVolume): boolean => isCreatorGone(volume) === false;
 
 /** Undefined if this machine cannot tell. */
-function isMakerGone({ labels }: Labeled): boolean | undefined {
-  const [, scope, pid, since] = /^(\w+) ([1-9]\d*) (\d+)$/.exec(labels[LABEL.leaseProcess] ?? '') ?? [];
-  if (scope === undefined || scope !== readScope()) return undefined;
-  const { state, started } = statusOf(Number(pid));
-  if (started !== undefined) return started !== since || state === 'Z';
+function isCreatorGone({ labels }: LabeledVolume): boolean | undefined {
+  const [, scope, pid, labeledStartTime] =
+    /^(\w+) ([1-9]\d*) (\d+)$/.exec(labels[LABEL.leaseProcess] ?? '') ?? [];
+  if (scope === undefined || scope !== readProcessScope()) return undefined;
+  const { state, started: startTime } = readProcessStatus(Number(pid));
+  if (startTime !== undefined) return startTime !== labeledStartTime || state === 'Z';
   // /proc may hide the processes of other users. Signal 0 finds them, and is not delivered.
   try {
     process.kill(Number(pid), 0);

@@ -1,16 +1,16 @@
 import { LABEL } from '../docker/labels';
 import type { VolumeRow } from '../docker/volumes/volumes';
 import { timeLimits } from '../time-limits';
-import { hasMakerEnded } from './holder-process';
-import { isOwnWork } from './work-lease';
+import { hasCreatorEnded } from './holder-process';
+import { holdsWorkLease } from './work-lease';
 
 /** `unsure`: the lease is recent, but has not been seen to be renewed. Watching it for some seconds decides. */
 export type HolderState = 'alive' | 'unsure' | 'gone';
 
 /** How far off the age of a volume may be: engines round it to seconds, and their clock is only roughly known. ms */
-const MAX_AGE_ERROR_MS = 4000;
+const VOLUME_AGE_TOLERANCE_MS = 4000;
 
-interface Observed {
+interface ObservedLease {
   readonly holder: string;
   readonly volumes: readonly string[];
   /** The latest renewal happened before this time, ms since 1970. */
@@ -21,34 +21,34 @@ interface Observed {
 
 /** Tells whether the holders of leases (lease.ts) are still at work, without taking the leases. */
 export class LeaseWatch {
-  #leases = new Map<string, Observed>();
+  #leases = new Map<string, ObservedLease>();
   /** The leases whose processes are known to have ended. */
-  readonly #ended = new Set<string>();
-  #now = 0;
+  readonly #endedLeases = new Set<string>();
+  #observedAt = 0;
 
   /** @param volumes those of all leases, with times on our clock @param now when they were asked for, ms since 1970 */
   observe(volumes: readonly VolumeRow[], now: number): void {
-    const leases = new Map<string, Observed>();
-    this.#ended.clear();
+    const leases = new Map<string, ObservedLease>();
+    this.#endedLeases.clear();
     for (const [name, rows] of Map.groupBy(volumes, ({ labels }) => labels[LABEL.lease] ?? '')) {
-      if (rows.every(hasMakerEnded)) this.#ended.add(name);
-      const before = this.#leases.get(name);
-      const isRenewed = rows.some((row) => !before?.volumes.includes(row.name));
-      const newest = Math.max(...rows.map(({ createdAt = now }) => createdAt));
+      if (rows.every(hasCreatorEnded)) this.#endedLeases.add(name);
+      const previous = this.#leases.get(name);
+      const isRenewed = rows.some((row) => !previous?.volumes.includes(row.name));
+      const newestCreatedAt = Math.max(...rows.map(({ createdAt = now }) => createdAt));
       leases.set(
         name,
-        before && !isRenewed
-          ? before
+        previous && !isRenewed
+          ? previous
           : {
               holder: rows.at(-1)?.labels[LABEL.leaseHolder] ?? '',
               volumes: rows.map((row) => row.name),
-              renewedBefore: Math.min(now, newest + MAX_AGE_ERROR_MS),
-              renewedAfter: before && this.#now,
+              renewedBefore: Math.min(now, newestCreatedAt + VOLUME_AGE_TOLERANCE_MS),
+              renewedAfter: previous && this.#observedAt,
             },
       );
     }
     this.#leases = leases;
-    this.#now = now;
+    this.#observedAt = now;
   }
 
   /** The leases that were seen last. */
@@ -63,10 +63,11 @@ export class LeaseWatch {
 
   /** As of the last observation. A holder that stands still counts as gone. */
   stateOf(name: string): HolderState {
-    if (isOwnWork(name)) return 'alive';
+    if (holdsWorkLease(name)) return 'alive';
     const lease = this.#leases.get(name);
-    if (!lease || this.#ended.has(name)) return 'gone';
-    if (lease.renewedAfter !== undefined && this.#now - lease.renewedAfter < timeLimits.lease) return 'alive';
-    return this.#now - lease.renewedBefore < timeLimits.lease ? 'unsure' : 'gone';
+    if (!lease || this.#endedLeases.has(name)) return 'gone';
+    if (lease.renewedAfter !== undefined && this.#observedAt - lease.renewedAfter < timeLimits.lease)
+      return 'alive';
+    return this.#observedAt - lease.renewedBefore < timeLimits.lease ? 'unsure' : 'gone';
   }
 }

@@ -5,32 +5,32 @@ import { createVolume, listLeaseVolumes, removeVolume, type VolumeRow } from '..
 import { Failure, throwIfCancelled } from '../model/failure';
 import { text } from '../model/text';
 import { timeLimits } from '../time-limits';
-import { hasMakerEnded, processLabels } from './holder-process';
+import { hasCreatorEnded, processLabels } from './holder-process';
 
 /** How the names of the volumes begin that represent leases. */
-export const LEASE_VOLUME = 'redis-topology-lab-lease-';
+export const LEASE_VOLUME_PREFIX = 'redis-topology-lab-lease-';
 
 /**
- * How often a holder shows that it is alive, ms. Like {@link SURE_MS}, this never scales: other processes, of any version
+ * How often a holder shows that it is alive, ms. Like {@link MAX_RENEWAL_AGE_MS}, this never scales: other processes, of any version
  * and with any factor, may take over after the unscaled `timeLimits.lease`. A factor only makes us wait longer for them.
  */
-const RENEW_MS = 2000;
+const RENEW_INTERVAL_MS = 2000;
 
-const LOOK_MS = 500;
+const HOLDER_POLL_INTERVAL_MS = 500;
 
 /**
  * For this long after a renewal, the holder can rely on the lease without asking the engine. This is less than anyone
  * waits for it, so that work begun at the last moment is finished before anyone takes over. ms
  */
-const SURE_MS = 5000;
+const MAX_RENEWAL_AGE_MS = 5000;
 
 /** If two processes arrive at the same time, one gives way. The other checks this many times whether it has. */
-const TURNS = 10;
+const MAX_CONTENTION_CHECKS = 10;
 
-const TURN_MS = 100;
+const CONTENTION_CHECK_INTERVAL_MS = 100;
 
 /** How often to retry a renewal that took longer than it is valid for. */
-const ATTEMPTS = 3;
+const MAX_RENEW_ATTEMPTS = 3;
 
 /** Another process holds the lease. */
 export class LeaseTaken extends Error {
@@ -77,16 +77,16 @@ export async function takeLease(
   engine: Engine,
   name: string,
   holder: string,
-  { signal, onWait, renewMs = RENEW_MS }: LeaseOptions = {},
+  { signal, onWait, renewMs = RENEW_INTERVAL_MS }: LeaseOptions = {},
 ): Promise<Lease> {
-  const present = await listLeaseVolumes(engine, name, signal);
-  if (!present.every(hasMakerEnded)) {
+  const existingVolumes = await listLeaseVolumes(engine, name, signal);
+  if (!existingVolumes.every(hasCreatorEnded)) {
     onWait?.();
-    await untilDead(engine, name, present, signal);
+    await waitUntilHolderDead(engine, name, existingVolumes, signal);
   }
   const lease = new Lease(engine, name, holder, renewMs);
   try {
-    await lease.begin(present.map((volume) => volume.name));
+    await lease.acquire(existingVolumes.map((volume) => volume.name));
     return lease;
   } catch (error) {
     // Volumes that cannot be removed now are removed by the next process that takes the lease.
@@ -98,24 +98,25 @@ export async function takeLease(
 const holderOf = (volumes: readonly VolumeRow[]): string => volumes.at(-1)?.labels[LABEL.leaseHolder] ?? '';
 
 /** Resolves if the holder is dead. @throws LeaseTaken at the first sign of life, Cancelled */
-async function untilDead(
+async function waitUntilHolderDead(
   engine: Engine,
   name: string,
-  present: readonly VolumeRow[],
+  existingVolumes: readonly VolumeRow[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const before = namesOf(present);
+  const initialNames = joinSortedNames(existingVolumes);
   // Counting checks instead of time is safe even if this process is suspended meanwhile.
-  for (let look = 0; look * LOOK_MS < timeLimits.lease; look++) {
-    await sleep(LOOK_MS);
+  for (let poll = 0; poll * HOLDER_POLL_INTERVAL_MS < timeLimits.lease; poll++) {
+    await sleep(HOLDER_POLL_INTERVAL_MS);
     throwIfCancelled(signal);
-    const now = await listLeaseVolumes(engine, name, signal);
-    if (namesOf(now) !== before) throw new LeaseTaken(holderOf(now) || holderOf(present));
-    if (now.every(hasMakerEnded)) return;
+    const currentVolumes = await listLeaseVolumes(engine, name, signal);
+    if (joinSortedNames(currentVolumes) !== initialNames)
+      throw new LeaseTaken(holderOf(currentVolumes) || holderOf(existingVolumes));
+    if (currentVolumes.every(hasCreatorEnded)) return;
   }
 }
 
-const namesOf = (volumes: readonly VolumeRow[]): string =>
+const joinSortedNames = (volumes: readonly VolumeRow[]): string =>
   volumes
     .map((volume) => volume.name)
     .sort()
@@ -124,26 +125,27 @@ const namesOf = (volumes: readonly VolumeRow[]): string =>
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** A moment on two clocks: the monotonic one may stop while the machine sleeps, and the wall clock can be set. */
-interface Moment {
-  readonly steady: number;
+interface ClockReading {
+  readonly monotonic: number;
   readonly wall: number;
 }
 
-const now = (): Moment => ({ steady: performance.now(), wall: Date.now() });
+const readClocks = (): ClockReading => ({ monotonic: performance.now(), wall: Date.now() });
 
 /** Time since a moment by the clock that measured more, ms. */
-const since = ({ steady, wall }: Moment): number => Math.max(performance.now() - steady, Date.now() - wall);
+const elapsedSince = ({ monotonic, wall }: ClockReading): number =>
+  Math.max(performance.now() - monotonic, Date.now() - wall);
 
 /** A lease acquired with {@link takeLease}. */
 class Lease {
   /** The volumes we requested and have not removed yet, oldest first. */
-  readonly #made: string[] = [];
+  readonly #createdVolumes: string[] = [];
   /** The latest volume that was created while its predecessor still existed. */
-  #last = '';
-  #renewed: Moment | undefined;
-  #renewing: Promise<void> | undefined;
+  #lastConfirmedVolume = '';
+  #renewedAt: ClockReading | undefined;
+  #pendingRenewal: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #over = false;
+  #hasEnded = false;
 
   constructor(
     private readonly engine: Engine,
@@ -152,22 +154,24 @@ class Lease {
     private readonly renewMs: number,
   ) {}
 
-  /** @param dead the volumes of a dead holder @throws LeaseTaken, Failure */
-  async begin(dead: readonly string[]): Promise<void> {
-    const began = now();
-    const own = await this.#make();
-    await Promise.all(dead.map((volume) => removeVolume(this.engine, volume)));
-    for (let turn = 1; ; turn++) {
+  /** @param deadVolumes the volumes of a dead holder @throws LeaseTaken, Failure */
+  async acquire(deadVolumes: readonly string[]): Promise<void> {
+    const startedAt = readClocks();
+    const ownVolume = await this.#createVolume();
+    await Promise.all(deadVolumes.map((volume) => removeVolume(this.engine, volume)));
+    for (let check = 1; ; check++) {
       // The engine may have finished a dead holder's last renewal only now.
-      const others = (await this.#look()).filter((volume) => volume.name !== own && !hasMakerEnded(volume));
-      if (others.length === 0) break;
-      const isBehind = others.some((volume) => volume.name < own);
-      if (isBehind || turn === TURNS) throw new LeaseTaken(holderOf(others));
-      await sleep(TURN_MS);
+      const rivalVolumes = (await this.#listVolumes()).filter(
+        (volume) => volume.name !== ownVolume && !hasCreatorEnded(volume),
+      );
+      if (rivalVolumes.length === 0) break;
+      const mustYield = rivalVolumes.some((volume) => volume.name < ownVolume);
+      if (mustYield || check === MAX_CONTENTION_CHECKS) throw new LeaseTaken(holderOf(rivalVolumes));
+      await sleep(CONTENTION_CHECK_INTERVAL_MS);
     }
-    this.#last = own;
-    this.#renewed = began;
-    this.#renewLater();
+    this.#lastConfirmedVolume = ownVolume;
+    this.#renewedAt = startedAt;
+    this.#scheduleRenewal();
   }
 
   /**
@@ -177,9 +181,9 @@ class Lease {
    */
   async prove(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
-      if (this.#over) throw new LeaseLost();
-      if (this.#renewed && since(this.#renewed) < SURE_MS) return;
-      if (attempt > ATTEMPTS)
+      if (this.#hasEnded) throw new LeaseLost();
+      if (this.#renewedAt && elapsedSince(this.#renewedAt) < MAX_RENEWAL_AGE_MS) return;
+      if (attempt > MAX_RENEW_ATTEMPTS)
         throw new Failure(text('The Docker engine {0} is responding too slowly', this.engine.name), {
           remedies: ['retry', 'showLog'],
         });
@@ -191,67 +195,67 @@ class Lease {
   async release(): Promise<void> {
     this.#end();
     // The outcome of a pending renewal no longer matters.
-    await this.#renewing?.catch(() => {});
-    await this.#removeAllBut(0);
+    await this.#pendingRenewal?.catch(() => {});
+    await this.#removeOldVolumes(0);
   }
 
   #end(): void {
-    this.#over = true;
+    this.#hasEnded = true;
     clearTimeout(this.#timer);
   }
 
   /** Renews the lease. Concurrent calls share one renewal. @throws LeaseLost, Failure */
   #renew(): Promise<void> {
-    this.#renewing ??= this.#makeNext().finally(() => {
-      this.#renewing = undefined;
+    this.#pendingRenewal ??= this.#createRenewalVolume().finally(() => {
+      this.#pendingRenewal = undefined;
     });
-    return this.#renewing;
+    return this.#pendingRenewal;
   }
 
-  #renewLater(): void {
+  #scheduleRenewal(): void {
     this.#timer = setTimeout(async () => {
       // Errors are reported by `prove`, which the holder calls when it relies on the lease.
       await this.#renew().catch(() => {});
-      if (!this.#over) this.#renewLater();
+      if (!this.#hasEnded) this.#scheduleRenewal();
     }, this.renewMs).unref();
   }
 
-  async #makeNext(): Promise<void> {
-    const began = now();
-    const next = await this.#make();
-    const present = await this.#look();
+  async #createRenewalVolume(): Promise<void> {
+    const startedAt = readClocks();
+    const newVolume = await this.#createVolume();
+    const existingVolumes = await this.#listVolumes();
     // Nobody takes over a lease that is renewed in time. If our volume is gone anyway, it was pruned, and we keep the lease.
     const isUnchallenged =
-      this.#renewed !== undefined &&
-      since(this.#renewed) < SURE_MS &&
-      present.every((volume) => this.#made.includes(volume.name));
-    if (!isUnchallenged && !present.some((volume) => volume.name === this.#last)) {
+      this.#renewedAt !== undefined &&
+      elapsedSince(this.#renewedAt) < MAX_RENEWAL_AGE_MS &&
+      existingVolumes.every((volume) => this.#createdVolumes.includes(volume.name));
+    if (!isUnchallenged && !existingVolumes.some((volume) => volume.name === this.#lastConfirmedVolume)) {
       this.#end();
-      await this.#removeAllBut(0);
+      await this.#removeOldVolumes(0);
       throw new LeaseLost();
     }
-    this.#last = next;
-    this.#renewed = began;
+    this.#lastConfirmedVolume = newVolume;
+    this.#renewedAt = startedAt;
     // Keep two: a process that lists volumes during a renewal may miss both the one being added and the one being removed.
-    await this.#removeAllBut(2);
+    await this.#removeOldVolumes(2);
   }
 
-  async #make(): Promise<string> {
-    const name = `${LEASE_VOLUME}${randomUUID()}`;
-    this.#made.push(name);
+  async #createVolume(): Promise<string> {
+    const name = `${LEASE_VOLUME_PREFIX}${randomUUID()}`;
+    this.#createdVolumes.push(name);
     const labels = { [LABEL.lease]: this.name, [LABEL.leaseHolder]: this.holder, ...processLabels() };
     await createVolume(this.engine, { name, labels });
     return name;
   }
 
-  #look(): Promise<VolumeRow[]> {
+  #listVolumes(): Promise<VolumeRow[]> {
     return listLeaseVolumes(this.engine, this.name);
   }
 
-  async #removeAllBut(newest: number): Promise<void> {
-    while (this.#made.length > newest) {
-      await removeVolume(this.engine, this.#made[0] ?? '');
-      this.#made.shift();
+  async #removeOldVolumes(keepCount: number): Promise<void> {
+    while (this.#createdVolumes.length > keepCount) {
+      await removeVolume(this.engine, this.#createdVolumes[0] ?? '');
+      this.#createdVolumes.shift();
     }
   }
 }

@@ -8,7 +8,7 @@
  */
 
 import type { ContainerRow } from '../docker/containers/container-row';
-import { attachContainer } from '../docker/containers/helper-container';
+import { startHelperContainer } from '../docker/containers/helper-container';
 import { listHelperContainers } from '../docker/containers/list-containers';
 import type { Engine } from '../docker/engine';
 import { isConflict } from '../docker/engine-errors';
@@ -21,30 +21,30 @@ export const RUN_HOLDER = 'run';
 const leaseName = (topology: string): string => `${topology}-run`;
 
 /** Exits with 0 when its input closes, and also when the engine stops it. */
-const UNTIL_DISCONNECTED = 'exec 3<&0; trap "exit 0" TERM; cat <&3 >/dev/null & wait';
+const WAIT_FOR_DISCONNECT_SCRIPT = 'exec 3<&0; trap "exit 0" TERM; cat <&3 >/dev/null & wait';
 
 /** A pin that was not started within this time never will be, ms. */
-const MAX_START_MS = 60_000;
+const PIN_START_TIMEOUT_MS = 60_000;
 
-export interface Pin {
+export interface LeasePin {
   readonly containerId: string;
   readonly state: 'starting' | 'connected' | 'disconnected';
 }
 
 /** The pins of all runs, by the id of their topology. @throws Failure */
-export async function readPins(engine: Engine): Promise<Map<string, Pin>> {
+export async function readLeasePins(engine: Engine): Promise<Map<string, LeasePin>> {
   const rows = await listHelperContainers(engine, LABEL.temporary);
   return new Map(
     rows.map((row) => [
       row.rawLabels[LABEL.temporary] ?? '',
-      { containerId: row.facts.id, state: stateOf(row) },
+      { containerId: row.facts.id, state: pinStateOf(row) },
     ]),
   );
 }
 
-function stateOf({ facts: { state, machineIsAway }, createdAt }: ContainerRow): Pin['state'] {
+function pinStateOf({ facts: { state, machineIsAway }, createdAt }: ContainerRow): LeasePin['state'] {
   if (machineIsAway) return 'connected';
-  if (state === 'created') return Date.now() - createdAt > MAX_START_MS ? 'disconnected' : 'starting';
+  if (state === 'created') return Date.now() - createdAt > PIN_START_TIMEOUT_MS ? 'disconnected' : 'starting';
   return state === 'exited' || state === 'dead' ? 'disconnected' : 'connected';
 }
 
@@ -65,24 +65,24 @@ export async function takeRunLease(
   signal: AbortSignal,
   onTaken: () => Promise<void>,
 ): Promise<RunLease> {
-  let taken: Lease | undefined;
+  let takenLease: Lease | undefined;
   const options = {
     name: `redis-topology-lab-run-${topology}`,
     image,
-    script: UNTIL_DISCONNECTED,
+    script: WAIT_FOR_DISCONNECT_SCRIPT,
     networkDisabled: true,
     labels: { [LABEL.temporary]: topology },
   };
   const take = async (): Promise<void> => {
-    taken = await takeLease(engine, leaseName(topology), RUN_HOLDER, { signal });
+    takenLease = await takeLease(engine, leaseName(topology), RUN_HOLDER, { signal });
     await onTaken();
   };
-  const pin = await attachContainer(engine, options, take, signal).catch(async (error: unknown) => {
-    await taken?.release();
+  const pin = await startHelperContainer(engine, options, take, signal).catch(async (error: unknown) => {
+    await takenLease?.release();
     // The engine refuses a second container of that name.
-    throw !taken && isConflict(error) ? new LeaseTaken(RUN_HOLDER) : error;
+    throw !takenLease && isConflict(error) ? new LeaseTaken(RUN_HOLDER) : error;
   });
-  const lease = taken as Lease;
+  const lease = takenLease as Lease;
   return {
     prove: () => lease.prove(),
     release: () => lease.release().finally(() => pin.release()),
@@ -104,7 +104,7 @@ export async function takeOverRunLease(
   options: LeaseOptions = {},
 ): Promise<Lease> {
   const assertUnpinned = async (): Promise<void> => {
-    if ((await readPins(engine)).get(topology)?.state === 'connected') throw new LeaseTaken(RUN_HOLDER);
+    if ((await readLeasePins(engine)).get(topology)?.state === 'connected') throw new LeaseTaken(RUN_HOLDER);
   };
   await assertUnpinned();
   const lease = await takeLease(engine, leaseName(topology), holder, options);

@@ -8,47 +8,47 @@ import { randomUUID } from 'node:crypto';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { listAllLeaseVolumes, removeVolume } from '../docker/volumes/volumes';
-import { warnOf } from '../model/failure';
+import { warnOnError } from '../model/failure';
 import type { Log } from '../model/log';
-import { areMoves } from '../model/slots/migration-progress';
-import type { Activity, Effects } from '../model/snapshot';
+import { isSlotMoveList } from '../model/slots/migration-progress';
+import type { OperationEffects, RunningOperation } from '../model/snapshot';
 import { isText } from '../model/text';
-import { isRecord, isStrings, parseJson } from '../model/util/json';
+import { isRecord, isStringArray, parseJson } from '../model/util/json';
 import { type Lease, takeLease } from './lease';
 
 /** What the holder of a lease says about its operation, so that the views of other windows can explain its symptoms. */
-export interface Announcement extends Pick<Activity, 'doing' | 'effects'> {
+export interface OperationAnnouncement extends Pick<RunningOperation, 'doing' | 'effects'> {
   readonly topology: string;
   /** Lets the holder recognize its own. */
   readonly origin: string;
 }
 
-const IS_VALID: Readonly<Record<keyof Effects, (value: unknown) => boolean>> = {
-  starts: isStrings,
-  stops: isStrings,
-  switches: isStrings,
-  resets: isStrings,
-  loads: isStrings,
+const EFFECT_VALIDATORS: Readonly<Record<keyof OperationEffects, (value: unknown) => boolean>> = {
+  starts: isStringArray,
+  stops: isStringArray,
+  switches: isStringArray,
+  resets: isStringArray,
+  loads: isStringArray,
   removesAll: (value) => typeof value === 'boolean',
-  slots: (slots) => areMoves([{ from: '', to: '', slots }]),
+  slots: (slots) => isSlotMoveList([{ from: '', to: '', slots }]),
 };
 
 /**
  * Undefined for a lease that announces nothing, and for anything else that anyone may have written into a label. Effects
  * that only later versions know are left out.
  */
-export function readAnnouncement(holder: string | undefined): Announcement | undefined {
-  const said = parseJson(holder);
-  if (!isRecord(said) || !isRecord(said.announcement)) return undefined;
-  const { topology, origin, doing, effects } = said.announcement;
+export function readAnnouncement(holder: string | undefined): OperationAnnouncement | undefined {
+  const parsed = parseJson(holder);
+  if (!isRecord(parsed) || !isRecord(parsed.announcement)) return undefined;
+  const { topology, origin, doing, effects } = parsed.announcement;
   if (typeof topology !== 'string' || typeof origin !== 'string' || !isText(doing) || !isRecord(effects))
     return undefined;
-  const known = Object.entries(IS_VALID).filter(([kind, isValid]) => isValid(effects[kind]));
+  const validEffects = Object.entries(EFFECT_VALIDATORS).filter(([kind, isValid]) => isValid(effects[kind]));
   return {
     topology,
     origin,
     doing,
-    effects: Object.fromEntries(known.map(([kind]) => [kind, effects[kind]])),
+    effects: Object.fromEntries(validEffects.map(([kind]) => [kind, effects[kind]])),
   };
 }
 
@@ -59,33 +59,34 @@ export interface WorkLease extends Pick<Lease, 'prove'> {
   release(): Promise<void>;
 }
 
-const INFIX = '-work-';
+const WORK_LEASE_INFIX = '-work-';
 
-export const isWorkOn = (topologyId: string, lease: string): boolean => lease.startsWith(topologyId + INFIX);
+export const isWorkLeaseOf = (topologyId: string, lease: string): boolean =>
+  lease.startsWith(topologyId + WORK_LEASE_INFIX);
 
-const own = new Set<string>();
+const heldWorkLeases = new Set<string>();
 
 /** Whether this process holds a work lease. */
-export const isOwnWork = (lease: string): boolean => own.has(lease);
+export const holdsWorkLease = (lease: string): boolean => heldWorkLeases.has(lease);
 
 /** @param renewMs see {@link takeLease} @throws Failure */
-export async function beginWork(
+export async function takeWorkLease(
   engine: Engine,
   topologyId: string,
   log: Log,
   renewMs?: number,
-  announcement?: Announcement,
+  announcement?: OperationAnnouncement,
 ): Promise<WorkLease> {
-  const creator = topologyId + INFIX + randomUUID().slice(0, 8);
+  const creator = topologyId + WORK_LEASE_INFIX + randomUUID().slice(0, 8);
   const holder = announcement ? JSON.stringify({ creator, announcement }) : 'work';
   const lease = await takeLease(engine, creator, holder, { renewMs });
-  own.add(creator);
+  heldWorkLeases.add(creator);
   return {
     creator,
     prove: () => lease.prove(),
     async release() {
-      await lease.release().catch(warnOf(log, `releasing ${creator}`));
-      own.delete(creator);
+      await lease.release().catch(warnOnError(log, `releasing ${creator}`));
+      heldWorkLeases.delete(creator);
     },
   };
 }
@@ -94,13 +95,13 @@ export async function beginWork(
  * Removes the chosen leases of work on a topology. A holder that was only standing still finds its lease lost.
  * @throws Failure
  */
-export async function revokeWork(
+export async function revokeWorkLeases(
   engine: Engine,
   topologyId: string,
   isChosen: (lease: string) => boolean = () => true,
 ): Promise<void> {
   for (const { name, labels } of await listAllLeaseVolumes(engine)) {
     const lease = labels[LABEL.lease] ?? '';
-    if (isWorkOn(topologyId, lease) && isChosen(lease)) await removeVolume(engine, name);
+    if (isWorkLeaseOf(topologyId, lease) && isChosen(lease)) await removeVolume(engine, name);
   }
 }

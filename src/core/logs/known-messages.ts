@@ -75,7 +75,7 @@ const SNAPSHOT_MESSAGES: readonly KnownMessage[] = [
   },
 ];
 
-export const UNRESOLVED_NAME: KnownMessage = {
+export const UNRESOLVED_NAME_MESSAGE: KnownMessage = {
   pattern:
     /Can't resolve .*hostname|(Failed to|cannot|could not) resolve|Name or service not known|Name does not resolve|failure in name resolution|no such host/i,
   cause: text('it cannot resolve a host name'),
@@ -84,7 +84,7 @@ export const UNRESOLVED_NAME: KnownMessage = {
   ),
 };
 
-export const CRASH: KnownMessage = {
+export const CRASH_MESSAGE: KnownMessage = {
   pattern: /crashed by signal|Guru Meditation|==> .* is not true|BUG REPORT END|Segmentation fault/i,
   cause: text('it crashed'),
   advice: text(
@@ -92,7 +92,7 @@ export const CRASH: KnownMessage = {
   ),
 };
 
-export const DAMAGED_AOF: KnownMessage = {
+export const DAMAGED_AOF_MESSAGE: KnownMessage = {
   pattern: /(Bad file format|Unexpected end of file) reading the append only file|AOF MANIFEST FILE ERROR/i,
   cause: text('its append-only file is damaged'),
   advice: text(
@@ -117,7 +117,7 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
     cause: text('it does not recognize a setting in its configuration'),
     advice: text('Check the spelling of the quoted line, and whether it needs another version or a module.'),
   },
-  UNRESOLVED_NAME,
+  UNRESOLVED_NAME_MESSAGE,
   ...SNAPSHOT_MESSAGES,
   {
     pattern: /Sentinel (config file .* is not writable|needs config file|started without a config file)/i,
@@ -183,7 +183,7 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
       'A container does not have its host’s addresses. Use “bind 0.0.0.0”, and set port or tls-port.',
     ),
   },
-  DAMAGED_AOF,
+  DAMAGED_AOF_MESSAGE,
   {
     pattern: /Unable to obtain the AOF file .* No such file|append log file .* doesn't exist/i,
     cause: text('a part of its append-only file is missing'),
@@ -284,7 +284,7 @@ export const FATAL_MESSAGES: readonly KnownMessage[] = [
       'Correct the quoted line in the node’s configuration file or command. Check that this version supports the setting, and that no variable in the line is empty or unexpanded.',
     ),
   },
-  CRASH,
+  CRASH_MESSAGE,
 ];
 
 /** Why a replica that reaches its master cannot synchronize, apart from passwords. The most specific first. */
@@ -320,7 +320,7 @@ export const SYNC_MESSAGES: readonly KnownMessage[] = [
   ...DISK_MESSAGES,
 ];
 
-export const meaningOf = (
+export const findKnownMessage = (
   message: string | undefined,
-  known: readonly KnownMessage[],
-): KnownMessage | undefined => known.find(({ pattern }) => pattern.test(message ?? ''));
+  knownMessages: readonly KnownMessage[],
+): KnownMessage | undefined => knownMessages.find(({ pattern }) => pattern.test(message ?? ''));

@@ -1,5 +1,5 @@
 import { MASK, maskSecrets } from '../model/mask';
-import type { LogEntry } from '../model/observed/evidence';
+import type { ServerLogEntry } from '../model/observed/evidence';
 
 /** Enough to reach back to the start of a crash report. */
 export const MAX_LOG_LINES = 500;
@@ -13,18 +13,18 @@ const MAX_LINE_LENGTH = 4000;
  * Parses the end of what Redis, Valkey and the entry points of their images write. Accepts any text.
  * @param mask hides further secrets, before a long message is cut
  */
-export function parseLog(log: string, mask = (message: string): string => message): LogEntry[] {
+export function parseLog(log: string, mask = (message: string): string => message): ServerLogEntry[] {
   const entries = log
     .split('\n')
     .slice(-MAX_LOG_LINES)
     .filter((line) => line.length <= MAX_LINE_LENGTH)
-    .map((line) => parseLine(printable(line)))
+    .map((line) => parseLine(stripControlCharacters(line)))
     .filter(({ message }) => message !== '')
     .map((entry) => ({ ...entry, message: maskSecrets(maskRejectedLine(mask(entry.message))) }));
   return joinFileErrors(entries).map((entry) => ({ ...entry, message: shorten(entry.message) }));
 }
 
-const printable = (line: string): string =>
+const stripControlCharacters = (line: string): string =>
   line
     .replace(/\t/g, ' ')
     .replace(/\p{Cc}\[[\d;]*[A-Za-z]|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '')
@@ -42,7 +42,7 @@ const SERVER_FORMATS: readonly RegExp[] = [
 
 const BITNAMI_FORMAT = /^(?:[\w-]+ )?(?:[\d:.]{8,12} )?(INFO|WARN|ERROR|DEBUG) +==> ?(.*)$/;
 
-function parseLine(line: string): LogEntry {
+function parseLine(line: string): ServerLogEntry {
   for (const format of SERVER_FORMATS) {
     const [, time, level, message = ''] = format.exec(line) ?? [];
     if (time === undefined) continue;
@@ -62,15 +62,15 @@ function parseLine(line: string): LogEntry {
  * misspelled name or be in the wrong place.
  */
 function maskRejectedLine(message: string): string {
-  const [start] = /^>>> .*?(?:pas|auth|requ|secret|user|'master|'primary)\S*/i.exec(message) ?? [];
-  return start === undefined || start === message ? message : `${start} ${MASK}'`;
+  const [prefix] = /^>>> .*?(?:pas|auth|requ|secret|user|'master|'primary)\S*/i.exec(message) ?? [];
+  return prefix === undefined || prefix === message ? message : `${prefix} ${MASK}'`;
 }
 
 const FILE_ERROR = /^\*\*\* (FATAL (?:CONFIG|AOF MANIFEST) FILE ERROR)/;
 
 /** An error in a file takes up to four lines: a heading, the line number, the line itself and the reason. */
-function joinFileErrors(entries: readonly LogEntry[]): LogEntry[] {
-  const joined: LogEntry[] = [];
+function joinFileErrors(entries: readonly ServerLogEntry[]): ServerLogEntry[] {
+  const joined: ServerLogEntry[] = [];
   let parts: string[] = [];
   for (const entry of entries) {
     const heading = FILE_ERROR.exec(entry.message)?.[1];
@@ -88,22 +88,25 @@ function joinFileErrors(entries: readonly LogEntry[]): LogEntry[] {
   return parts.length > 0 ? [...joined, { level: 'warning', message: parts.join(' / ') }] : joined;
 }
 
-export type Log = readonly LogEntry[];
+export type ServerLog = readonly ServerLogEntry[];
 
-export const after = (marker: RegExp, log: Log): Log =>
+export const entriesAfter = (marker: RegExp, log: ServerLog): ServerLog =>
   log.slice(log.findLastIndex(({ message }) => marker.test(message)) + 1);
 
-export const RUN_START = /is starting oO0|Welcome to the Bitnami|Ready to accept connections/;
+export const RUN_START_PATTERN = /is starting oO0|Welcome to the Bitnami|Ready to accept connections/;
 
-export const RUN_END = /ready to exit, bye bye|FATAL CONFIG FILE ERROR|BUG REPORT END/;
+export const RUN_END_PATTERN = /ready to exit, bye bye|FATAL CONFIG FILE ERROR|BUG REPORT END/;
 
 /** What a container has logged since it last started. */
-export function lastRun(log: Log): Log {
+export function lastRunEntries(log: ServerLog): ServerLog {
   // The end marker of the last run is followed by nothing but the footer of a crash report.
-  const footer = log.findLastIndex(({ message }) => message.includes('BUG REPORT END'));
-  const ended =
-    footer >= 0 && /--test-memory|--check-system/.test(log.at(-1)?.message ?? '')
-      ? log.slice(0, footer + 1)
+  const footerIndex = log.findLastIndex(({ message }) => message.includes('BUG REPORT END'));
+  const withoutFooter =
+    footerIndex >= 0 && /--test-memory|--check-system/.test(log.at(-1)?.message ?? '')
+      ? log.slice(0, footerIndex + 1)
       : log;
-  return after(RUN_START, [...after(RUN_END, ended.slice(0, -1)), ...ended.slice(-1)]);
+  return entriesAfter(RUN_START_PATTERN, [
+    ...entriesAfter(RUN_END_PATTERN, withoutFooter.slice(0, -1)),
+    ...withoutFooter.slice(-1),
+  ]);
 }

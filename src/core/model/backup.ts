@@ -1,4 +1,4 @@
-import type { Position } from './copies/copy';
+import type { StreamPosition } from './copies/copy';
 import type { SlotRange } from './slot-ranges';
 import type { Shape, Spec } from './spec';
 
@@ -20,7 +20,7 @@ export interface BackupShard {
 }
 
 /** How many writes follow a replication offset at which another node has left the master's stream. */
-interface WritesAfter {
+interface WritesAfterOffset {
   readonly offset: number;
   /** The id of that node. */
   readonly node: string;
@@ -29,11 +29,11 @@ interface WritesAfter {
 }
 
 /** The writes that a master has and other nodes lack, as a backup's record counts them. It has no keys, because labels are no secret. */
-export interface OwnWritesSummary {
+export interface UnreplicatedWritesSummary {
   /** Where the master's stream ended. */
-  readonly end: Position;
+  readonly end: StreamPosition;
   /** One for each other node with a history in common. Any of them may yet be elected. */
-  readonly after: readonly WritesAfter[];
+  readonly after: readonly WritesAfterOffset[];
   /** The size of the backlog in bytes, if writes have been pushed out of it. */
   readonly overflowedBacklog?: number | undefined;
 }
@@ -58,5 +58,5 @@ export interface Backup {
   /** How many shards of its cluster served slots then. Undefined for other shapes, and if it was not recorded. */
   readonly clusterShards?: number | undefined;
   /** Set if it was made of one master whose data was about to be replaced. Its volume then has the list of these writes. */
-  readonly ownWrites?: OwnWritesSummary | undefined;
+  readonly ownWrites?: UnreplicatedWritesSummary | undefined;
 }

@@ -1,15 +1,16 @@
 import { ownSlots } from './cluster-facts';
-import { hidesFindings, offersSolution, openStep } from './exercise-steps';
+import { currentStepIndex, hidesFindings, offersSolution } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { ContainerState, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
 import type { Shape } from './spec';
-import { isLocked, observedRole, usesTls } from './topology';
+import { observedRole, refusesOurPassword, usesTls } from './topology';
 
 /** What the container's state allows. Becomes the tree's context value and the dashboard's buttons. */
-export type Capability = 'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';
+export type ContainerCapability =
+  'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';
 
-const BY_STATE: Readonly<Record<ContainerState, readonly Capability[]>> = {
+const CAPABILITIES_BY_STATE: Readonly<Record<ContainerState, readonly ContainerCapability[]>> = {
   running: ['stoppable', 'pausable', 'reachable', 'logs'],
   paused: ['unpausable', 'logs'],
   restarting: ['stoppable', 'logs'],
@@ -19,23 +20,25 @@ const BY_STATE: Readonly<Record<ContainerState, readonly Capability[]>> = {
   removing: [],
 };
 
-export function capabilities({ pod, container }: NodeSnapshot): readonly Capability[] {
+export function containerCapabilities({ pod, container }: NodeSnapshot): readonly ContainerCapability[] {
   if (pod) return ['logs'];
-  return container ? BY_STATE[container.state] : [];
+  return container ? CAPABILITIES_BY_STATE[container.state] : [];
 }
 
 /** Whether all that is missing is a start: no node runs, and each can. */
 export const isStopped = ({ nodes }: Pick<TopologySnapshot, 'nodes'>): boolean =>
-  nodes.length > 0 && nodes.every((node) => capabilities(node).includes('startable'));
+  nodes.length > 0 && nodes.every((node) => containerCapabilities(node).includes('startable'));
 
 /** The nodes that starting a whole topology starts: those that are stopped, and those that have to be rebuilt. */
 export const startableNodes = ({ nodes, missing }: TopologySnapshot): NodeSnapshot[] => [
-  ...nodes.filter((node) => missing?.holder || missing?.network || capabilities(node).includes('startable')),
+  ...nodes.filter(
+    (node) => missing?.holder || missing?.network || containerCapabilities(node).includes('startable'),
+  ),
   ...(missing?.nodes ?? []),
 ];
 
 /** What can be done to a node because it was discovered, not created here. Part of its row's context value. */
-export type FoundCapability =
+export type DiscoveredCapability =
   /** The user can ask to ignore its container. */
   | 'ignorable'
   /** It requires a password that we could not find. */
@@ -44,44 +47,46 @@ export type FoundCapability =
 export function discoveredCapabilities(
   node: NodeSnapshot,
   { origin }: Pick<TopologySnapshot, 'origin'>,
-): readonly FoundCapability[] {
+): readonly DiscoveredCapability[] {
   if (origin !== 'discovered' || !node.container) return [];
-  return isLocked(node) ? ['ignorable', 'locked'] : ['ignorable'];
+  return refusesOurPassword(node) ? ['ignorable', 'locked'] : ['ignorable'];
 }
 
 /** The role shown for a node, which has one even when it does not answer. */
-export type ShownRole = 'master' | 'replica' | 'sentinel';
+export type DisplayRole = 'master' | 'replica' | 'sentinel';
 
 /** The role to show for a node outside the structure of its topology. */
-export const shownRole = (node: NodeSnapshot): ShownRole =>
+export const displayRoleOf = (node: NodeSnapshot): DisplayRole =>
   node.intended === 'sentinel' ? 'sentinel' : (observedRole(node) ?? 'replica');
 
 /** What can be done to a node now, as the words that its menus' `when` clauses match. */
 export function nodeCapabilities(
-  role: ShownRole,
+  role: DisplayRole,
   node: NodeSnapshot,
   topology: TopologySnapshot,
 ): readonly string[] {
   // On a master, failover hands over its role; on a replica, it makes that replica take over.
-  const present = node.container !== undefined;
-  const switchable = role !== 'sentinel' && topology.state === 'complete' && present;
+  const hasContainer = node.container !== undefined;
+  const switchable = role !== 'sentinel' && topology.state === 'complete' && hasContainer;
   const drainable = role === 'master' && switchable && ownSlots(node).length > 0;
-  const found = discoveredCapabilities(node, topology);
-  const all = [
+  const discovered = discoveredCapabilities(node, topology);
+  const candidates = [
     // Nothing can be done to a node that has no container here.
-    ...(present ? ['node'] : []),
-    ...(present || isReadOnly(topology) ? ['inspectable'] : []),
+    ...(hasContainer ? ['node'] : []),
+    ...(hasContainer || isReadOnly(topology) ? ['inspectable'] : []),
     role,
-    ...capabilities(node),
-    ...found,
-    ...(capabilities(node).includes('pausable') && !found.includes('locked') ? ['drillable'] : []),
+    ...containerCapabilities(node),
+    ...discovered,
+    ...(containerCapabilities(node).includes('pausable') && !discovered.includes('locked')
+      ? ['drillable']
+      : []),
     ...(canPartition(node, topology) ? ['partitionable'] : []),
     ...(switchable ? ['switchable'] : []),
     ...(drainable ? ['drainable'] : []),
     ...(role === 'master' && canRemoveNodes(topology) ? ['replicable'] : []),
     ...(canRemoveNodes(topology) ? ['leavable'] : []),
   ];
-  return unlessPartitioned(all, topology);
+  return dropRefusedInPartition(candidates, topology);
 }
 
 /** What conditions.ts refuses until a partition is healed. */
@@ -102,10 +107,10 @@ const REFUSED_IN_PARTITION: ReadonlySet<string> = new Set([
   'unwatched',
 ]);
 
-const unlessPartitioned = <T extends string>(
-  all: readonly T[],
+const dropRefusedInPartition = <T extends string>(
+  candidates: readonly T[],
   { partition }: TopologySnapshot,
-): readonly T[] => (partition ? all.filter((one) => !REFUSED_IN_PARTITION.has(one)) : all);
+): readonly T[] => (partition ? candidates.filter((one) => !REFUSED_IN_PARTITION.has(one)) : candidates);
 
 /** Whether a node can in principle be partitioned from the others. The rest is up to the plan. */
 export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
@@ -116,9 +121,9 @@ export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): bo
   node.container?.state === 'running';
 
 /** How a topology can grow: by a shard, a replica, another sentinel, or its first sentinels. */
-export type Growth = 'shard' | 'replica' | 'sentinel' | 'sentinels';
+export type AdditionKind = 'shard' | 'replica' | 'sentinel' | 'sentinels';
 
-const GROWTH: Readonly<Record<Shape, readonly Growth[]>> = {
+const ADDITIONS_BY_SHAPE: Readonly<Record<Shape, readonly AdditionKind[]>> = {
   cluster: ['shard', 'replica'],
   sentinel: ['replica', 'sentinel'],
   replication: ['replica', 'sentinels'],
@@ -128,8 +133,8 @@ const GROWTH: Readonly<Record<Shape, readonly Growth[]>> = {
  * What can in principle be added to a topology created here. Whether it is possible right now, and if not why, is up to
  * the plan.
  */
-export const possibleAdditions = ({ origin, state, shape }: TopologySnapshot): readonly Growth[] =>
-  origin === 'created' && state === 'complete' ? GROWTH[shape] : [];
+export const possibleAdditions = ({ origin, state, shape }: TopologySnapshot): readonly AdditionKind[] =>
+  origin === 'created' && state === 'complete' ? ADDITIONS_BY_SHAPE[shape] : [];
 
 /** Whether nodes can in principle be removed. Whether it is possible right now, and if not why, is up to the plan. */
 export const canRemoveNodes = ({ origin, state }: TopologySnapshot): boolean =>
@@ -167,7 +172,7 @@ export type TopologyCapability =
   | 'exerciseStep'
   | 'exerciseDone'
   | 'stoppableAll'
-  | GrowthCapability
+  | AdditionCapability
   | 'finishable'
   | 'removable';
 
@@ -175,38 +180,39 @@ export type TopologyCapability =
 export function topologyCapabilities(topology: TopologySnapshot): readonly TopologyCapability[] {
   if (topology.state === 'creating') return ['showable'];
   if (isReadOnly(topology)) return ['showable', 'addressed', 'dismissible'];
-  const able = new Set(topology.nodes.flatMap(capabilities));
-  const found: TopologyCapability[] = ['showable'];
+  const ofContainers = new Set(topology.nodes.flatMap(containerCapabilities));
+  const allowed: TopologyCapability[] = ['showable'];
   // Removing a discovered topology is up to whoever created it.
-  if (topology.origin === 'created') found.push('removable');
-  else found.push('joinable');
-  if (topology.state === 'incomplete') found.push('finishable');
-  if (topology.state === 'complete' && able.has('reachable')) found.push('verifiable', 'switchable');
-  if (topology.origin === 'created' && topology.shape !== 'cluster' && found.includes('verifiable'))
-    found.push('recordable');
-  if (topology.spec && topology.spec.auth !== 'none') found.push('secret');
-  if (usesTls(topology) && topology.nodes.length > 0) found.push('certified');
-  if (topology.state === 'complete' && topology.shape === 'cluster' && able.has('reachable')) {
-    if (!hidesFindings(topology)) found.push('movable');
+  if (topology.origin === 'created') allowed.push('removable');
+  else allowed.push('joinable');
+  if (topology.state === 'incomplete') allowed.push('finishable');
+  if (topology.state === 'complete' && ofContainers.has('reachable'))
+    allowed.push('verifiable', 'switchable');
+  if (topology.origin === 'created' && topology.shape !== 'cluster' && allowed.includes('verifiable'))
+    allowed.push('recordable');
+  if (topology.spec && topology.spec.auth !== 'none') allowed.push('secret');
+  if (usesTls(topology) && topology.nodes.length > 0) allowed.push('certified');
+  if (topology.state === 'complete' && topology.shape === 'cluster' && ofContainers.has('reachable')) {
+    if (!hidesFindings(topology)) allowed.push('movable');
     // No single address leads to the ports of several machines.
     const machines = new Set(topology.nodes.map(({ container }) => container?.machine));
-    if (machines.size === 1) found.push('announceable');
+    if (machines.size === 1) allowed.push('announceable');
   }
-  if (openSlots(topology).length > 0 && !hidesFindings(topology)) found.push('unfinished');
-  if (able.has('reachable')) found.push(...growthCapabilities(topology));
-  if (startableNodes(topology).length > 0) found.push('startableAll');
-  if (topology.partition ?? topology.unhealed) found.push('healable');
-  if (topology.exercise) found.push('exercise');
-  if (offersSolution(topology)) found.push('exerciseStep');
-  if (topology.exercise && openStep(topology) === undefined) found.push('exerciseDone');
-  if (able.has('stoppable')) found.push('stoppableAll');
-  return unlessPartitioned(found, topology);
+  if (openSlots(topology).length > 0 && !hidesFindings(topology)) allowed.push('unfinished');
+  if (ofContainers.has('reachable')) allowed.push(...additionCapabilities(topology));
+  if (startableNodes(topology).length > 0) allowed.push('startableAll');
+  if (topology.partition ?? topology.unhealed) allowed.push('healable');
+  if (topology.exercise) allowed.push('exercise');
+  if (offersSolution(topology)) allowed.push('exerciseStep');
+  if (topology.exercise && currentStepIndex(topology) === undefined) allowed.push('exerciseDone');
+  if (ofContainers.has('stoppable')) allowed.push('stoppableAll');
+  return dropRefusedInPartition(allowed, topology);
 }
 
-/** The context value's words for {@link Growth}. */
-type GrowthCapability = 'shardable' | 'replicable' | 'watchable' | 'unwatched';
+/** The context value's words for {@link AdditionKind}. */
+type AdditionCapability = 'shardable' | 'replicable' | 'watchable' | 'unwatched';
 
-const WORDS: Readonly<Record<Growth, GrowthCapability>> = {
+const CAPABILITY_BY_ADDITION: Readonly<Record<AdditionKind, AdditionCapability>> = {
   shard: 'shardable',
   replica: 'replicable',
   sentinel: 'watchable',
@@ -214,5 +220,5 @@ const WORDS: Readonly<Record<Growth, GrowthCapability>> = {
 };
 
 /** What can be added to a topology, as the words that menus' `when` clauses match. */
-export const growthCapabilities = (topology: TopologySnapshot): readonly GrowthCapability[] =>
-  possibleAdditions(topology).map((growth) => WORDS[growth]);
+export const additionCapabilities = (topology: TopologySnapshot): readonly AdditionCapability[] =>
+  possibleAdditions(topology).map((addition) => CAPABILITY_BY_ADDITION[addition]);

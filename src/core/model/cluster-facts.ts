@@ -1,20 +1,20 @@
 import { peerReportOn } from './answers/peer-reports';
 import type { SlotRange } from './slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from './snapshot';
-import { oncePer } from './util/collections';
+import { memoizeByObject } from './util/collections';
 
 /** What a cluster node reported about its cluster in the last round. */
-export const clusterOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
+export const clusterViewOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
   answer.kind === 'data' ? answer.cluster : undefined;
 
-export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterOf(node)?.state === 'fail';
+export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterViewOf(node)?.state === 'fail';
 
 /** The line of CLUSTER NODES in which a node describes itself. */
 export function selfPeer({ answer }: NodeSnapshot): ClusterPeer | undefined {
-  return answer.kind === 'data' && answer.cluster ? ownLine(answer.cluster) : undefined;
+  return answer.kind === 'data' && answer.cluster ? findSelfPeer(answer.cluster) : undefined;
 }
 
-const ownLine = oncePer((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
+const findSelfPeer = memoizeByObject((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
 
 /** The slots a cluster node claims to own. */
 export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
@@ -22,28 +22,28 @@ export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
 }
 
 /** The slots of a master that was not asked, according to a node that is connected to it. Undefined for every other node. */
-export function slotsElsewhere(
+export function slotsReportedByPeer(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
 ): readonly SlotRange[] | undefined {
-  const said = peerReportOn(node, snapshot);
-  return said?.isUp && said.role === 'master' ? (said.slots ?? []) : undefined;
+  const report = peerReportOn(node, snapshot);
+  return report?.isUp && report.role === 'master' ? (report.slots ?? []) : undefined;
 }
 
 /** Whether a node is a master that we cannot ask, but that others are connected to. */
-export const isMasterElsewhere = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
-  node !== undefined && slotsElsewhere(node, snapshot) !== undefined;
+export const isMasterReportedByPeer = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
+  node !== undefined && slotsReportedByPeer(node, snapshot) !== undefined;
 
 /** A cluster node's view by node id. Cached, so that 100 views of 100 nodes are not indexed again every second. */
-export const peersById = oncePer(
+export const peersById = memoizeByObject(
   (view: ClusterView): ReadonlyMap<string, ClusterPeer> => new Map(view.peers.map((p) => [p.id, p])),
 );
 
 /** Whether a cluster node has completed its handshake with another. */
-export const knows = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
-  peersOf(node).some(({ id }) => id === selfPeer(other)?.id);
+export const knowsPeer = (node: NodeSnapshot, peer: NodeSnapshot): boolean =>
+  peersOf(node).some(({ id }) => id === selfPeer(peer)?.id);
 
-export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterOf(node)?.peers ?? [];
+export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterViewOf(node)?.peers ?? [];
 
 /** The slots of a cluster node or of its master, as far as it knows. */
 export function slotsOfShard(node: NodeSnapshot): readonly SlotRange[] {
@@ -51,4 +51,4 @@ export function slotsOfShard(node: NodeSnapshot): readonly SlotRange[] {
   return peersOf(node).find(({ id }) => id === (self?.masterId ?? self?.id))?.slots ?? [];
 }
 
-export const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
+export const configEpochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;

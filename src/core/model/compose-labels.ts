@@ -1,11 +1,13 @@
 type Labeled = { readonly rawLabels: Readonly<Record<string, string>> };
 
-export const projectOf = (row: Labeled): string | undefined => nameIn(row, 'com.docker.compose.project');
+export const composeProjectOf = (row: Labeled): string | undefined =>
+  readNameLabel(row, 'com.docker.compose.project');
 
-export const serviceOf = (row: Labeled): string | undefined => nameIn(row, 'com.docker.compose.service');
+export const composeServiceOf = (row: Labeled): string | undefined =>
+  readNameLabel(row, 'com.docker.compose.service');
 
 /** Anyone can write labels, so invalid names are ignored. */
-function nameIn({ rawLabels }: Labeled, label: string): string | undefined {
+function readNameLabel({ rawLabels }: Labeled, label: string): string | undefined {
   const name = rawLabels[label];
   return name !== undefined && /^[a-z0-9][\w.-]*$/i.test(name) ? name : undefined;
 }

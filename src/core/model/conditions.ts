@@ -6,10 +6,10 @@
 
 import { isLoadingData } from './answers/node-answers';
 import { isStopped } from './capabilities';
-import { currentStep, hidesFindings, isBeingWired } from './exercise-steps';
+import { currentBuiltInStep, hidesFindings, isBeingWired } from './exercise-steps';
 import { Failure, type FailureAction } from './failure';
 import { describeMissing } from './health/describe-missing';
-import { wasStopped } from './health/node-health';
+import { isExitByStop } from './health/node-health';
 import { SLOT_COUNT } from './slot-ranges';
 import { openSlots } from './slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
@@ -19,7 +19,7 @@ import { observedRole, topologyStructure } from './topology';
 import { userAction } from './user-actions';
 
 /** What an entry point is about to do with a topology. */
-export type Activity =
+export type TopologyAction =
   /** Shows the state itself, or is possible in any. */
   | 'inspect'
   | 'explain'
@@ -55,14 +55,14 @@ interface Condition {
   readonly next: Text;
   readonly remedy?: FailureAction;
   /** What cannot work in this state. */
-  readonly refuses?: readonly Activity[];
+  readonly refuses?: readonly TopologyAction[];
   /** What is tried, after a warning: it may fail, or its result would mislead. */
-  readonly warns?: readonly Activity[];
+  readonly warns?: readonly TopologyAction[];
   /** Set if a repair may leave this state as it is. Its result then says so, after the outcome. */
   readonly outlastsRepair?: true;
 }
 
-const NEED_A_SERVER: readonly Activity[] = [
+const ACTIONS_NEEDING_SERVER: readonly TopologyAction[] = [
   'runCli',
   'pause',
   'partition',
@@ -78,7 +78,7 @@ const NEED_A_SERVER: readonly Activity[] = [
   'export',
 ];
 
-const NEED_A_FINISHED_TOPOLOGY: readonly Activity[] = [
+const ACTIONS_NEEDING_FINISHED_TOPOLOGY: readonly TopologyAction[] = [
   'partition',
   'moveSlots',
   'addNodes',
@@ -86,9 +86,16 @@ const NEED_A_FINISHED_TOPOLOGY: readonly Activity[] = [
   'apply',
 ];
 
-const USE_THE_DATA: readonly Activity[] = ['failOver', 'drill', 'sendTraffic', 'backUp', 'restore', 'export'];
+const ACTIONS_USING_DATA: readonly TopologyAction[] = [
+  'failOver',
+  'drill',
+  'sendTraffic',
+  'backUp',
+  'restore',
+  'export',
+];
 
-const WITH_OPEN_SLOTS: Pick<Condition, 'refuses' | 'warns'> = {
+const OPEN_SLOT_RESTRICTIONS: Pick<Condition, 'refuses' | 'warns'> = {
   refuses: ['moveSlots', 'restore', 'partition'],
   warns: ['apply', 'failOver', 'drill', 'addNodes', 'removeNode'],
 };
@@ -112,22 +119,22 @@ function lacksConnections({ shape, nodes }: TopologySnapshot): boolean {
   });
 }
 
-const hasExitedByItself = ({ container }: NodeSnapshot): boolean =>
-  container?.state === 'exited' && !wasStopped(container.status);
+const hasExitedUnexpectedly = ({ container }: NodeSnapshot): boolean =>
+  container?.state === 'exited' && !isExitByStop(container.status);
 
-const startable = { next: text('Use {0}.', userAction('startAll')), remedy: 'startTopology' } as const;
+const START_ADVICE = { next: text('Use {0}.', userAction('startAll')), remedy: 'startTopology' } as const;
 
-const unfinished = {
+const FINISH_ADVICE = {
   next: text('Finish creating the topology first, or remove it, which deletes its data.'),
   remedy: 'finishTopology',
 } as const;
 
-const notFinished = ({ name }: TopologySnapshot): Text =>
+const describeUnfinished = ({ name }: TopologySnapshot): Text =>
   text('{0} exists, but its creation was not finished', name);
 
-const exercise = { next: text('Continue the exercise in VS Code, or end it there.') };
+const EXERCISE_ADVICE = { next: text('Continue the exercise in VS Code, or end it there.') };
 
-const notConnected = ({ name }: TopologySnapshot): Text =>
+const describeUnconnectedExercise = ({ name }: TopologySnapshot): Text =>
   text('{0} is an exercise whose nodes are not all connected yet', name);
 
 /** A master that is loading has no role yet, so it counts among the replicas of its shard. */
@@ -136,10 +143,10 @@ export const loadingMasters = (topology: TopologySnapshot): NodeSnapshot[] =>
     .shards.flatMap(({ master, replicas }) => (master ? [] : replicas))
     .filter(isLoadingData);
 
-const isLoading = (node: NodeSnapshot | undefined): Text | undefined =>
+const describeLoading = (node: NodeSnapshot | undefined): Text | undefined =>
   node && text('{0} is loading its data', node.name);
 
-const hiding = {
+const FINDINGS_HIDDEN = {
   describe: (topology: TopologySnapshot) =>
     hidesFindings(topology) && text('Findings are hidden in this exercise'),
   next: text('Look for the cause in the console, or click Show Findings below the step in VS Code.'),
@@ -149,7 +156,7 @@ const hiding = {
 /** A topology can be in several of these states. The first that applies is the one to deal with first. */
 const CONDITIONS: readonly Condition[] = [
   // The checks of a verification are named after the faults that they find.
-  { ...hiding, refuses: ['repair', 'verify'], warns: ['explain'] },
+  { ...FINDINGS_HIDDEN, refuses: ['repair', 'verify'], warns: ['explain'] },
   {
     describe: ({ origin, name }) =>
       origin === 'discovered' && text('{0} was created elsewhere, so it cannot be changed here', name),
@@ -161,7 +168,7 @@ const CONDITIONS: readonly Condition[] = [
     describe: ({ name, partition }) => partition && text('{0} is partitioned', name),
     next: text('Use {0} first.', userAction('heal')),
     refuses: [
-      ...NEED_A_FINISHED_TOPOLOGY,
+      ...ACTIONS_NEEDING_FINISHED_TOPOLOGY,
       'change',
       'bringUp',
       'start',
@@ -177,34 +184,35 @@ const CONDITIONS: readonly Condition[] = [
     warns: ['explain', 'verify'],
   },
   {
-    describe: (topology) => hasNoContainers(topology) && !topology.missing && notFinished(topology),
-    ...unfinished,
-    refuses: [...NEED_A_SERVER, 'connect', 'kill', 'removeNode', 'start'],
+    describe: (topology) => hasNoContainers(topology) && !topology.missing && describeUnfinished(topology),
+    ...FINISH_ADVICE,
+    refuses: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode', 'start'],
     warns: ['readLogs', 'explain', 'verify'],
     outlastsRepair: true,
   },
   {
     describe: (topology) =>
       hasNoContainers(topology) && text('{0} has no containers; only its volumes are left', topology.name),
-    ...startable,
-    refuses: [...NEED_A_SERVER, 'connect', 'kill', 'removeNode'],
+    ...START_ADVICE,
+    refuses: [...ACTIONS_NEEDING_SERVER, 'connect', 'kill', 'removeNode'],
     warns: ['readLogs', 'explain', 'verify'],
   },
   {
-    describe: (topology) => isUnfinished(topology) && lacksNodes(topology) && notFinished(topology),
-    ...unfinished,
+    describe: (topology) => isUnfinished(topology) && lacksNodes(topology) && describeUnfinished(topology),
+    ...FINISH_ADVICE,
     refuses: ['export'],
   },
   {
-    describe: (topology) => isUnfinished(topology) && lacksConnections(topology) && notFinished(topology),
-    ...unfinished,
+    describe: (topology) =>
+      isUnfinished(topology) && lacksConnections(topology) && describeUnfinished(topology),
+    ...FINISH_ADVICE,
     refuses: ['wait'],
   },
   {
-    describe: (topology) => isUnfinished(topology) && notFinished(topology),
-    ...unfinished,
-    refuses: NEED_A_FINISHED_TOPOLOGY,
-    warns: [...USE_THE_DATA, 'explain', 'verify', 'connect', 'runCli', 'start', 'pause'],
+    describe: (topology) => isUnfinished(topology) && describeUnfinished(topology),
+    ...FINISH_ADVICE,
+    refuses: ACTIONS_NEEDING_FINISHED_TOPOLOGY,
+    warns: [...ACTIONS_USING_DATA, 'explain', 'verify', 'connect', 'runCli', 'start', 'pause'],
     outlastsRepair: true,
   },
   {
@@ -212,13 +220,13 @@ const CONDITIONS: readonly Condition[] = [
       isStopped(topology) &&
       topology.nodes.every(({ container }) => container?.publishedPort === undefined) &&
       text('The topology {0} is stopped', topology.name),
-    ...startable,
+    ...START_ADVICE,
     refuses: ['connect'],
   },
   {
     // Starting such a node would mostly end in the same way.
     describe({ nodes }) {
-      const names = nodes.filter(hasExitedByItself).map(({ name }) => name);
+      const names = nodes.filter(hasExitedUnexpectedly).map(({ name }) => name);
       return names.length > 0 && text('{0} exited unexpectedly', names.join(', '));
     },
     next: text('{0} shows the cause.', userAction('showStatus')),
@@ -227,22 +235,24 @@ const CONDITIONS: readonly Condition[] = [
   },
   {
     describe: (topology) => isStopped(topology) && text('The topology {0} is stopped', topology.name),
-    ...startable,
-    refuses: NEED_A_SERVER,
+    ...START_ADVICE,
+    refuses: ACTIONS_NEEDING_SERVER,
     warns: ['connect', 'kill', 'removeNode', 'verify'],
     outlastsRepair: true,
   },
   {
-    describe: (topology) => isBeingWired(topology) && lacksConnections(topology) && notConnected(topology),
-    ...exercise,
+    describe: (topology) =>
+      isBeingWired(topology) && lacksConnections(topology) && describeUnconnectedExercise(topology),
+    ...EXERCISE_ADVICE,
     refuses: ['wait'],
-    warns: [...USE_THE_DATA, ...NEED_A_FINISHED_TOPOLOGY, 'explain', 'verify', 'connect'],
+    warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY, 'explain', 'verify', 'connect'],
     outlastsRepair: true,
   },
   {
     describe: (topology) =>
-      currentStep(topology) && text('{0} is an exercise that asks you to write keys yourself', topology.name),
-    ...exercise,
+      currentBuiltInStep(topology) &&
+      text('{0} is an exercise that asks you to write keys yourself', topology.name),
+    ...EXERCISE_ADVICE,
     refuses: ['sendTraffic'],
   },
   {
@@ -251,20 +261,20 @@ const CONDITIONS: readonly Condition[] = [
       if (stopped.length === 1) return text('The node {0} is stopped', stopped.join());
       return stopped.length > 1 && text('These nodes are stopped: {0}', stopped.join(', '));
     },
-    ...startable,
+    ...START_ADVICE,
     refuses: ['export', 'partition'],
     warns: ['addNodes', 'apply', 'drill'],
     outlastsRepair: true,
   },
   // For callers that cannot wait.
   {
-    describe: (topology) => isLoading(loadingMasters(topology)[0]),
+    describe: (topology) => describeLoading(loadingMasters(topology)[0]),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
     refuses: ['moveSlots', 'backUp'],
   },
   {
-    describe: ({ nodes }) => isLoading(nodes.find(isLoadingData)),
+    describe: ({ nodes }) => describeLoading(nodes.find(isLoadingData)),
     next: text('Wait until it is ready.'),
     remedy: 'retry',
     refuses: ['export'],
@@ -280,20 +290,20 @@ const CONDITIONS: readonly Condition[] = [
   },
   {
     describe: ({ name, missing }) => missing && describeMissing(name, missing),
-    ...startable,
-    warns: [...USE_THE_DATA, ...NEED_A_FINISHED_TOPOLOGY],
+    ...START_ADVICE,
+    warns: [...ACTIONS_USING_DATA, ...ACTIONS_NEEDING_FINISHED_TOPOLOGY],
   },
   {
-    ...hiding,
-    describe: (topology) => openSlots(topology).length > 0 && hiding.describe(topology),
-    ...WITH_OPEN_SLOTS,
+    ...FINDINGS_HIDDEN,
+    describe: (topology) => openSlots(topology).length > 0 && FINDINGS_HIDDEN.describe(topology),
+    ...OPEN_SLOT_RESTRICTIONS,
   },
   {
     describe: (topology) =>
       openSlots(topology).length > 0 && text('Slots of {0} are being migrated', topology.name),
     next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
     remedy: 'finishMigration',
-    ...WITH_OPEN_SLOTS,
+    ...OPEN_SLOT_RESTRICTIONS,
   },
   {
     describe: ({ unfinishedRestore }) =>
@@ -304,19 +314,22 @@ const CONDITIONS: readonly Condition[] = [
   },
 ];
 
-function firstThat(
-  rule: 'refuses' | 'warns',
+function findFailureForAction(
+  effect: 'refuses' | 'warns',
   topology: TopologySnapshot,
-  activity: Activity,
+  action: TopologyAction,
 ): Failure | undefined {
   // An interrupted change may have stopped a node itself, and is continued by applying it again.
-  const isContinued = activity === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
+  const isContinued = action === 'apply' && topology.unfinishedChange && topology.nodes.length > 0;
   if (isContinued && !topology.partition) return undefined;
-  return firstOf(topology, (condition) => condition[rule]?.includes(activity));
+  return findConditionFailure(topology, (condition) => condition[effect]?.includes(action));
 }
 
-function firstOf(topology: TopologySnapshot, isMeant: (one: Condition) => unknown): Failure | undefined {
-  for (const { describe, next, remedy } of CONDITIONS.filter(isMeant)) {
+function findConditionFailure(
+  topology: TopologySnapshot,
+  isRelevant: (condition: Condition) => unknown,
+): Failure | undefined {
+  for (const { describe, next, remedy } of CONDITIONS.filter(isRelevant)) {
     const what = describe(topology);
     if (what) return new Failure(what, { next, remedies: remedy ? [remedy] : [], about: topology.id });
   }
@@ -324,30 +337,30 @@ function firstOf(topology: TopologySnapshot, isMeant: (one: Condition) => unknow
 }
 
 /** The state that is left for another command than a repair, and what helps. */
-export const leftByRepair = (topology: TopologySnapshot): Failure | undefined =>
-  firstOf(topology, ({ outlastsRepair }) => outlastsRepair);
+export const conditionLeftByRepair = (topology: TopologySnapshot): Failure | undefined =>
+  findConditionFailure(topology, ({ outlastsRepair }) => outlastsRepair);
 
 /** Why an activity cannot work in a topology's state, and what helps; undefined if it may be tried. */
-export const refusalOf = (topology: TopologySnapshot, activity: Activity): Failure | undefined =>
-  firstThat('refuses', topology, activity);
+export const refusalOf = (topology: TopologySnapshot, action: TopologyAction): Failure | undefined =>
+  findFailureForAction('refuses', topology, action);
 
 /** @throws Failure with {@link refusalOf} */
-export function assertPossible(topology: TopologySnapshot, activity: Activity): void {
-  const refusal = refusalOf(topology, activity);
+export function assertActionPossible(topology: TopologySnapshot, action: TopologyAction): void {
+  const refusal = refusalOf(topology, action);
   if (refusal) throw refusal;
 }
 
 /** @throws Failure if an exercise hides the findings, whose absence would read as “all is well” */
 export function assertFindingsShown(topology: TopologySnapshot): void {
-  if (hidesFindings(topology)) assertPossible(topology, 'repair');
+  if (hidesFindings(topology)) assertActionPossible(topology, 'repair');
 }
 
 /** What the user should know about a topology's state before an activity, and what helps. */
-export const concernOf = (topology: TopologySnapshot, activity: Activity): Failure | undefined =>
-  firstThat('warns', topology, activity);
+export const warningOf = (topology: TopologySnapshot, action: TopologyAction): Failure | undefined =>
+  findFailureForAction('warns', topology, action);
 
-/** {@link concernOf}, where no remedy can be offered. */
-export function warningFor(topology: TopologySnapshot, activity: Activity): Text | undefined {
-  const { what, next } = concernOf(topology, activity) ?? {};
+/** {@link warningOf}, where no remedy can be offered. */
+export function warningTextOf(topology: TopologySnapshot, action: TopologyAction): Text | undefined {
+  const { what, next } = warningOf(topology, action) ?? {};
   return what && next && joinTexts([what, next], '. ');
 }

@@ -1,9 +1,9 @@
-import { HOST_NAME, publishedAt } from './addresses/addresses';
+import { ANNOUNCED_LOOPBACK, publishedAt } from './addresses/addresses';
 import { selfPeer } from './cluster-facts';
-import { monitoredName } from './health/node-health';
+import { monitoredMasterName } from './health/node-health';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { sharesNetwork, type UserName } from './spec';
-import { hostOf, membersOf, observedRole, topologyStructure, usesTls } from './topology';
+import { hostOf, observedRole, shardNodesOf, topologyStructure, usesTls } from './topology';
 
 export interface Address {
   /** Name or address, without brackets. */
@@ -54,17 +54,19 @@ export interface ConnectionInfo {
   readonly isEndpoint?: boolean;
 }
 
-const APP: UserName = 'app';
+const APP_USER: UserName = 'app';
 
 /**
  * The addresses that servers announce, and where to reach them instead. In the form that ioredis takes as `natMap` and
  * node-redis as `nodeAddressMap`.
  */
 export const natMapOf = (info: ConnectionInfo): Record<string, Address> =>
-  Object.fromEntries(allMapped(info).map(({ inside, outside }) => [hostPort(inside), outside]));
+  Object.fromEntries(
+    allAddressMappings(info).map(({ inside, outside }) => [formatHostPort(inside), outside]),
+  );
 
 /** Every address that servers announce but the client cannot reach. */
-export const allMapped = ({ natMap, sentinelMap }: ConnectionInfo): readonly AddressMapping[] => [
+export const allAddressMappings = ({ natMap, sentinelMap }: ConnectionInfo): readonly AddressMapping[] => [
   ...natMap,
   ...sentinelMap,
 ];
@@ -79,37 +81,43 @@ export function connectionInfo(
   password: boolean,
 ): ConnectionInfo {
   const { shards, sentinels } = topologyStructure(snapshot);
-  const data = shards.flatMap(membersOf);
+  const dataNodes = shards.flatMap(shardNodesOf);
   const mastersFirst = [
-    ...data.filter((n) => observedRole(n) === 'master'),
-    ...data.filter((n) => observedRole(n) !== 'master'),
+    ...dataNodes.filter((n) => observedRole(n) === 'master'),
+    ...dataNodes.filter((n) => observedRole(n) !== 'master'),
   ];
-  const outside = outsideOf(snapshot);
-  const at = location === 'host' ? outside : inside;
-  const announced = announcedFor(snapshot) === 'host' ? atHostName : inside;
-  const mapped = (nodes: readonly NodeSnapshot[], called: Place = announced): AddressMapping[] =>
-    location === 'host' && snapshot.shape !== 'replication' ? natMap(nodes, called, outside) : [];
+  const publishedAddressOf = publishedAddressResolver(snapshot);
+  const clientAddressOf = location === 'host' ? publishedAddressOf : containerAddressOf;
+  const announcedAddressOf =
+    announcedClientLocation(snapshot) === 'host' ? hostNameAddressOf : containerAddressOf;
+  const mappingsOf = (
+    nodes: readonly NodeSnapshot[],
+    sourceAddressOf: AddressResolver = announcedAddressOf,
+  ): AddressMapping[] =>
+    location === 'host' && snapshot.shape !== 'replication'
+      ? buildNatMap(nodes, sourceAddressOf, publishedAddressOf)
+      : [];
   return {
     shape: snapshot.shape,
-    masterName: monitoredName(snapshot),
-    nodes: mastersFirst.flatMap((node) => at(node) ?? []),
-    sentinels: sentinels.flatMap((node) => at(node) ?? []),
-    natMap: mapped(data),
-    sentinelMap: mapped(sentinels),
-    containerMap: snapshot.shape === 'cluster' ? mapped(data, inside) : [],
-    lacksUsers: data.some(
+    masterName: monitoredMasterName(snapshot),
+    nodes: mastersFirst.flatMap((node) => clientAddressOf(node) ?? []),
+    sentinels: sentinels.flatMap((node) => clientAddressOf(node) ?? []),
+    natMap: mappingsOf(dataNodes),
+    sentinelMap: mappingsOf(sentinels),
+    containerMap: snapshot.shape === 'cluster' ? mappingsOf(dataNodes, containerAddressOf) : [],
+    lacksUsers: dataNodes.some(
       ({ answer }) => 'server' in answer && Number.parseInt(answer.server.version, 10) < 6,
     ),
-    user: snapshot.spec?.auth === 'users' ? APP : undefined,
+    user: snapshot.spec?.auth === 'users' ? APP_USER : undefined,
     readOnly: snapshot.spec?.appRights === 'readOnly',
     password,
     tls: usesTls(snapshot),
-    onlyOn: location === 'host' ? onlyOn(snapshot) : undefined,
+    onlyOn: location === 'host' ? onlyReachableFrom(snapshot) : undefined,
   };
 }
 
 /** How clients connect through an endpoint: as to a single server. */
-export const throughEndpoint = (info: ConnectionInfo, address: Address): ConnectionInfo => ({
+export const connectionThroughEndpoint = (info: ConnectionInfo, address: Address): ConnectionInfo => ({
   ...info,
   shape: 'replication',
   nodes: [address],
@@ -121,32 +129,36 @@ export const throughEndpoint = (info: ConnectionInfo, address: Address): Connect
   isEndpoint: true,
 });
 
-type Place = (node: NodeSnapshot) => Address | undefined;
+type AddressResolver = (node: NodeSnapshot) => Address | undefined;
 
-const inside: Place = (node) => {
+const containerAddressOf: AddressResolver = (node) => {
   const host = hostOf(node);
   return host === undefined ? undefined : { host, port: node.port };
 };
 
-const atHostName: Place = ({ port }) => ({ host: HOST_NAME, port });
+const hostNameAddressOf: AddressResolver = ({ port }) => ({ host: ANNOUNCED_LOOPBACK, port });
 
 /** Published ports as seen from this machine. On a remote engine, they are at that machine's host name. */
-const outsideOf =
-  ({ engine }: TopologySnapshot): Place =>
+const publishedAddressResolver =
+  ({ engine }: TopologySnapshot): AddressResolver =>
   ({ container }) => {
-    const found = publishedAt(engine, container);
-    return found && { host: found.host, port: found.port };
+    const published = publishedAt(engine, container);
+    return published && { host: published.host, port: published.port };
   };
 
 /** Any node will do: all ports of a topology are published on the same host address. */
-const onlyOn = ({ engine, nodes }: TopologySnapshot): string | undefined =>
+const onlyReachableFrom = ({ engine, nodes }: TopologySnapshot): string | undefined =>
   nodes.map(({ container }) => publishedAt(engine, container)?.onlyOn).find((on) => on !== undefined);
 
 /** Maps the addresses servers announce to those this machine can reach, leaving out those that are identical. */
-function natMap(nodes: readonly NodeSnapshot[], called: Place, outside: Place): AddressMapping[] {
+function buildNatMap(
+  nodes: readonly NodeSnapshot[],
+  announcedAddressOf: AddressResolver,
+  publishedAddressOf: AddressResolver,
+): AddressMapping[] {
   return nodes.flatMap((node) => {
-    const from = called(node);
-    const to = outside(node);
+    const from = announcedAddressOf(node);
+    const to = publishedAddressOf(node);
     if (!from || !to || (from.host === to.host && from.port === to.port)) return [];
     return [{ inside: from, outside: to }];
   });
@@ -163,16 +175,16 @@ export type ClientLocation =
  * The clients for which a cluster's nodes announce their addresses, as the nodes report it; undefined if they differ or
  * announce other names. For Sentinel, that is decided when the topology is created.
  */
-export function announcedFor(snapshot: TopologySnapshot): ClientLocation | undefined {
+export function announcedClientLocation(snapshot: TopologySnapshot): ClientLocation | undefined {
   if (snapshot.shape !== 'cluster') return sharesNetwork(snapshot.spec) ? 'host' : 'containers';
   const names = new Set(
     snapshot.nodes.flatMap((node) => selfPeer(node) ?? []).map((peer) => peer.hostname ?? ''),
   );
   const [name] = names;
   if (names.size !== 1) return undefined;
-  return name === HOST_NAME ? 'host' : name === '' ? 'containers' : undefined;
+  return name === ANNOUNCED_LOOPBACK ? 'host' : name === '' ? 'containers' : undefined;
 }
 
 /** `host:port`, with brackets around an IPv6 address. */
-export const hostPort = ({ host, port }: Address): string =>
+export const formatHostPort = ({ host, port }: Address): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;

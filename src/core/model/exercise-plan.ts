@@ -4,11 +4,11 @@ import type { Shape } from './spec';
 import type { Text } from './text';
 
 /** A text in one language, or in each that the editor speaks. `<master>` and the like stand for the names of nodes. */
-export type Words = string | { readonly en: string; readonly 'zh-cn'?: string };
+export type LocalizedString = string | { readonly en: string; readonly 'zh-cn'?: string };
 
 export interface ExercisePlan {
-  readonly title: Words;
-  readonly summary?: Words;
+  readonly title: LocalizedString;
+  readonly summary?: LocalizedString;
   /** In `wiring`, the nodes begin unconnected. In `repair`, findings are hidden. Default: `experiment`. */
   readonly kind?: 'wiring' | 'experiment' | 'repair';
   /** False removes hints and solutions. */
@@ -21,30 +21,30 @@ export interface ExercisePlan {
 
 /** It is done once its question is answered, its actions have run, and all its checks pass. */
 export interface ExerciseStep {
-  readonly title: Words;
-  readonly text: Words;
+  readonly title: LocalizedString;
+  readonly text: LocalizedString;
   readonly question?: {
-    readonly text: Words;
-    readonly choices: readonly Words[];
+    readonly text: LocalizedString;
+    readonly choices: readonly LocalizedString[];
     /** The number of the right choice, from 1. */
     readonly answer?: number;
   };
   readonly actions?: readonly ExerciseAction[];
   readonly check?: readonly (ExerciseCheck | BuiltInCheck)[];
   /** Shown once the step is done. */
-  readonly explanation?: Words;
-  readonly hint?: Words;
+  readonly explanation?: LocalizedString;
+  readonly hint?: LocalizedString;
   readonly solution?: readonly ExerciseAction[];
 }
 
-/** Nodes by the role that they were created for, such as `master`, `replica2` or `sentinel1`, or one of {@link GROUPS}. */
-export type Nodes = string | readonly string[];
+/** Nodes by the role that they were created for, such as `master`, `replica2` or `sentinel1`, or one of {@link NODE_GROUPS}. */
+export type NodeSelector = string | readonly string[];
 
 /** `current-master` is where a client would send the command. */
-export const GROUPS = ['data-nodes', 'sentinels', 'current-master', 'current-replicas'] as const;
+export const NODE_GROUPS = ['data-nodes', 'sentinels', 'current-master', 'current-replicas'] as const;
 
 /** All that is given must hold. */
-export interface Expected {
+export interface ReplyExpectation {
   /** Compares only this field of a reply such as that of CLUSTER INFO or SENTINEL MASTER. */
   readonly field?: string;
   readonly is?: string | number;
@@ -52,16 +52,24 @@ export interface Expected {
   readonly atLeast?: number;
 }
 
-export const NODE_ACTIONS = ['stop', 'start', 'restart', 'kill', 'pause', 'unpause', 'partition'] as const;
+export const EXERCISE_NODE_ACTIONS = [
+  'stop',
+  'start',
+  'restart',
+  'kill',
+  'pause',
+  'unpause',
+  'partition',
+] as const;
 
 export type ExerciseAction =
   /** Several commands share a connection, and the expectation is about the last reply. */
-  | ({ readonly on: Nodes; readonly run: string | readonly string[] } & Expected)
-  | { readonly on: Nodes; readonly do: (typeof NODE_ACTIONS)[number] }
+  | ({ readonly on: NodeSelector; readonly run: string | readonly string[] } & ReplyExpectation)
+  | { readonly on: NodeSelector; readonly do: (typeof EXERCISE_NODE_ACTIONS)[number] }
   | { readonly do: 'heal' }
   /** That many SETs, of the keys `PREFIX1`, `PREFIX2` and so on. */
   | {
-      readonly on: Nodes;
+      readonly on: NodeSelector;
       readonly traffic: number;
       readonly prefix?: string;
       readonly valueBytes?: number;
@@ -71,14 +79,14 @@ export type ExerciseAction =
   | { readonly wait: ExerciseCheck };
 
 export type ExerciseCheck = (
-  | ({ readonly on: Nodes; readonly reply: string } & Expected)
-  | ({ readonly on: Nodes; readonly info: string } & Omit<Expected, 'field'>)
-  | { readonly on: Nodes; readonly role: 'master' | 'replica' }
+  | ({ readonly on: NodeSelector; readonly reply: string } & ReplyExpectation)
+  | ({ readonly on: NodeSelector; readonly info: string } & Omit<ReplyExpectation, 'field'>)
+  | { readonly on: NodeSelector; readonly role: 'master' | 'replica' }
   /** The id of a rule, or `any` for every warning and error. */
   | { readonly finding: string; readonly present: boolean }
 ) & {
   /** What the learner reads while it does not pass. */
-  readonly missing?: Words;
+  readonly missing?: LocalizedString;
 };
 
 /** Code that checks and solves a step. A plan has either none, or only the `STEPS` of its shape, in their order. */
@@ -90,13 +98,13 @@ export const hasBuiltInSteps = ({ steps }: ExercisePlan): boolean =>
   steps.some(({ check = [] }) => check.some((one) => 'builtIn' in one));
 
 /** The names that the nodes of a plan have in its topology, such as `learn-6380` for `replica1`. */
-export type NodeNames = Readonly<Record<string, string>>;
+export type ExerciseNodeNames = Readonly<Record<string, string>>;
 
 /** @param nodes in the order of their creation */
-export function nameNodes(
+export function mapRolesToNodeNames(
   shape: Shape,
   nodes: readonly { readonly name: string; readonly role: string }[],
-): NodeNames {
+): ExerciseNodeNames {
   const counts = new Map<string, number>();
   return Object.fromEntries(
     nodes.map(({ name, role }) => {
@@ -107,11 +115,13 @@ export function nameNodes(
 }
 
 /** `<password>`, or a node, alone for its name or with `.host`, `.port` or `.id`. Only commands may have more than names. */
-export const PLACEHOLDER = /<(password|current-master|(?:master|replica|sentinel)\d*)(?:\.(\w+))?>/g;
+export const EXERCISE_PLACEHOLDER = /<(password|current-master|(?:master|replica|sentinel)\d*)(?:\.(\w+))?>/g;
 
-export function wordsText(words: Words, names: NodeNames = {}): Text {
-  const named = (one: string): string =>
-    one.replace(PLACEHOLDER, (all, node: string, part?: string) => (part ? all : (names[node] ?? all)));
-  const { en, 'zh-cn': chinese } = typeof words === 'string' ? { en: words } : words;
-  return { key: '{0}', args: [named(en)], ...(chinese && { chinese: named(chinese) }) };
+export function localizedStringToText(localized: LocalizedString, names: ExerciseNodeNames = {}): Text {
+  const fillInNames = (template: string): string =>
+    template.replace(EXERCISE_PLACEHOLDER, (match, node: string, part?: string) =>
+      part ? match : (names[node] ?? match),
+    );
+  const { en, 'zh-cn': chinese } = typeof localized === 'string' ? { en: localized } : localized;
+  return { key: '{0}', args: [fillInNames(en)], ...(chinese && { chinese: fillInNames(chinese) }) };
 }

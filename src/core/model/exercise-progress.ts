@@ -1,4 +1,4 @@
-import type { ExercisePlan, NodeNames } from './exercise-plan';
+import type { ExerciseNodeNames, ExercisePlan } from './exercise-plan';
 import type { Shape } from './spec';
 import type { Text } from './text';
 
@@ -21,7 +21,7 @@ export interface CopiedKeys {
 }
 
 /** What a server replied. Contains no passwords. */
-export interface Seen {
+export interface RecordedReply {
   /** Empty for a Docker command or a finding. */
   readonly node: string;
   readonly line: string;
@@ -32,18 +32,18 @@ export interface Seen {
   readonly what?: Text | undefined;
 }
 
-export const HELP = ['hint', 'findings', 'solution', 'doItForMe'] as const;
+export const HELP_KINDS = ['hint', 'findings', 'solution', 'doItForMe'] as const;
 
 /** Something that happened in an exercise. Notes are only ever added, so windows need no lock. `at`: ms since 1970. */
 export type ExerciseNote = { readonly at: number } & (
-  | { readonly kind: 'start'; readonly plan: ExercisePlan; readonly names: NodeNames }
+  | { readonly kind: 'start'; readonly plan: ExercisePlan; readonly names: ExerciseNodeNames }
   /** The plan's preparation has ended. */
   | { readonly kind: 'ready' }
   /** `choice` counts from 1. */
   | { readonly kind: 'answer'; readonly step: number; readonly choice: number }
-  | { readonly kind: 'help'; readonly step: number; readonly help: (typeof HELP)[number] }
+  | { readonly kind: 'help'; readonly step: number; readonly help: (typeof HELP_KINDS)[number] }
   /** The actions of a step have run, or its checks have passed. Built-in steps have neither note. */
-  | { readonly kind: 'ran' | 'done'; readonly step: number; readonly seen: readonly Seen[] }
+  | { readonly kind: 'ran' | 'done'; readonly step: number; readonly seen: readonly RecordedReply[] }
 );
 
 type NoteOf<Kind> = ExerciseNote & { readonly kind: Kind };
@@ -65,11 +65,13 @@ export const keyOfNote = (note: ExerciseNote): string =>
     .join('-');
 
 /** What two records say together. @returns `known` itself if `more` adds nothing */
-export function uniteProgress(known: ExerciseProgress, more: ExerciseProgress): ExerciseProgress {
-  const all = [...(known.notes ?? []), ...(more.notes ?? [])].sort((a, b) => a.at - b.at);
-  const notes = [...Map.groupBy(all, keyOfNote).values()].flatMap((same) => same.slice(0, 1));
-  const further = more.done > known.done ? more : known;
-  const done = Math.max(further.done, ...notesOf({ notes }, 'done').map(({ step }) => step + 1));
-  const isSame = done === known.done && notes.every((note) => known.notes?.includes(note));
-  return isSame ? known : { ...further, done, ...(notes.length > 0 && { notes }) };
+export function mergeProgress(known: ExerciseProgress, incoming: ExerciseProgress): ExerciseProgress {
+  const allNotes = [...(known.notes ?? []), ...(incoming.notes ?? [])].sort((a, b) => a.at - b.at);
+  const notes = [...Map.groupBy(allNotes, keyOfNote).values()].flatMap((duplicates) =>
+    duplicates.slice(0, 1),
+  );
+  const furthest = incoming.done > known.done ? incoming : known;
+  const done = Math.max(furthest.done, ...notesOf({ notes }, 'done').map(({ step }) => step + 1));
+  const isUnchanged = done === known.done && notes.every((note) => known.notes?.includes(note));
+  return isUnchanged ? known : { ...furthest, done, ...(notes.length > 0 && { notes }) };
 }

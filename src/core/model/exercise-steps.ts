@@ -5,7 +5,7 @@ import type { Shape } from './spec';
 import { type Text, text } from './text';
 
 /** The name under which the learner's sentinels monitor the master. */
-export const MASTER_NAME = 'mymaster';
+export const EXERCISE_MASTER_NAME = 'mymaster';
 
 /** The built-in steps, which wire each shape. Progress is stored as a count, so steps can only be added at the end. */
 const STEP_IDS = {
@@ -14,12 +14,12 @@ const STEP_IDS = {
   cluster: ['meet', 'pair', 'slots', 'spread'],
 } as const;
 
-export type StepId = (typeof STEP_IDS)[Shape][number];
+export type BuiltInStepId = (typeof STEP_IDS)[Shape][number];
 
-export const STEPS: Readonly<Record<Shape, readonly StepId[]>> = STEP_IDS;
+export const BUILT_IN_STEPS: Readonly<Record<Shape, readonly BuiltInStepId[]>> = STEP_IDS;
 
 /** Until these steps are done, the nodes cannot work as a topology. */
-const WIRING: readonly StepId[] = [
+const WIRING_STEPS: readonly BuiltInStepId[] = [
   'firstReplica',
   'secondReplica',
   'replicas',
@@ -30,53 +30,54 @@ const WIRING: readonly StepId[] = [
 ];
 
 export function stepCount(progress: ExerciseProgress): number {
-  return (notesOf(progress, 'start')[0]?.plan.steps ?? STEPS[progress.shape]).length;
+  return (notesOf(progress, 'start')[0]?.plan.steps ?? BUILT_IN_STEPS[progress.shape]).length;
 }
 
 /** The index of the step that the learner is at; undefined if there is no exercise, or all its steps are done. */
-export const openStep = ({ exercise, state }: TopologySnapshot): number | undefined =>
+export const currentStepIndex = ({ exercise, state }: TopologySnapshot): number | undefined =>
   exercise && state === 'complete' && exercise.done < stepCount(exercise) ? exercise.done : undefined;
 
 /** The steps of an exercise whose checks are code; none for any other. */
-export function builtInSteps(progress: ExerciseProgress): readonly StepId[] {
+export function builtInSteps(progress: ExerciseProgress): readonly BuiltInStepId[] {
   const [start] = notesOf(progress, 'start');
-  return !start || hasBuiltInSteps(start.plan) ? STEPS[progress.shape] : [];
+  return !start || hasBuiltInSteps(start.plan) ? BUILT_IN_STEPS[progress.shape] : [];
 }
 
 /** The step that the learner is at, if it is a built-in one. */
-export const currentStep = ({ exercise, state }: TopologySnapshot): StepId | undefined =>
+export const currentBuiltInStep = ({ exercise, state }: TopologySnapshot): BuiltInStepId | undefined =>
   exercise && state === 'complete' ? builtInSteps(exercise)[exercise.done] : undefined;
 
-function kindOfOpen(snapshot: TopologySnapshot): ExercisePlan['kind'] {
-  const [start] = openStep(snapshot) === undefined ? [] : notesOf(snapshot.exercise ?? {}, 'start');
+function activeExerciseKind(snapshot: TopologySnapshot): ExercisePlan['kind'] {
+  const [start] = currentStepIndex(snapshot) === undefined ? [] : notesOf(snapshot.exercise ?? {}, 'start');
   return start && (start.plan.kind ?? 'experiment');
 }
 
 /** Whether what is broken is so on purpose, and its steps say what to do about it. */
-export const isExperiment = (snapshot: TopologySnapshot): boolean => kindOfOpen(snapshot) === 'experiment';
+export const isExperiment = (snapshot: TopologySnapshot): boolean =>
+  activeExerciseKind(snapshot) === 'experiment';
 
 /** Whether a learner has yet to connect the nodes. */
 export function isBeingWired(snapshot: TopologySnapshot): boolean {
-  const step = currentStep(snapshot);
-  return step ? WIRING.includes(step) : kindOfOpen(snapshot) === 'wiring';
+  const step = currentBuiltInStep(snapshot);
+  return step ? WIRING_STEPS.includes(step) : activeExerciseKind(snapshot) === 'wiring';
 }
 
 /** Whether a learner is meant to find the cause of a fault, and has not asked for the findings. */
 export const hidesFindings = (snapshot: TopologySnapshot): boolean =>
-  kindOfOpen(snapshot) === 'repair' &&
+  activeExerciseKind(snapshot) === 'repair' &&
   !notesOf(snapshot.exercise ?? {}, 'help').some(({ help }) => help === 'findings');
 
 /** Whether the learner may see the commands of the open step, or have them sent. */
 export function offersSolution(snapshot: TopologySnapshot): boolean {
-  const step = openStep(snapshot);
+  const step = currentStepIndex(snapshot);
   const plan = notesOf(snapshot.exercise ?? {}, 'start')[0]?.plan;
   if (step === undefined || plan?.help === false) return false;
-  return currentStep(snapshot) !== undefined || plan?.steps[step]?.solution !== undefined;
+  return currentBuiltInStep(snapshot) !== undefined || plan?.steps[step]?.solution !== undefined;
 }
 
 /** Where the learner is, in words; undefined if no step is left. */
-export function describeProgress(snapshot: TopologySnapshot): Text | undefined {
-  const step = openStep(snapshot);
+export function describeExerciseProgress(snapshot: TopologySnapshot): Text | undefined {
+  const step = currentStepIndex(snapshot);
   if (!snapshot.exercise || step === undefined) return undefined;
   return text('Exercise, step {0} of {1}', step + 1, stepCount(snapshot.exercise));
 }

@@ -38,12 +38,12 @@ export class Failure extends Error {
     } = {},
   ) {
     // Servers and engines echo what they were sent, and this text is shown, logged and passed to the dashboard.
-    const why = options.why && abridged(maskSecrets(options.why));
-    const brief = abridgedText(what);
-    super(why ? `${render(brief)}: ${why}` : render(brief), { cause: options.cause });
-    this.what = brief;
+    const why = options.why && abridge(maskSecrets(options.why));
+    const shortWhat = abridgeText(what);
+    super(why ? `${render(shortWhat)}: ${why}` : render(shortWhat), { cause: options.cause });
+    this.what = shortWhat;
     this.why = why;
-    this.next = options.next && abridgedText(options.next);
+    this.next = options.next && abridgeText(options.next);
     this.remedies = options.remedies ?? [];
     this.about = options.about;
   }
@@ -63,35 +63,37 @@ export const withAdvice = (failure: Failure, next: Text | undefined, remedies = 
   new Failure(failure.what, { why: failure.why, next, remedies, about: failure.about, cause: failure });
 
 /** More than any path, command or output of a server that an error quotes. */
-const MAX_QUOTED = 10_000;
+const MAX_QUOTED_LENGTH = 10_000;
 
 /** The two ends of a text that is too long for an error. Masking comes first, because a cut could hide a secret from it. */
-export function abridged(quoted: string): string {
-  if (quoted.length <= MAX_QUOTED) return quoted;
+export function abridge(quoted: string): string {
+  if (quoted.length <= MAX_QUOTED_LENGTH) return quoted;
   const masked = maskSecrets(quoted);
-  return masked.length <= MAX_QUOTED ? masked : `${masked.slice(0, 200)}…${masked.slice(-200)}`;
+  return masked.length <= MAX_QUOTED_LENGTH ? masked : `${masked.slice(0, 200)}…${masked.slice(-200)}`;
 }
 
-const abridgedText = (whole: Text): Text => ({
-  ...whole,
-  args: whole.args.map((arg) => {
-    if (typeof arg === 'string') return abridged(arg);
-    return typeof arg === 'object' ? abridgedText(arg) : arg;
+const abridgeText = (message: Text): Text => ({
+  ...message,
+  args: message.args.map((arg) => {
+    if (typeof arg === 'string') return abridge(arg);
+    return typeof arg === 'object' ? abridgeText(arg) : arg;
   }),
 });
 
 /** A failure in one line: what failed, the cause in its original wording, and what to do next. */
-export function failureSentence(failure: Failure, translate?: Translate): string {
+export function formatFailure(failure: Failure, translate?: Translate): string {
   const what = render(failure.what, translate);
   const { why, next } = failure;
-  const explained =
+  const withWhy =
     why &&
-    (/[?？]$/u.test(what) ? text('{0} {1}', failure.what, why) : text('{0}: {1}', withoutStop(what), why));
-  const sentence = explained ? render(explained, translate) : what;
-  return next ? render(text('{0}. {1}', withoutStop(sentence), next), translate) : sentence;
+    (/[?？]$/u.test(what)
+      ? text('{0} {1}', failure.what, why)
+      : text('{0}: {1}', trimEndPunctuation(what), why));
+  const sentence = withWhy ? render(withWhy, translate) : what;
+  return next ? render(text('{0}. {1}', trimEndPunctuation(sentence), next), translate) : sentence;
 }
 
-const withoutStop = (sentence: string): string => sentence.replace(/[\s.。:：]+$/u, '');
+const trimEndPunctuation = (sentence: string): string => sentence.replace(/[\s.。:：]+$/u, '');
 
 /** The argument of `catch` that handles only a Failure. Bugs and cancellation are thrown on. */
 export const onFailure =
@@ -101,35 +103,35 @@ export const onFailure =
     return handle(error);
   };
 
-type ErrorTest = (error: unknown) => boolean;
+type ErrorPredicate = (error: unknown) => boolean;
 
-export const isA =
-  (...kinds: (new (...args: never[]) => Error)[]): ErrorTest =>
+export const isInstanceOf =
+  (...errorClasses: (new (...args: never[]) => Error)[]): ErrorPredicate =>
   (error) =>
-    kinds.some((kind) => error instanceof kind);
+    errorClasses.some((errorClass) => error instanceof errorClass);
 
 export const isFailure = (error: unknown): error is Failure => error instanceof Failure;
 
 /** The argument of `catch` for errors that only mean that there is no result. Any other is thrown on. */
-export const ignoring =
-  (...tests: ErrorTest[]) =>
+export const ignoreErrors =
+  (...predicates: ErrorPredicate[]) =>
   (error: unknown): undefined => {
-    if (!tests.some((isExpected) => isExpected(error))) throw error;
+    if (!predicates.some((isExpected) => isExpected(error))) throw error;
   };
 
-export const ignoreFailure = ignoring(isFailure);
+export const ignoreFailure = ignoreErrors(isFailure);
 
-const logging =
+const logErrorAt =
   (level: 'debug' | 'warn') =>
-  (log: Log, subject: string, isTolerated: ErrorTest = () => true) =>
+  (log: Log, subject: string, isTolerated: ErrorPredicate = () => true) =>
   (error: unknown): undefined => {
     if (!isTolerated(error)) throw error;
     log[level](`${subject}: ${errorMessage(error)}`);
   };
 
 /** The argument of `catch` for a step that we can do without. It logs the tolerated errors, which by default are all. */
-export const warnOf = logging('warn');
-export const debugOf = logging('debug');
+export const warnOnError = logErrorAt('warn');
+export const debugOnError = logErrorAt('debug');
 
 /** Thrown when the user cancels: neither a failure nor a success. */
 export class Cancelled extends Error {
@@ -157,26 +159,26 @@ export function unlessCancelled<T>(work: Promise<T>, signal: AbortSignal): Promi
 export const isError = (value: unknown): value is Error =>
   value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
 
-export const isAggregate = (value: unknown): value is AggregateError =>
+export const isAggregateError = (value: unknown): value is AggregateError =>
   isError(value) && value.name === 'AggregateError';
 
 /** The message of any thrown value, without secrets. */
 export function errorMessage(error: unknown): string {
-  if (isAggregate(error) && error.errors.length > 0) return errorMessage(error.errors[0]);
-  return abridged(maskSecrets(isError(error) ? error.message || error.name : String(error)));
+  if (isAggregateError(error) && error.errors.length > 0) return errorMessage(error.errors[0]);
+  return abridge(maskSecrets(isError(error) ? error.message || error.name : String(error)));
 }
 
 /** The options of a Failure that quotes the error which caused it. */
 export const causedBy = (cause: unknown) => ({ why: errorMessage(cause), cause });
 
 /** What was looked up about a topology. @throws Failure if nothing was found */
-export function existing<T>(found: T | undefined): T {
-  if (found === undefined) throw new Failure(text('This topology no longer exists.'));
-  return found;
+export function requireExisting<T>(result: T | undefined): T {
+  if (result === undefined) throw new Failure(text('This topology no longer exists.'));
+  return result;
 }
 
 /** What failed and why, to be quoted in another text. */
-export const withCause = ({ what, why }: Pick<Failure, 'what' | 'why'>): Text =>
+export const describeWithCause = ({ what, why }: Pick<Failure, 'what' | 'why'>): Text =>
   why ? text('{0}: {1}', what, why) : what;
 
 /** A step that refuses knows only that it has changed nothing itself. This is a sentence of its own, so that it can be taken back. */
@@ -186,30 +188,34 @@ export const NOTHING_CHANGED: Text = text('Nothing was changed.');
 export const nothingChanged = (advice: Text): Text => text('{0} {1}', NOTHING_CHANGED, advice);
 
 /** For a step that refuses before it has changed anything. */
-export const refusedWith = (what: Text): Failure => new Failure(what, { next: NOTHING_CHANGED });
+export const nothingChangedFailure = (what: Text): Failure => new Failure(what, { next: NOTHING_CHANGED });
 
 /** Sentences without the claim; undefined if there are no others. */
-export function withoutClaim(said: Text | undefined): Text | undefined {
-  if (!said || said.key === NOTHING_CHANGED.key) return undefined;
-  if (said.key !== joinTexts(said.args, ' ')?.key) return said;
-  const kept = (arg: TextArg): TextArg | [] => (typeof arg === 'object' ? (withoutClaim(arg) ?? []) : arg);
-  return joinTexts(said.args.flatMap(kept), ' ');
+export function withoutNothingChanged(message: Text | undefined): Text | undefined {
+  if (!message || message.key === NOTHING_CHANGED.key) return undefined;
+  if (message.key !== joinTexts(message.args, ' ')?.key) return message;
+  const cleanArg = (arg: TextArg): TextArg | [] =>
+    typeof arg === 'object' ? (withoutNothingChanged(arg) ?? []) : arg;
+  return joinTexts(message.args.flatMap(cleanArg), ' ');
 }
 
 /**
  * Makes the failure of a later step say what the earlier ones have done. It stays the same object, because callers tell
  * the kinds of Failure apart.
- * @param done whole sentences; none if nothing was done
+ * @param changes whole sentences; none if nothing was done
  */
-export function afterChanges(error: unknown, done: readonly Text[]): unknown {
-  if (!(error instanceof Failure) || done.length === 0) return error;
-  const what = withoutClaim(error.what) ?? error.what;
-  return Object.assign(error, { what, next: joinTexts([withoutClaim(error.next) ?? [], done].flat(), '\n') });
+export function addChangesToFailure(error: unknown, changes: readonly Text[]): unknown {
+  if (!(error instanceof Failure) || changes.length === 0) return error;
+  const what = withoutNothingChanged(error.what) ?? error.what;
+  return Object.assign(error, {
+    what,
+    next: joinTexts([withoutNothingChanged(error.next) ?? [], changes].flat(), '\n'),
+  });
 }
 
-/** {@link afterChanges}, as the argument of `catch`. @param done is called only after a failure */
-export const failAfter =
-  (done: () => readonly Text[]) =>
+/** {@link addChangesToFailure}, as the argument of `catch`. @param describeChanges is called only after a failure */
+export const rethrowWithChanges =
+  (describeChanges: () => readonly Text[]) =>
   (error: unknown): never => {
-    throw afterChanges(error, done());
+    throw addChangesToFailure(error, describeChanges());
   };

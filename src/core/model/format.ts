@@ -14,30 +14,30 @@ export function formatBytes(bytes: number): string {
 }
 
 /** Created on first use: it loads locale data, which would slow down the activation. */
-let counts: Intl.NumberFormat | undefined;
+let countFormat: Intl.NumberFormat | undefined;
 
 /** "1,000,000". */
 export function formatCount(n: number): string {
-  counts ??= new Intl.NumberFormat('en');
-  return counts.format(n);
+  countFormat ??= new Intl.NumberFormat('en');
+  return countFormat.format(n);
 }
 
 /** Formats milliseconds as "240 ms", "6.4 s", "3 min" or "2 h". */
 export function formatDuration(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`;
-  const s = ms / 1000;
-  if (s < 10) return `${s.toFixed(1)} s`;
-  if (s < 90) return `${Math.round(s)} s`;
-  const min = s / 60;
-  return min < 90 ? `${Math.round(min)} min` : `${Math.round(min / 60)} h`;
+  const seconds = ms / 1000;
+  if (seconds < 10) return `${seconds.toFixed(1)} s`;
+  if (seconds < 90) return `${Math.round(seconds)} s`;
+  const minutes = seconds / 60;
+  return minutes < 90 ? `${Math.round(minutes)} min` : `${Math.round(minutes / 60)} h`;
 }
 
 /** Like {@link formatDuration}, but never rounded: for limits, and for what is compared with them. */
-export function exactDuration(ms: number): string {
-  const short = formatDuration(ms);
-  const [amount, unit = ''] = short.split(' ');
+export function formatExactDuration(ms: number): string {
+  const rounded = formatDuration(ms);
+  const [amount, unit = ''] = rounded.split(' ');
   const unitMs = { s: 1000, min: 60_000, h: 3_600_000 }[unit] ?? 1;
-  return Math.round(Number(amount) * unitMs) === ms ? short : `${ms / 1000} s`;
+  return Math.round(Number(amount) * unitMs) === ms ? rounded : `${ms / 1000} s`;
 }
 
 /** A container id shortened as the docker CLI does. */
@@ -63,8 +63,8 @@ export function describeWrites({ least, most }: WriteCount): Text {
   if (least === most) return text('{0} writes', formatCount(least));
   if (least === 0) return text('up to {0} writes', formatCount(most));
   // The round number has to be within a tenth of every number in the range.
-  const round = Number(((least + most) / 2).toPrecision(2));
-  return round <= least * 1.1 && round >= most * 0.9
-    ? text('about {0} writes', formatCount(Math.round(round)))
+  const rounded = Number(((least + most) / 2).toPrecision(2));
+  return rounded <= least * 1.1 && rounded >= most * 0.9
+    ? text('about {0} writes', formatCount(Math.round(rounded)))
     : text('{0} to {1} writes', formatCount(least), formatCount(most));
 }

@@ -1,7 +1,7 @@
 import type { NodeSnapshot } from './snapshot';
 
 /** A machine of a Swarm, as its engine describes it. */
-export interface MachineFacts {
+export interface SwarmMachineInfo {
   readonly name: string;
   /** Its address in the Swarm. */
   readonly address: string;

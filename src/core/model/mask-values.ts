@@ -5,28 +5,28 @@ import { MASK } from './mask';
  * Whether a password is also an ordinary word, such as the name of a service. Hiding that word wherever it stands would
  * give the password away, so it is hidden only where it stands as a password.
  */
-export const isOrdinaryWord = (password: string, words: ReadonlySet<string>): boolean =>
-  /^(yes|no|true|false|2?6379|.{0,2})$/i.test(password) || words.has(password);
+export const isOrdinaryWord = (password: string, ordinaryWords: ReadonlySet<string>): boolean =>
+  /^(yes|no|true|false|2?6379|.{0,2})$/i.test(password) || ordinaryWords.has(password);
 
 /** Parts of names count too: a service “redis-sentinel1” makes “sentinel” an ordinary word. */
-export const wordsIn = (names: readonly string[]): string[] =>
+export const wordsInNames = (names: readonly string[]): string[] =>
   names.flatMap((name) => [name, ...name.split(/[-_.]/), ...name.split(/[^a-z]+/i)]);
 
 /** Matches a password as a whole word, however a URL, Compose, YAML or a shell has escaped it. */
-export function patternFor(password: string): string {
+export function passwordPattern(password: string): string {
   const doubled = password.replaceAll('$', '$$$$');
-  const spellings = [password, doubled, doubled.replaceAll('$', '$$$$')].flatMap((one) => [
-    one,
-    one.replace(/["\\]/g, '\\$&'),
-    one.replaceAll("'", "''"),
-    one.replaceAll("'", "'\\''"),
+  const spellings = [password, doubled, doubled.replaceAll('$', '$$$$')].flatMap((spelling) => [
+    spelling,
+    spelling.replace(/["\\]/g, '\\$&'),
+    spelling.replaceAll("'", "''"),
+    spelling.replaceAll("'", "'\\''"),
   ]);
-  const inUrl = password.replace(/[^\w.~-]+/gu, (part) =>
+  const urlEncoded = password.replace(/[^\w.~-]+/gu, (part) =>
     [...new TextEncoder().encode(part)]
       .map((byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`)
       .join(''),
   );
-  const escaped = [...new Set([...spellings, inUrl])]
+  const escaped = [...new Set([...spellings, urlEncoded])]
     .sort((a, b) => b.length - a.length)
     .map((one) => one.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
   // A short password may be part of an innocent word. A long one is not.
@@ -34,9 +34,9 @@ export function patternFor(password: string): string {
 }
 
 /** A function that hides these passwords wherever they stand. */
-export function valueMask(passwords: readonly string[]): (text: string) => string {
+export function createPasswordMasker(passwords: readonly string[]): (text: string) => string {
   if (passwords.length === 0) return (text) => text;
   const longestFirst = [...new Set(passwords)].sort((a, b) => b.length - a.length);
-  const pattern = new RegExp(longestFirst.map(patternFor).join('|'), 'g');
+  const pattern = new RegExp(longestFirst.map(passwordPattern).join('|'), 'g');
   return (text) => text.replace(pattern, MASK);
 }

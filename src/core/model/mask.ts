@@ -26,7 +26,7 @@ const SECRET_NAMES = new Set([
  * Other names that denote a password: `REDIS_PASSWORD`, `REDIS_REQUIREPASS`, `--sentinel-password`, `OSS_GLOBAL_PASSWORD`
  * of a module, `userPassword`.
  */
-const SECRET_ENDING =
+const SECRET_NAME_SUFFIX =
   /(?:[-_.](?:pass|passwd|passphrase|secret|token|requirepass|masterauth|primaryauth)|_auth|[\w.-]password)$/i;
 
 /** Words that announce a secret only as an option (`-a x`, `--pass x`) or in an assignment (`password=x`). */
@@ -42,18 +42,19 @@ const SECRET_OPTIONS = new Set([
 ]);
 
 /** Words that follow such a name in prose, and placeholders: "requirepass is set", "AUTH <password>". */
-const NO_SECRET =
+const NON_SECRET_WORD =
   /^(?:is|are|was|for|to|and|or|of|in|on|with|must|failed|called|command|pair|<\w+>|…)[.,;:)]*$/i;
 
 /** Its value is yes or no. */
-const BITNAMI_SWITCH = 'allow_empty_password';
+const ALLOW_EMPTY_PASSWORD = 'allow_empty_password';
 
 export const isSecretName = (name: string): boolean =>
-  SECRET_NAMES.has(name.toLowerCase()) || (SECRET_ENDING.test(name) && name.toLowerCase() !== BITNAMI_SWITCH);
+  SECRET_NAMES.has(name.toLowerCase()) ||
+  (SECRET_NAME_SUFFIX.test(name) && name.toLowerCase() !== ALLOW_EMPTY_PASSWORD);
 
 /** A directive's value, masked if it is secret. An empty value stays visible: it shows that no password is set. */
 export function maskValue(directive: string, value: string): string {
-  return isSecretName(directive) && unquoted(value.trim()) !== '' ? MASK : value;
+  return isSecretName(directive) && unquote(value.trim()) !== '' ? MASK : value;
 }
 
 /**
@@ -69,8 +70,8 @@ export function maskSecrets(text: string): string {
         [...line.matchAll(WORD)].map(([word]) => word),
         maskWord,
       );
-      let next = 0;
-      return line.replace(WORD, () => masked[next++] ?? '');
+      let wordIndex = 0;
+      return line.replace(WORD, () => masked[wordIndex++] ?? '');
     })
     .join('\n');
 }
@@ -85,7 +86,7 @@ export function maskCommand(args: readonly string[]): string {
 
 /** The same, argument by argument. */
 export function maskArguments(args: readonly string[]): string[] {
-  return maskWords(args, (arg) => maskAssigned(arg) ?? (/\s/.test(arg) ? maskSecrets(arg) : maskWord(arg)));
+  return maskWords(args, (arg) => maskAssignment(arg) ?? (/\s/.test(arg) ? maskSecrets(arg) : maskWord(arg)));
 }
 
 /**
@@ -99,12 +100,12 @@ export function maskRepeatedArguments(message: string, args: readonly string[]):
     .flatMap((part) => [part, part.replaceAll("'", "'\\''")]);
   let masked = message;
   for (const part of [...new Set(parts)].sort((a, b) => b.length - a.length)) {
-    const hidden = maskArgument(part);
-    if (hidden === part) continue;
+    const maskedPart = maskArgument(part);
+    if (maskedPart === part) continue;
     // What was masked as running text may still show the end of a password with spaces.
-    for (const form of [part, maskSecrets(part)]) masked = masked.replaceAll(form, () => hidden);
+    for (const form of [part, maskSecrets(part)]) masked = masked.replaceAll(form, () => maskedPart);
     // A URL that was taken for a path has lost a slash, or everything up to its last one.
-    const start = hidden.indexOf(`${MASK}@`);
+    const start = maskedPart.indexOf(`${MASK}@`);
     if (start >= 0) masked = masked.replaceAll(part.slice(start, part.lastIndexOf('@') + 1), `${MASK}@`);
   }
   return masked;
@@ -141,59 +142,59 @@ function maskQuoted(word: string): string {
   // If a quote is not closed, neither are the escaped ones after it. Trying each would take quadratic time.
   const unclosedUntil = new Map<string, number>();
   let masked = '';
-  let done = 0;
+  let copiedUntil = 0;
   for (const { 0: quote, index } of word.matchAll(/["']/g)) {
-    if (index < Math.max(done, unclosedUntil.get(quote) ?? 0)) continue;
+    if (index < Math.max(copiedUntil, unclosedUntil.get(quote) ?? 0)) continue;
     const [text = ''] =
       (quote === '"' ? AFTER_DOUBLE_QUOTE : AFTER_SINGLE_QUOTE).exec(word.slice(index + 1)) ?? [];
     const end = index + 1 + text.length;
     if (word[end] === quote) {
-      masked += word.slice(done, index + 1) + (/\s/.test(text) ? maskSecrets(text) : text) + quote;
-      done = end + 1;
+      masked += word.slice(copiedUntil, index + 1) + (/\s/.test(text) ? maskSecrets(text) : text) + quote;
+      copiedUntil = end + 1;
     } else unclosedUntil.set(quote, end);
   }
-  return masked + word.slice(done);
+  return masked + word.slice(copiedUntil);
 }
 
-const unquoted = (word: string): string => /^(["'])(.*)\1[.,:;)]*$/s.exec(word)?.[2] ?? word;
+const unquote = (word: string): string => /^(["'])(.*)\1[.,:;)]*$/s.exec(word)?.[2] ?? word;
 
 /** Masks words that are secret because of their position; `inside` masks secrets within the remaining words. */
-function maskWords(words: readonly string[], inside: (word: string) => string): string[] {
-  const names = words.map(nameIn);
-  const user = names.findIndex(({ name }) => name === 'user' || name === 'setuser');
-  const command = names.findIndex(({ name }) => TAKES_AUTH.test(name));
+function maskWords(words: readonly string[], maskWithin: (word: string) => string): string[] {
+  const names = words.map(parseTrailingName);
+  const userIndex = names.findIndex(({ name }) => name === 'user' || name === 'setuser');
+  const commandIndex = names.findIndex(({ name }) => COMMAND_WITH_AUTH.test(name));
   /** Which of the words that follow are secret. */
-  let ahead: readonly boolean[] = [];
+  let secretsAhead: readonly boolean[] = [];
   return words.map((word, i) => {
-    const bare = unquoted(word);
+    const bare = unquote(word);
     // `requirepass = x`, and lines continued with a backslash.
     if (/^[=:\\]$/.test(bare)) return word;
-    const [mayBeSecret, ...later] = ahead;
-    const isSecret = mayBeSecret && !NO_SECRET.test(bare);
-    ahead = isSecret || !mayBeSecret ? later : [];
+    const [mayBeSecret, ...later] = secretsAhead;
+    const isSecret = mayBeSecret && !NON_SECRET_WORD.test(bare);
+    secretsAhead = isSecret || !mayBeSecret ? later : [];
     if (isSecret) return bare === '' ? word : MASK;
     // After `user NAME` come passwords and hashes to add or remove: `>x`, `#x`, `<x`, `!x`.
-    if (user >= 0 && i > user + 1 && /^[><#!](?![=><]*$|…)/.test(bare)) return `${bare[0]}${MASK}`;
-    ahead = secretsAfter(names, i, i === 0 || (command >= 0 && command < i)) ?? ahead;
-    return inside(word);
+    if (userIndex >= 0 && i > userIndex + 1 && /^[><#!](?![=><]*$|…)/.test(bare)) return `${bare[0]}${MASK}`;
+    secretsAhead = secretsAfter(names, i, i === 0 || (commandIndex >= 0 && commandIndex < i)) ?? secretsAhead;
+    return maskWithin(word);
   });
 }
 
 /** The name a word ends with, in lower case; empty if there is none. */
-interface Name {
+interface TrailingName {
   readonly name: string;
   readonly isOption: boolean;
   readonly inCapitals: boolean;
 }
 
 /** `requirepass`, `--pass`, `"requirepass":`, `REDIS_ARGS=--requirepass`, and `"-a",` in a list */
-function nameIn(word: string): Name {
-  const [, dashes = '', written = '', end = ''] =
+function parseTrailingName(word: string): TrailingName {
+  const [, dashes = '', rawName = '', suffix = ''] =
     /(?:^|[="'`({[,])(-*)(\w[\w.-]*)(["']?[=:,]?)$/.exec(word) ?? [];
   // In prose, a comma after a name introduces no value.
-  const name = end.endsWith(',') && dashes === '' ? '' : written.toLowerCase();
+  const name = suffix.endsWith(',') && dashes === '' ? '' : rawName.toLowerCase();
   // In JSON, a quoted name with a colon introduces a value, as an option does.
-  return { name, isOption: dashes !== '' || end === '":', inCapitals: written !== written.toLowerCase() };
+  return { name, isOption: dashes !== '' || suffix === '":', inCapitals: rawName !== rawName.toLowerCase() };
 }
 
 /**
@@ -201,14 +202,14 @@ function nameIn(word: string): Name {
  * @param mayBeCommand whether the word is at a place where AUTH can be a command
  */
 function secretsAfter(
-  names: readonly Name[],
-  i: number,
+  names: readonly TrailingName[],
+  index: number,
   mayBeCommand: boolean,
 ): readonly boolean[] | undefined {
-  const { name = '', isOption = false, inCapitals = false } = names[i] ?? {};
+  const { name = '', isOption = false, inCapitals = false } = names[index] ?? {};
   // `sentinel auth-pass NAME x` in a file, but `SENTINEL SET NAME auth-pass x` as a command, where NAME can be any
   // word.
-  const inSentinelFile = names[i - 1]?.name === 'sentinel' && names[i - 2]?.name !== 'set';
+  const inSentinelFile = names[index - 1]?.name === 'sentinel' && names[index - 2]?.name !== 'set';
   switch (name) {
     case 'auth-pass':
       return inSentinelFile ? [false, true] : [true];
@@ -223,7 +224,7 @@ function secretsAfter(
   return isSecretName(name) || (isOption && SECRET_OPTIONS.has(name)) ? [true] : undefined;
 }
 
-const TAKES_AUTH = /^(?:hello|migrate|.*-cli)$/;
+const COMMAND_WITH_AUTH = /^(?:hello|migrate|.*-cli)$/;
 
 /** Masks secrets within a word: assigned values, passwords in URLs, and secrets in quoted text. */
 function maskWord(word: string): string {
@@ -231,7 +232,7 @@ function maskWord(word: string): string {
   if (/["'],["']-/.test(word)) return maskWords(word.split(/(?<=["'],)(?=["'])/), maskWord).join('');
   if (/^\[[^"']*,-/.test(word)) return maskWords(word.split(/(?<=,)/), maskWord).join('');
   if (!/[=:"']/.test(word)) return word;
-  return maskAssigned(word) ?? maskUrls(maskQuoted(word));
+  return maskAssignment(word) ?? maskUrls(maskQuoted(word));
 }
 
 function maskUrls(word: string): string {
@@ -246,16 +247,15 @@ function maskUrls(word: string): string {
 }
 
 /** Masks `--requirepass=x`, `REDIS_PASSWORD=x`, `?password=x`, `{"password":"x"}`; undefined if the word assigns no secret. */
-function maskAssigned(word: string): string | undefined {
+function maskAssignment(word: string): string | undefined {
   // An argument with spaces may be a script, whose later words are examined one by one.
-  const [start = ''] = word.split(/\s/, 1);
-  for (const { 0: whole, 1: dashes, 2: name = '', 3: sign, index } of start.matchAll(ASSIGNED)) {
+  const [firstWord = ''] = word.split(/\s/, 1);
+  for (const { 0: whole, 1: dashes, 2: name = '', 3: sign, index } of firstWord.matchAll(ASSIGNMENT)) {
     const end = index + whole.length;
     const isOption = sign !== ':' && SECRET_OPTIONS.has(name.toLowerCase()) && (dashes || name.length > 1);
-    if ((isOption || isSecretName(name)) && unquoted(word.slice(end)) !== '')
-      return word.slice(0, end) + MASK;
+    if ((isOption || isSecretName(name)) && unquote(word.slice(end)) !== '') return word.slice(0, end) + MASK;
   }
   return undefined;
 }
 
-const ASSIGNED = /(?<![\w.-])(-*)(\w[\w.-]*)(=|:|":)/g;
+const ASSIGNMENT = /(?<![\w.-])(-*)(\w[\w.-]*)(=|:|":)/g;

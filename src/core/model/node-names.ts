@@ -7,31 +7,33 @@ import { nameList, render, type Text, text } from './text';
 export const isRoleName = (name: string): boolean => ['master', 'replica', 'sentinel'].includes(name);
 
 /** The nodes with this name or id; else those in the container of this name; else those of this Compose service. */
-export function nodesNamed(nodes: readonly NodeSnapshot[], name: string): NodeSnapshot[] {
-  const own = nodes.find((node) => node.name === name || node.id === name);
-  if (own || isRoleName(name)) return own ? [own] : [];
-  const contained = nodes.filter(({ container }) => container?.name === name);
-  return contained.length > 0 ? contained : nodes.filter(({ container }) => container?.service === name);
+export function findNodesByName(nodes: readonly NodeSnapshot[], name: string): NodeSnapshot[] {
+  const exactMatch = nodes.find((node) => node.name === name || node.id === name);
+  if (exactMatch || isRoleName(name)) return exactMatch ? [exactMatch] : [];
+  const inContainer = nodes.filter(({ container }) => container?.name === name);
+  return inContainer.length > 0 ? inContainer : nodes.filter(({ container }) => container?.service === name);
 }
 
 /** A name fits no node of a topology, or several. */
-export class UnclearNode extends Failure {
+export class UnresolvedNodeName extends Failure {
   constructor(
-    readonly wanted: string,
+    readonly requestedName: string,
     readonly matches: readonly NodeSnapshot[],
-    all: readonly NodeSnapshot[],
+    allNodes: readonly NodeSnapshot[],
   ) {
     const isAmbiguous = matches.length > 0;
     super(
-      isAmbiguous ? text('The name {0} is ambiguous', wanted) : text('There is no node {0}', wanted),
       isAmbiguous
-        ? { next: text('It fits these nodes: {0}', namesOf(matches)) }
-        : { why: `known: ${namesOf(all) || 'none'}` },
+        ? text('The name {0} is ambiguous', requestedName)
+        : text('There is no node {0}', requestedName),
+      isAmbiguous
+        ? { next: text('It fits these nodes: {0}', joinNames(matches)) }
+        : { why: `known: ${joinNames(allNodes) || 'none'}` },
     );
   }
 }
 
-export const namesOf = (nodes: readonly { readonly name: string }[]): string =>
+export const joinNames = (nodes: readonly { readonly name: string }[]): string =>
   nodes.map((n) => n.name).join(', ');
 
 /** The names of up to three nodes; more would make a sentence too long. */
@@ -39,15 +41,18 @@ export const shortNameList = (nodes: readonly { readonly name: string }[]): Text
   nameList([...nodes.slice(0, 3).map(({ name }) => name), ...(nodes.length > 3 ? ['…'] : [])]);
 
 /** The same as a string, for findings and repairs, which are grouped by comparing their arguments. */
-export const someNames = (nodes: readonly { readonly name: string }[]): string =>
+export const joinFirstNames = (nodes: readonly { readonly name: string }[]): string =>
   render(shortNameList(nodes));
 
 /** With a longer topology name, a narrow side bar cuts off the end of `NAME-sentinel-1`. */
-const ROOM_FOR_TOPOLOGY_NAME = 13;
+const MAX_TOPOLOGY_PREFIX_LENGTH = 13;
 
 /** A node's name where room is short and its topology is evident: without the topology's name, if that is long. */
-export function nameWithin({ name }: { readonly name: string }, topology: { readonly name: string }): string {
+export function shortNodeName(
+  { name }: { readonly name: string },
+  topology: { readonly name: string },
+): string {
   const { length } = topology.name;
   const isPrefixed = name.startsWith(topology.name) && /^[-_]./.test(name.slice(length));
-  return isPrefixed && length > ROOM_FOR_TOPOLOGY_NAME ? name.slice(length + 1) : name;
+  return isPrefixed && length > MAX_TOPOLOGY_PREFIX_LENGTH ? name.slice(length + 1) : name;
 }

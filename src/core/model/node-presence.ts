@@ -1,14 +1,15 @@
 import type { NodeSnapshot } from './snapshot';
 
 /** Whether a node's container has a process, even a frozen one. */
-export const isUp = ({ container }: NodeSnapshot): boolean =>
+export const hasProcess = ({ container }: NodeSnapshot): boolean =>
   container?.state === 'running' || container?.state === 'paused';
 
 export const isPaused = ({ container }: NodeSnapshot): boolean => container?.state === 'paused';
 
 /** Whether a node still has its memory, but is paused or cut off from its network. */
-export const isAbsent = (node: NodeSnapshot): boolean =>
+export const isPausedOrCutOff = (node: NodeSnapshot): boolean =>
   isPaused(node) || node.container?.cutOffFrom !== undefined;
 
 /** Whether a node's container runs, where clients and other nodes can reach it. */
-export const isPresent = (node: NodeSnapshot): boolean => isUp(node) && !isAbsent(node);
+export const isRunningAndConnected = (node: NodeSnapshot): boolean =>
+  hasProcess(node) && !isPausedOrCutOff(node);

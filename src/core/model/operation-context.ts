@@ -6,7 +6,7 @@ import { joinTexts, type Text, text } from './text';
 export interface OperationContext {
   readonly signal: AbortSignal;
   /** Reports the start of a step, or an update of its numbers. */
-  step(what: Text): void;
+  step(message: Text): void;
   /**
    * Await this right before anything irreversible. It verifies that the topology is still locked for this operation:
    * while a process is suspended, others may consider it dead and take over. Undefined if nothing is locked.
@@ -14,37 +14,37 @@ export interface OperationContext {
    */
   readonly proveLock?: (() => Promise<void>) | undefined;
   /** Given to an operation that has no lock yet, because it may not need one. @throws Failure if the topology is busy */
-  readonly withLock?: (<T>(act: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
+  readonly withLock?: (<T>(action: (locked: OperationContext) => Promise<T>) => Promise<T>) | undefined;
   /**
    * Lets other processes have the topology while `act` runs, and then waits for the lock again. Undefined if nothing is
    * locked. If that fails, `proveLock` throws from then on.
    * @throws Failure
    */
-  readonly withoutLock?: (<T>(act: () => Promise<T>) => Promise<T>) | undefined;
+  readonly withoutLock?: (<T>(action: () => Promise<T>) => Promise<T>) | undefined;
   /** The user has explicitly accepted a loss that the operation would otherwise refuse ({@link refuseLoss}). */
   readonly acceptLoss?: boolean | undefined;
   /** Receives the remarks that would otherwise be notifications, for example that a run's topology is now kept. */
-  readonly onRemark?: ((what: Text) => void) | undefined;
+  readonly onRemark?: ((remark: Text) => void) | undefined;
   /** If given, a failover or a migration waits for the user's programs to come back, and reports on them here. */
   readonly onPrograms?: (programs: readonly ProgramImpact[]) => void;
 }
 
 /** A signal that is never aborted, for work that must not be canceled halfway. */
-export const NEVER: AbortSignal = new AbortController().signal;
+export const NEVER_ABORTED: AbortSignal = new AbortController().signal;
 
 /** Another operation has taken over the topology. This one must not change anything more, nor undo anything. */
 export class LockLost extends Failure {}
 
 /** For an operation whose lease has lapsed. */
-export const takenOver = (id: string, name: string): LockLost =>
+export const lockLostFailure = (topologyId: string, topologyName: string): LockLost =>
   new LockLost(
     text(
       'This operation was stopped, because it did not respond for a while and another operation may have taken over',
     ),
     {
-      next: text('Check the state of {0} before you start the operation again.', name),
+      next: text('Check the state of {0} before you start the operation again.', topologyName),
       remedies: ['openDashboard'],
-      about: id,
+      about: topologyId,
     },
   );
 

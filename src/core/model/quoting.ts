@@ -4,49 +4,50 @@
  */
 
 /** Characters that end a line in some language, or change how the code around them is displayed. */
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+const INVISIBLE_CHARS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /** Java treats `\u000a` as an actual line break, even within a string. */
-const ENDS_OF_LINE: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
+const LINE_BREAK_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
 
-const unseen = (char: string): string =>
+const escapeInvisible = (char: string): string =>
   // Characters beyond 16 bits include no line breaks, and these languages share no escape for them.
-  ENDS_OF_LINE[char] ?? (char.length > 1 ? char : `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  LINE_BREAK_ESCAPES[char] ??
+  (char.length > 1 ? char : `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** A string literal for Java, Go, C# and YAML. */
 export const doubleQuoted = (value: string): string =>
-  `"${value.replace(/[\\"]/g, '\\$&').replace(UNSEEN, unseen)}"`;
+  `"${value.replace(/[\\"]/g, '\\$&').replace(INVISIBLE_CHARS, escapeInvisible)}"`;
 
 /** A string literal for JavaScript and Python. */
 export const singleQuoted = (value: string): string =>
-  `'${value.replace(/[\\']/g, '\\$&').replace(UNSEEN, unseen)}'`;
+  `'${value.replace(/[\\']/g, '\\$&').replace(INVISIBLE_CHARS, escapeInvisible)}'`;
 
-export const shellWord = (value: string): string =>
+export const quoteShellArg = (value: string): string =>
   /^[\w.:@/-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
 
 /** A string literal for PowerShell, which takes typographic single quotes for plain ones. */
 export const powerShellString = (value: string): string => `'${value.replace(/['‘’‚‛]/g, '$&$&')}'`;
 
 /** Text for a terminal, without the control characters that would let a server write to the clipboard or hide lines. */
-export const terminalText = (value: string): string => value.replace(/[^\P{Cc}\n\t]/gu, '');
+export const stripControlChars = (value: string): string => value.replace(/[^\P{Cc}\n\t]/gu, '');
 
 /** A string for a Compose file, which would otherwise substitute variables after a dollar sign. */
 export const composeString = (value: string): string => doubleQuoted(value).replaceAll('$', '$$$$');
 
-/** A word for a server's configuration file, quoted if necessary; see {@link configWords}. */
-export const configWord = (value: string): string =>
+/** A word for a server's configuration file, quoted if necessary; see {@link splitConfigLine}. */
+export const quoteConfigArg = (value: string): string =>
   /^[\w.:@/-]+$/.test(value) ? value : configString(value);
 
-/** {@link configWord}, always quoted. */
+/** {@link quoteConfigArg}, always quoted. */
 export const configString = (value: string): string =>
-  `"${value.replace(/[\\"]/g, '\\$&').replace(/\p{Cc}/gu, byte)}"`;
+  `"${value.replace(/[\\"]/g, '\\$&').replace(/\p{Cc}/gu, hexEscape)}"`;
 
 /** Control characters beyond ASCII take several bytes and have no meaning to a server, so they are left as they are. */
-const byte = (char: string): string =>
+const hexEscape = (char: string): string =>
   char > '\x7f' ? char : `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
 /** A stretch of a word, with its place in the line. */
-interface Piece {
+interface WordPiece {
   readonly start: number;
   readonly end: number;
   /** Bytes if it consists of hex escapes, as CONFIG REWRITE writes all that is beyond ASCII. */
@@ -56,7 +57,7 @@ interface Piece {
 export interface SplitWord {
   readonly start: number;
   readonly end: number;
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly WordPiece[];
   /** A quote is not closed at its end, so a server would refuse the line. The word is then taken as it is written. */
   readonly isMalformed: boolean;
 }
@@ -69,34 +70,38 @@ const WORD =
 const IN_DOUBLE_QUOTES = /((?:\\x[\da-fA-F]{2})+)|\\(.)|[^\\]+/gsu;
 const IN_SINGLE_QUOTES = /(?!)()|\\(')|\\|[^\\]+/g;
 
-export const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
+export const CONFIG_ESCAPES: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  b: '\b',
+  a: '\x07',
+};
 
 /** Splits a line as a server and redis-cli do (`sdssplitargs` in their sds.c). */
 export function* splitWords(line: string): Generator<SplitWord> {
-  for (const { 0: written, 1: bare = written, 2: quoted, 3: malformed, index: start } of line.matchAll(
-    WORD,
-  )) {
+  for (const { 0: raw, 1: bare = raw, 2: quoted, 3: malformed, index: start } of line.matchAll(WORD)) {
     const first = { start, end: start + bare.length, value: bare };
     const pieces = quoted ? [first, ...quotedPieces(quoted, first.end)] : [first];
-    yield { start, end: start + written.length, pieces, isMalformed: malformed !== undefined };
+    yield { start, end: start + raw.length, pieces, isMalformed: malformed !== undefined };
   }
 }
 
-/** @param at the place of the opening quote */
-function quotedPieces(quoted: string, at: number): Piece[] {
+/** @param offset the place of the opening quote */
+function quotedPieces(quoted: string, offset: number): WordPiece[] {
   const matches = quoted.slice(1, -1).matchAll(quoted.startsWith('"') ? IN_DOUBLE_QUOTES : IN_SINGLE_QUOTES);
-  return Array.from(matches, ({ 0: written, 1: hex, 2: char, index }) => {
+  return Array.from(matches, ({ 0: raw, 1: hex, 2: char, index }) => {
     const bytes = hex && Uint8Array.from(hex.split('\\x').slice(1), (digits) => Number.parseInt(digits, 16));
-    const start = at + 1 + index;
-    return { start, end: start + written.length, value: bytes || (char ? (ESCAPES[char] ?? char) : written) };
+    const start = offset + 1 + index;
+    return { start, end: start + raw.length, value: bytes || (char ? (CONFIG_ESCAPES[char] ?? char) : raw) };
   });
 }
 
-export const pieceText = ({ value }: Piece): string =>
+export const pieceText = ({ value }: WordPiece): string =>
   typeof value === 'string' ? value : new TextDecoder().decode(value);
 
 /** The words of a line of a server's configuration file, even if a server would refuse it. */
-export const configWords = (line: string): string[] =>
+export const splitConfigLine = (line: string): string[] =>
   Array.from(splitWords(line.trimStart()), ({ pieces }) => pieces.map(pieceText).join(''));
 
-export const shellLine = (...words: readonly string[]): string => words.map(shellWord).join(' ');
+export const shellCommandLine = (...args: readonly string[]): string => args.map(quoteShellArg).join(' ');

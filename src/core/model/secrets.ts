@@ -3,11 +3,11 @@ import type { UserName, UserPasswords } from './spec';
 import { type Text, text } from './text';
 
 /** What must never appear in a spec, label, command line or log. */
-export interface Secrets {
+export interface TopologySecrets {
   /** Password of the data nodes' default user. */
   readonly password?: string;
   /** Issues certificates for the nodes; only with TLS. */
-  readonly issuer?: Issuer;
+  readonly issuer?: CertificateIssuer;
   /** Passwords of {@link USER_NAMES}; only with `auth: 'users'`. */
   readonly users?: UserPasswords;
 }
@@ -24,7 +24,7 @@ export interface Login {
  * How to log in as one of a topology's users, or as the default user if it has no others; undefined if no login is
  * needed.
  */
-export function loginAs({ password, users }: Secrets, user: UserName): Login | undefined {
+export function loginAs({ password, users }: TopologySecrets, user: UserName): Login | undefined {
   if (users) return { user, password: users[user] };
   if (password === undefined) return undefined;
   return { password: user === 'sentinel' ? passwordForSentinels(password) : password };
@@ -45,7 +45,7 @@ export function passwordForSentinels(password: string): string {
 export const SENTINEL_ADMIN: UserName = 'admin';
 
 /** How this extension logs in to a node it created. */
-export function ownLogin(secrets: Secrets, role: IntendedRole): Login | undefined {
+export function adminLogin(secrets: TopologySecrets, role: IntendedRole): Login | undefined {
   const login = loginAs(secrets, 'admin');
   if (!login || role !== 'sentinel' || secrets.users) return login;
   return { user: SENTINEL_ADMIN, password: login.password, isOptional: true };
@@ -54,11 +54,11 @@ export function ownLogin(secrets: Secrets, role: IntendedRole): Login | undefine
 /** Letters and digits that are easy to tell apart and need no escaping in shells, configuration files and URLs. */
 const ALPHABET = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789';
 
-const LENGTH = 32;
+const PASSWORD_LENGTH = 32;
 
 /** A random password of 32 characters, about 185 bits. `below(n)` must return a random integer from 0 to n - 1. */
-export function randomPassword(below: (n: number) => number): string {
-  return Array.from({ length: LENGTH }, () => ALPHABET[below(ALPHABET.length)] ?? '').join('');
+export function randomPassword(randomInt: (n: number) => number): string {
+  return Array.from({ length: PASSWORD_LENGTH }, () => ALPHABET[randomInt(ALPHABET.length)] ?? '').join('');
 }
 
 /** Why a password chosen by the user cannot be used; undefined if it can. */
@@ -72,16 +72,16 @@ export function passwordProblem(password: string): Text | undefined {
 }
 
 /** The certificate authority of one topology. Everything here is secret except the certificates. */
-export interface Issuer {
+export interface CertificateIssuer {
   /** PEM; the certificate clients trust. */
   readonly certificate: string;
   /** PEM. */
   readonly key: string;
-  issue(node: CertifiedNode): NodeCertificate;
+  issue(node: CertificateSubject): NodeCertificate;
 }
 
 /** What a node's certificate is issued for. */
-export interface CertifiedNode {
+export interface CertificateSubject {
   /** Container name. We check for it no matter which way we reach the node. */
   readonly container: string;
   /** Name on the topology's network. */

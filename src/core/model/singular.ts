@@ -1,7 +1,7 @@
 const NOUNS =
   'key|slot|node|master|replica|sentinel|shard|container|machine|check|event|vote|finding|write|byte|client|connection|command|step|problem';
 
-const VERBS: Readonly<Record<string, string>> = {
+const SINGULAR_VERBS: Readonly<Record<string, string>> = {
   are: 'is',
   were: 'was',
   have: 'has',
@@ -11,30 +11,35 @@ const VERBS: Readonly<Record<string, string>> = {
 };
 
 /** A placeholder, what it counts, and the verb that follows. A ratio such as "0 of 1 replicas" keeps its plural. */
-const COUNTED = new RegExp(
-  `(?<!\\} of )\\{(\\d+)\\} ((?:other |open |more )?(?:${NOUNS}))s\\b(?: (${Object.keys(VERBS).join('|')})\\b)?`,
+const COUNTED_NOUN = new RegExp(
+  `(?<!\\} of )\\{(\\d+)\\} ((?:other |open |more )?(?:${NOUNS}))s\\b(?: (${Object.keys(SINGULAR_VERBS).join('|')})\\b)?`,
   'g',
 );
 
 /** The verbs that follow a list of slots. */
-const SLOT_VERBS: Readonly<Record<string, string>> = {
-  ...VERBS,
+const SINGULAR_SLOT_VERBS: Readonly<Record<string, string>> = {
+  ...SINGULAR_VERBS,
   belong: 'belongs',
   finish: 'finishes',
   return: 'returns',
 };
 
-const LISTED_SLOTS = new RegExp(`\\b([Ss]lot)s \\{(\\d+)\\}(?: (${Object.keys(SLOT_VERBS).join('|')})\\b)?`);
+const LISTED_SLOTS = new RegExp(
+  `\\b([Ss]lot)s \\{(\\d+)\\}(?: (${Object.keys(SINGULAR_SLOT_VERBS).join('|')})\\b)?`,
+);
 
 /** Puts “slots {0}” into the singular if the list is one slot, unless the template speaks of several in other words. */
 function withOneSlot(template: string, args: readonly unknown[]): string {
-  const [listed, noun, n, verb] = LISTED_SLOTS.exec(template) ?? [];
-  const slots = args[Number(n)];
-  if (!listed || typeof slots !== 'string' || !/^\d+$/.test(slots) || /(?:two|these) slots/.test(template))
+  const [match, noun, argIndex, verb] = LISTED_SLOTS.exec(template) ?? [];
+  const slots = args[Number(argIndex)];
+  if (!match || typeof slots !== 'string' || !/^\d+$/.test(slots) || /(?:two|these) slots/.test(template))
     return template;
-  const singular = template.replace(listed, `${noun} {${n}}${verb ? ` ${SLOT_VERBS[verb]}` : ''}`);
+  const singular = template.replace(
+    match,
+    `${noun} {${argIndex}}${verb ? ` ${SINGULAR_SLOT_VERBS[verb]}` : ''}`,
+  );
   // Unless the slots are the subject, a pronoun may mean something else, such as their keys.
-  return template.startsWith(listed)
+  return template.startsWith(match)
     ? singular.replace(/\bthem\b/g, 'it').replace(/\btheir ((?:target )?\w+?)s?\b/g, 'its $1')
     : singular.replace(/\b(migrating|importing) them\b/, '$1 it');
 }
@@ -47,9 +52,9 @@ const isOne = (arg: unknown): boolean => arg === 1 || arg === '1';
  * change, write a separate template.
  */
 export function withSingulars(template: string, args: readonly unknown[]): string {
-  const worded = withOneSlot(template, args);
-  if (!args.some(isOne)) return worded;
-  return worded.replace(COUNTED, (plural, n: string, noun: string, verb: string | undefined) =>
-    isOne(args[Number(n)]) ? `{${n}} ${noun}${verb ? ` ${VERBS[verb]}` : ''}` : plural,
+  const adjusted = withOneSlot(template, args);
+  if (!args.some(isOne)) return adjusted;
+  return adjusted.replace(COUNTED_NOUN, (plural, argIndex: string, noun: string, verb: string | undefined) =>
+    isOne(args[Number(argIndex)]) ? `{${argIndex}} ${noun}${verb ? ` ${SINGULAR_VERBS[verb]}` : ''}` : plural,
   );
 }

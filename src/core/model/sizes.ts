@@ -9,7 +9,7 @@ export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1
 /** What the user should know about a number of sentinels and their quorum. */
 export function quorumRemarks(sentinels: number, quorum: number): Text[] {
   const majority = majorityOf(sentinels);
-  const found = [
+  const remarks = [
     text(
       'With {0} sentinels, a failover needs {1} of them, so you can lose up to {2}',
       sentinels,
@@ -18,17 +18,17 @@ export function quorumRemarks(sentinels: number, quorum: number): Text[] {
     ),
   ];
   if (quorum < majority)
-    found.push(
+    remarks.push(
       text(
         'With quorum {0}, a minority of the sentinels can declare the master down; quorum {1} is recommended',
         quorum,
         majority,
       ),
     );
-  return [...found, ...countWarnings(sentinels)];
+  return [...remarks, ...sentinelCountWarnings(sentinels)];
 }
 
-export function countWarnings(sentinels: number): Text[] {
+export function sentinelCountWarnings(sentinels: number): Text[] {
   if (sentinels < 3)
     return [text('With fewer than 3 sentinels, no automatic failover is possible once one of them fails.')];
   if (sentinels % 2 === 0)
@@ -37,7 +37,7 @@ export function countWarnings(sentinels: number): Text[] {
 }
 
 /** How many nodes of each role a topology has. */
-export interface Sizes {
+export interface RoleCounts {
   readonly masters: number;
   readonly replicas: number;
   readonly sentinels: number;
@@ -47,13 +47,13 @@ export interface Sizes {
  * The current sizes of a topology. Each shard counts as one master whatever its nodes were created for, because roles
  * change. The roles they were created for count only while no node responds.
  */
-export function sizesOf(snapshot: TopologySnapshot): Sizes {
+export function countRoles(snapshot: TopologySnapshot): RoleCounts {
   const { shards, sentinels } = topologyStructure(snapshot);
-  const data = snapshot.nodes.length - sentinels.length;
-  const answered = snapshot.nodes.some((n) => n.answer.kind === 'data');
-  const made = snapshot.nodes.filter((n) => n.intended === 'master').length;
-  const masters = Math.min(data, answered ? shards.length : Math.max(1, made));
-  return { masters, replicas: data - masters, sentinels: sentinels.length };
+  const dataNodes = snapshot.nodes.length - sentinels.length;
+  const hasAnswers = snapshot.nodes.some((n) => n.answer.kind === 'data');
+  const intendedMasters = snapshot.nodes.filter((n) => n.intended === 'master').length;
+  const masters = Math.min(dataNodes, hasAnswers ? shards.length : Math.max(1, intendedMasters));
+  return { masters, replicas: dataNodes - masters, sentinels: sentinels.length };
 }
 
 /**
@@ -61,20 +61,20 @@ export function sizesOf(snapshot: TopologySnapshot): Sizes {
  * added or removed since. If the shards of a cluster differ in size, `replicasPerMaster` is the average, rounded down.
  * @param roles what each member was created for
  */
-export function specNow(spec: Spec, roles: readonly IntendedRole[]): Spec {
+export function withCurrentSizes(spec: Spec, roles: readonly IntendedRole[]): Spec {
   const count = (role: IntendedRole) => roles.filter((r) => r === role).length;
-  const data = count('master') + count('replica');
+  const dataNodes = count('master') + count('replica');
   switch (spec.shape) {
     case 'replication':
-      return { ...spec, replicas: Math.max(0, data - 1) };
+      return { ...spec, replicas: Math.max(0, dataNodes - 1) };
     case 'sentinel': {
       const sentinels = count('sentinel');
       const quorum = Math.max(1, Math.min(spec.quorum, sentinels));
-      return { ...spec, replicas: Math.max(0, data - 1), sentinels, quorum };
+      return { ...spec, replicas: Math.max(0, dataNodes - 1), sentinels, quorum };
     }
     case 'cluster': {
       const masters = Math.max(1, count('master'));
-      const replicasPerMaster = Math.max(0, Math.floor((data - masters) / masters));
+      const replicasPerMaster = Math.max(0, Math.floor((dataNodes - masters) / masters));
       return { ...spec, masters, replicasPerMaster };
     }
   }
@@ -86,5 +86,5 @@ export const MAX_MEGABYTES = 2 ** 33 - 1;
 export const isMajority = (votes: number, voters: number): boolean => votes >= majorityOf(voters);
 
 /** The choice that has a majority of the votes, if any. */
-export const chosenByMost = <T>(votes: readonly T[]): T | undefined =>
+export const majorityChoice = <T>(votes: readonly T[]): T | undefined =>
   votes.find((choice) => isMajority(votes.filter((vote) => vote === choice).length, votes.length));

@@ -19,7 +19,7 @@ export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | '
  * (`discovered`). Servers that are watched by `address` or in `kubernetes` have no engine. sources.ts says what each
  * source can do.
  */
-type Origin = 'created' | 'discovered' | 'address' | 'kubernetes';
+type TopologyOrigin = 'created' | 'discovered' | 'address' | 'kubernetes';
 
 /** The container a node runs in, as the engine last described it. */
 export interface ContainerFacts {
@@ -63,7 +63,7 @@ export interface ContainerFacts {
 }
 
 /** One replica as its master sees it (`slaveN` in INFO replication). */
-export interface ReplicaSeen {
+export interface ConnectedReplica {
   readonly ip: string;
   readonly port: number;
   readonly state: string;
@@ -140,7 +140,7 @@ export interface ServerFacts {
 }
 
 /** The replication history a node continued under a new replication id when its master changed (`master_replid2`). */
-export interface FormerHistory {
+export interface FormerReplicationHistory {
   readonly id: string;
   /** The first offset that no longer belongs to it, in bytes. */
   readonly until: number;
@@ -163,10 +163,10 @@ export interface SyncProgress {
 export interface MasterFacts {
   readonly role: 'master';
   readonly replicationId: string;
-  readonly former: FormerHistory | undefined;
+  readonly former: FormerReplicationHistory | undefined;
   /** Bytes written to the replication stream. */
   readonly offset: number;
-  readonly replicas: readonly ReplicaSeen[];
+  readonly replicas: readonly ConnectedReplica[];
   /** Bytes held in the backlog, and its capacity. */
   readonly backlogHeld: number;
   readonly backlogSize: number;
@@ -175,7 +175,7 @@ export interface MasterFacts {
 export interface ReplicaFacts {
   readonly role: 'replica';
   readonly replicationId: string;
-  readonly former: FormerHistory | undefined;
+  readonly former: FormerReplicationHistory | undefined;
   readonly masterHost: string;
   readonly masterPort: number;
   readonly link: 'up' | 'down';
@@ -191,11 +191,11 @@ export interface ReplicaFacts {
   readonly readOnly: boolean;
   readonly priority: number | undefined;
   /** Its own replicas, if it has any. */
-  readonly replicas?: readonly ReplicaSeen[];
+  readonly replicas?: readonly ConnectedReplica[];
 }
 
 /** What a node answered in one round. */
-export type Answer =
+export type NodeAnswer =
   | {
       readonly kind: 'data';
       /** When the answer arrived, in ms since 1970 on this machine's clock. */
@@ -228,7 +228,7 @@ export type Answer =
       /** Set when the failure was on our side, such as an unreadable TLS file: the same in translatable text. */
       readonly failure?: Pick<Failure, 'what' | 'why' | 'next'>;
       /** Set if nothing refused us or hung up: for how long we have waited, and the answer before that. */
-      readonly unanswered?: { readonly forMs: number; readonly last?: Answer | undefined };
+      readonly unanswered?: { readonly forMs: number; readonly last?: NodeAnswer | undefined };
     }
   /** The container is stopped or paused, so the node was not asked. */
   | { readonly kind: 'notRunning'; readonly since: number }
@@ -243,9 +243,9 @@ export type Answer =
   /** Not asked yet. */
   | { readonly kind: 'pending' };
 
-export type DataAnswer = Extract<Answer, { kind: 'data' }>;
-export type SentinelAnswer = Extract<Answer, { kind: 'sentinel' }>;
-export type Unreachable = Extract<Answer, { kind: 'unreachable' }>;
+export type DataAnswer = Extract<NodeAnswer, { kind: 'data' }>;
+export type SentinelAnswer = Extract<NodeAnswer, { kind: 'sentinel' }>;
+export type UnreachableAnswer = Extract<NodeAnswer, { kind: 'unreachable' }>;
 
 /**
  * `elsewhere`: no container of this engine has its address. `outOfReach`: this machine cannot connect to it, as behind a
@@ -288,7 +288,7 @@ export interface NodeSnapshot {
   readonly monitors?: readonly string[];
   /** Discovered nodes that use TLS: `mutual` if they also require a client certificate. */
   readonly tls?: 'server' | 'mutual';
-  readonly answer: Answer;
+  readonly answer: NodeAnswer;
   /**
    * Set on a master that another node has replaced, unless it has certainly accepted no write that the other lacks: the
    * writes that it discards when it becomes a replica. They are counted only while this process polls it.
@@ -361,7 +361,7 @@ export interface UnfinishedRestore {
 }
 
 /** Why servers that were found together may be only a part of their topology. */
-export interface Doubt {
+export interface GroupingDoubt {
   /**
    * `cluster`: a cluster node knows no other. `replica`: an empty master stands beside a master of its project.
    * `master`: replicas miss their master, and one that fits is running. `sentinels`: some that monitor the same master
@@ -375,7 +375,7 @@ export interface Doubt {
 }
 
 /** What an operation does on purpose, by node id. */
-export interface Effects {
+export interface OperationEffects {
   readonly starts?: readonly string[];
   readonly stops?: readonly string[];
   /** The members and sentinels of shards whose master changes, or is away for a moment. */
@@ -391,9 +391,9 @@ export interface Effects {
 }
 
 /** An operation that is running, or whose servers are still settling. Times are in ms since 1970. */
-export interface Activity {
+export interface RunningOperation {
   readonly doing: Text;
-  readonly effects: Effects;
+  readonly effects: OperationEffects;
   readonly since: number;
   /** Set once it has succeeded. */
   readonly endedAt?: number;
@@ -402,7 +402,7 @@ export interface Activity {
 export interface TopologySnapshot {
   readonly id: string;
   readonly name: string;
-  readonly origin: Origin;
+  readonly origin: TopologyOrigin;
   readonly shape: Shape;
   /** Id of the engine it lives on. */
   readonly engine: string;
@@ -442,20 +442,20 @@ export interface TopologySnapshot {
   /** Discovered: the addresses that lead to the engine's machine. Read them with `placeOf`. */
   readonly hostAddresses?: readonly string[];
   /** Never set once the user has said what belongs to it. */
-  readonly doubt?: Doubt | undefined;
+  readonly doubt?: GroupingDoubt | undefined;
   /** Nodes of additions that are running or were interrupted; absent if there are none. */
   readonly joining?: readonly JoiningNode[];
   /** Only for views (health/shown-state.ts): no verdict depends on them. Absent if there are none. */
-  readonly activities?: readonly Activity[] | undefined;
+  readonly runningOperations?: readonly RunningOperation[] | undefined;
   /** Changes whenever anything in the snapshot does. */
   readonly revision: number;
 }
 
 /** `off`: deliberately stopped. */
-export type Level = 'ok' | 'warning' | 'error' | 'off' | 'pending';
+export type HealthLevel = 'ok' | 'warning' | 'error' | 'off' | 'pending';
 
 export interface Health {
-  readonly level: Level;
+  readonly level: HealthLevel;
   /** One plain sentence. */
   readonly sentence: Text;
 }

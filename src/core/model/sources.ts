@@ -13,20 +13,27 @@ import { type Text, text } from './text';
  * - `processes`: tell whether a server's process runs, and how it ended.
  * - `logs`: read the output of servers.
  */
-export type Ability = 'change' | 'probe' | 'containers' | 'members' | 'processes' | 'logs';
+export type SourceAbility = 'change' | 'probe' | 'containers' | 'members' | 'processes' | 'logs';
 
-const ENGINE: readonly Ability[] = ['change', 'probe', 'containers', 'members', 'processes', 'logs'];
+const ENGINE_ABILITIES: readonly SourceAbility[] = [
+  'change',
+  'probe',
+  'containers',
+  'members',
+  'processes',
+  'logs',
+];
 
 /** A source that is not listed is read-only, and knows only what its servers reply. */
-const ABILITIES: Partial<Record<TopologySnapshot['origin'], readonly Ability[]>> = {
-  created: ENGINE,
-  discovered: ENGINE,
+const ABILITIES_BY_ORIGIN: Partial<Record<TopologySnapshot['origin'], readonly SourceAbility[]>> = {
+  created: ENGINE_ABILITIES,
+  discovered: ENGINE_ABILITIES,
   address: ['probe'],
   kubernetes: ['members', 'processes', 'logs'],
 };
 
-export const sourceCan = ({ origin }: Pick<TopologySnapshot, 'origin'>, ability: Ability): boolean =>
-  ABILITIES[origin]?.includes(ability) === true;
+export const sourceCan = ({ origin }: Pick<TopologySnapshot, 'origin'>, ability: SourceAbility): boolean =>
+  ABILITIES_BY_ORIGIN[origin]?.includes(ability) === true;
 
 export const isReadOnly = (topology: Pick<TopologySnapshot, 'origin'>): boolean =>
   !sourceCan(topology, 'change');
@@ -39,17 +46,18 @@ export const readOnlyFailure = (next?: Text): Failure =>
   );
 
 /** Whether the source lists a node itself. Other nodes are known only from replies. */
-export const isListed = (node: NodeSnapshot | undefined): boolean => Boolean(node?.container ?? node?.pod);
+export const hasContainerOrPod = (node: NodeSnapshot | undefined): boolean =>
+  Boolean(node?.container ?? node?.pod);
 
 /** Equal for nodes that share a loopback address; undefined if that is unknown. */
-export const homeOf = (node: NodeSnapshot | undefined): string | undefined =>
+export const containerOrPodId = (node: NodeSnapshot | undefined): string | undefined =>
   node?.container?.id ?? node?.pod?.uid;
 
-export const processOf = ({ evidence, pod }: NodeSnapshot): ProcessFacts | undefined =>
+export const processFactsOf = ({ evidence, pod }: NodeSnapshot): ProcessFacts | undefined =>
   evidence?.container ?? pod;
 
 /** The state and the status of a node's container, in the engine or in its pod. */
-export const runnerOf = ({
+export const containerStatusOf = ({
   container,
   pod,
 }: NodeSnapshot): { readonly state: string; readonly status: string } | undefined => container ?? pod;

@@ -13,7 +13,7 @@ interface CommonSpec {
   readonly firstPort: number;
   /** With `users`, the default user is off and every client logs in as one of {@link USER_NAMES}. */
   readonly auth: 'none' | 'password' | 'users';
-  /** What the user `app` may do. Only with `users`; absent: {@link USUAL_RIGHTS}. */
+  /** What the user `app` may do. Only with `users`; absent: {@link DEFAULT_APP_RIGHTS}. */
   readonly appRights?: AppRights;
   /** Only TLS connections, with certificates from the topology's own authority; absent: no TLS. */
   readonly tls?: true;
@@ -90,7 +90,7 @@ export function defaultSpec(shape: Shape, name: string, image: string): Spec {
 }
 
 /** A spec in another shape, whose default sizes and ports it gets. It keeps the settings that every shape has. */
-export function inShape(spec: Spec, shape: Shape): Spec {
+export function convertToShape(spec: Spec, shape: Shape): Spec {
   const { name, image, auth, appRights, tls, persistence, maxmemoryMb, extraConfig } = spec;
   return {
     ...defaultSpec(shape, name, image),
@@ -112,7 +112,7 @@ export const sharesNetwork = (spec: Spec | undefined): boolean =>
   spec?.shape === 'sentinel' && spec.clients === 'host';
 
 /** The name of the container whose network all nodes share in a Sentinel topology for clients on the host. */
-export const holderName = (topology: string): string => `${topology}-network`;
+export const networkHolderName = (topologyName: string): string => `${topologyName}-network`;
 
 /** Number of masters and replicas, without sentinels. */
 export function dataNodeCount(spec: Spec): number {
@@ -124,7 +124,10 @@ export const PORT_FIELDS = ['firstPort', 'firstSentinelPort'] as const;
 export type PortField = (typeof PORT_FIELDS)[number];
 
 /** The consecutive ports that a field stands for; none for the sentinels of a shape that has none. */
-export const portsIn = (spec: Spec, field: PortField): { readonly first: number; readonly count: number } =>
+export const portRangeOf = (
+  spec: Spec,
+  field: PortField,
+): { readonly first: number; readonly count: number } =>
   field === 'firstSentinelPort' && spec.shape === 'sentinel'
     ? { first: spec.firstSentinelPort, count: spec.sentinels }
     : { first: spec.firstPort, count: field === 'firstPort' ? dataNodeCount(spec) : 0 };
@@ -154,4 +157,4 @@ export const APP_RIGHTS = ['full', 'readWrite', 'readOnly'] as const;
 export type AppRights = (typeof APP_RIGHTS)[number];
 
 /** Enough for most applications, and no more. */
-export const USUAL_RIGHTS: AppRights = 'readWrite';
+export const DEFAULT_APP_RIGHTS: AppRights = 'readWrite';

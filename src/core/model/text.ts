@@ -28,29 +28,32 @@ export function text(template: string, ...args: TextArg[]): Text {
 
 /**
  * A text that the editor words differently, because the usual one names what is typed on the command line or in a file.
- * @param editor only its template counts. It gets the arguments of `usual`, and need not use them all
+ * @param editorText only its template counts. It gets the arguments of `usual`, and need not use them all
  */
-export const inEditor = (usual: Text, editor: Text): Text => ({ ...usual, editorKey: editor.key });
+export const inEditor = (defaultText: Text, editorText: Text): Text => ({
+  ...defaultText,
+  editorKey: editorText.key,
+});
 
 /** Renders a text, in English unless `translate` is given. Placeholders without an argument are left as they are. */
-export function render(t: Text, translate: Translate = (template) => template): string {
-  if (typeof t.chinese === 'string' && isChinese(translate)) return t.chinese;
+export function render(message: Text, translate: Translate = (template) => template): string {
+  if (typeof message.chinese === 'string' && isChinese(translate)) return message.chinese;
   const template = withSingulars(
-    chineseJoiner(t, translate) ?? translate(t.key, t.action, t.editorKey),
-    t.args,
+    chineseJoiner(message, translate) ?? translate(message.key, message.action, message.editorKey),
+    message.args,
   );
   return template.replace(
     /((?<=\p{sc=Han}) )?\{(\d+)\}( (?=([\p{sc=Han}{])))?/gu,
-    (hole, lead: string = '', n: string, space: string = '', next?: string) => {
-      const arg = t.args[Number(n)];
-      if (arg === undefined) return hole;
+    (placeholder, spaceBefore: string = '', argIndex: string, spaceAfter: string = '', nextChar?: string) => {
+      const arg = message.args[Number(argIndex)];
+      if (arg === undefined) return placeholder;
       const part = typeof arg === 'string' ? withUnit(arg) : arg;
-      if (typeof part !== 'object') return `${lead}${part}${space}`;
-      const words = render(part, translate);
+      if (typeof part !== 'object') return `${spaceBefore}${part}${spaceAfter}`;
+      const rendered = render(part, translate);
       // Chinese has a space after Latin letters and digits, but none between its own characters or sentences.
-      const closed = next === '{' ? /[。？！：]$/u : /[\p{sc=Han}。？！：）]$/u;
-      const before = /^\p{sc=Han}/u.test(words) ? '' : lead;
-      return before + (space && closed.test(words) ? words : words + space);
+      const endingWithoutSpace = nextChar === '{' ? /[。？！：]$/u : /[\p{sc=Han}。？！：）]$/u;
+      const prefix = /^\p{sc=Han}/u.test(rendered) ? '' : spaceBefore;
+      return prefix + (spaceAfter && endingWithoutSpace.test(rendered) ? rendered : rendered + spaceAfter);
     },
   );
 }
@@ -96,11 +99,11 @@ export function nameList(names: readonly (string | number)[]): Text {
 }
 
 /** Limit on nesting in untrusted values. No text we write is nested this deep. */
-const DEPTH = 6;
+const MAX_TEXT_DEPTH = 6;
 
 /** Whether a value read from storage, a label or a message is a `Text`. */
 export function isText(value: unknown, depth = 0): value is Text {
-  if (typeof value !== 'object' || value === null || depth >= DEPTH) return false;
+  if (typeof value !== 'object' || value === null || depth >= MAX_TEXT_DEPTH) return false;
   const { key, args } = value as Partial<Record<keyof Text, unknown>>;
   return (
     typeof key === 'string' &&

@@ -1,15 +1,22 @@
-import { hostOf, isAt, isLocalhost } from './addresses/addresses';
-import { isReached, serversIn } from './answers/peer-reports';
-import { clusterOf, isMasterElsewhere, ownSlots, peersById, peersOf, selfPeer } from './cluster-facts';
+import { hostOf, isLocalhost, isNodeAt } from './addresses/addresses';
+import { isPeerReachable, listedServersIn } from './answers/peer-reports';
+import {
+  clusterViewOf,
+  isMasterReportedByPeer,
+  ownSlots,
+  peersById,
+  peersOf,
+  selfPeer,
+} from './cluster-facts';
 import { Failure } from './failure';
-import { nodesNamed, UnclearNode } from './node-names';
+import { findNodesByName, UnresolvedNodeName } from './node-names';
 import type {
+  ConnectedReplica,
   ContainerFacts,
   ContainerNode,
   MasterFacts,
   NodeSnapshot,
   ReplicaFacts,
-  ReplicaSeen,
   SentinelReplica,
   SentinelView,
   TopologySnapshot,
@@ -17,9 +24,9 @@ import type {
 import { isReadOnly } from './sources';
 import { text } from './text';
 import { userAction } from './user-actions';
-import { getOrCreate, oncePer, only } from './util/collections';
+import { getOrCreate, memoizeByObject, onlyItem } from './util/collections';
 
-export { hostOf, isAt, isReached };
+export { hostOf, isNodeAt, isPeerReachable };
 
 /** A master and the replicas under it. `master` is undefined when none of its nodes answers as master. */
 export interface Shard {
@@ -46,22 +53,26 @@ export const replicationOf = ({ answer }: NodeSnapshot): MasterFacts | ReplicaFa
   answer.kind === 'data' ? answer.replication : undefined;
 
 /** How many keys a node reported in the last round; 0 if it did not answer. */
-export const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
+export const keyCountOf = ({ answer }: NodeSnapshot): number =>
+  answer.kind === 'data' ? answer.server.keys : 0;
 
 /** Bytes of the replication stream that a node has applied; 0 if it did not answer. */
-export const offsetOf = (node: NodeSnapshot): number => replicationOf(node)?.offset ?? 0;
+export const replicationOffsetOf = (node: NodeSnapshot): number => replicationOf(node)?.offset ?? 0;
 
 export const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended }) => intended !== 'sentinel');
 
 /** A shard's nodes, master first. */
-export const membersOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
+export const shardNodesOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
   master ? [master, ...replicas] : replicas;
 
 export const hasContainer = (node: NodeSnapshot): node is ContainerNode => node.container !== undefined;
 
 /** The container of a node, for work that needs one. @throws Failure */
-export function containerOf({ name, container }: Pick<NodeSnapshot, 'name' | 'container'>): ContainerFacts {
+export function requireContainer({
+  name,
+  container,
+}: Pick<NodeSnapshot, 'name' | 'container'>): ContainerFacts {
   if (container) return container;
   throw new Failure(text('{0} has no container on this engine', name), {
     next: text('Do this on the machine where that node’s server runs.'),
@@ -69,7 +80,7 @@ export function containerOf({ name, container }: Pick<NodeSnapshot, 'name' | 'co
 }
 
 /** The `ip:port` at which other nodes reach it; undefined if it has no address now and no other node has named one. */
-export function addressOf(node: NodeSnapshot): string | undefined {
+export function nodeAddressOf(node: NodeSnapshot): string | undefined {
   const host = hostOf(node);
   return host ? `${host}:${node.port}` : node.container && node.addresses?.[0];
 }
@@ -77,26 +88,26 @@ export function addressOf(node: NodeSnapshot): string | undefined {
 /**
  * The other servers in a node's container. Servers are compared by port, because a sentinel that monitors two topologies
  * appears in both.
- * @param all the nodes of all topologies
+ * @param allNodes the nodes of all topologies
  */
-export const serversBeside = (
+export const otherNodesInContainer = (
   { container, port }: NodeSnapshot,
-  all: readonly NodeSnapshot[],
+  allNodes: readonly NodeSnapshot[],
 ): readonly NodeSnapshot[] =>
-  all.filter((other) => container && other.container?.id === container.id && other.port !== port);
+  allNodes.filter((other) => container && other.container?.id === container.id && other.port !== port);
 
 /** The node at an address of the topology's network. Use only where servers report nothing better than addresses. */
-export function nodeAt(snapshot: TopologySnapshot, ip: string, port: number): NodeSnapshot | undefined {
-  return snapshot.nodes.find((n) => isAt(n, ip, port)) ?? cutOffAt(snapshot, port);
+export function findNodeAt(snapshot: TopologySnapshot, ip: string, port: number): NodeSnapshot | undefined {
+  return snapshot.nodes.find((n) => isNodeAt(n, ip, port)) ?? findCutOffNodeByPort(snapshot, port);
 }
 
 /** The name of that node, or the address if there is none. */
-export const nameAt = (snapshot: TopologySnapshot, ip: string, port: number): string =>
-  nodeAt(snapshot, ip, port)?.name ?? `${ip}:${port}`;
+export const nodeNameAt = (snapshot: TopologySnapshot, ip: string, port: number): string =>
+  findNodeAt(snapshot, ip, port)?.name ?? `${ip}:${port}`;
 
 /** A container that is cut off has lost its address. Its port still tells which node others mean, if only one has it. */
-function cutOffAt({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
-  return only(nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined));
+function findCutOffNodeByPort({ nodes }: TopologySnapshot, port: number): NodeSnapshot | undefined {
+  return onlyItem(nodes.filter((n) => n.port === port && n.container?.cutOffFrom !== undefined));
 }
 
 /** The node that a replica says it replicates: by node id in a cluster, otherwise by address. */
@@ -106,34 +117,42 @@ export function masterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSn
   const masterId = selfPeer(node)?.masterId;
   if (cluster && masterId !== undefined) {
     // A node that does not answer cannot tell us its id, but the replica knows its address.
-    const at = peersById(cluster).get(masterId);
-    return byClusterId(snapshot).get(masterId) ?? (at && nodeAt(snapshot, at.ip, at.port));
+    const masterPeer = peersById(cluster).get(masterId);
+    return (
+      nodesByClusterId(snapshot).get(masterId) ??
+      (masterPeer && findNodeAt(snapshot, masterPeer.ip, masterPeer.port))
+    );
   }
   const { masterHost, masterPort } = node.answer.replication;
   // A loopback address leads to another server in each container.
-  if (isLocalhost(masterHost) && isAt(node, masterHost, masterPort)) return node;
-  return nodeAt(snapshot, masterHost, masterPort);
+  if (isLocalhost(masterHost) && isNodeAt(node, masterHost, masterPort)) return node;
+  return findNodeAt(snapshot, masterHost, masterPort);
 }
 
 /** Responding nodes by cluster node id. */
-const byClusterId = oncePer(({ nodes }: TopologySnapshot): ReadonlyMap<string, NodeSnapshot> => {
-  const found = new Map<string, NodeSnapshot>();
+const nodesByClusterId = memoizeByObject(({ nodes }: TopologySnapshot): ReadonlyMap<string, NodeSnapshot> => {
+  const nodesById = new Map<string, NodeSnapshot>();
   for (const node of nodes) {
-    const id = clusterOf(node)?.myId;
-    if (id !== undefined && !found.has(id)) found.set(id, node);
+    const id = clusterViewOf(node)?.myId;
+    if (id !== undefined && !nodesById.has(id)) nodesById.set(id, node);
   }
-  return found;
+  return nodesById;
 });
 
 /** A shard's master, even if it is outside this engine; undefined if none is up. */
-export const leaderOf = ({ master, replicas }: Shard, snapshot: TopologySnapshot): NodeSnapshot | undefined =>
-  master ?? replicas.find((n) => isMasterElsewhere(n, snapshot));
+export const shardMasterOf = (
+  { master, replicas }: Shard,
+  snapshot: TopologySnapshot,
+): NodeSnapshot | undefined => master ?? replicas.find((n) => isMasterReportedByPeer(n, snapshot));
 
 /** How a replica's master sees it; undefined if the master does not answer or does not list it. */
-export function seenByMaster(node: NodeSnapshot, snapshot: TopologySnapshot): ReplicaSeen | undefined {
+export function replicaEntryOnMaster(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): ConnectedReplica | undefined {
   const master = masterOf(node, snapshot);
   if (master?.answer.kind !== 'data' || master.answer.replication.role !== 'master') return undefined;
-  return master.answer.replication.replicas.find((r) => isAt(node, r.ip, r.port));
+  return master.answer.replication.replicas.find((r) => isNodeAt(node, r.ip, r.port));
 }
 
 /**
@@ -143,16 +162,20 @@ export function seenByMaster(node: NodeSnapshot, snapshot: TopologySnapshot): Re
  */
 export function lagBytes(node: NodeSnapshot, snapshot: TopologySnapshot): number | undefined {
   const master = masterOf(node, snapshot);
-  const seen = seenByMaster(node, snapshot);
-  return master && seen && Math.max(0, offsetOf(master) - Math.max(seen.offset, offsetOf(node)));
+  const entry = replicaEntryOnMaster(node, snapshot);
+  return (
+    master &&
+    entry &&
+    Math.max(0, replicationOffsetOf(master) - Math.max(entry.offset, replicationOffsetOf(node)))
+  );
 }
 
 /** The responding master at the top of a node's chain of replicas, or the node itself if it is one. */
 export function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  let at: NodeSnapshot | undefined = node;
-  for (let hops = 0; at && hops < snapshot.nodes.length; hops++) {
-    if (observedRole(at) === 'master') return at;
-    at = masterOf(at, snapshot);
+  let current: NodeSnapshot | undefined = node;
+  for (let hops = 0; current && hops < snapshot.nodes.length; hops++) {
+    if (observedRole(current) === 'master') return current;
+    current = masterOf(current, snapshot);
   }
   return undefined;
 }
@@ -164,31 +187,32 @@ export function rootMaster(node: NodeSnapshot, snapshot: TopologySnapshot): Node
 function reportedMaster(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const { nodes } = snapshot;
   if (node.answer.kind === 'data') return undefined;
-  const listing =
+  const upstreamNode =
     node.answer.kind === 'notAsked' &&
-    nodes.find((other) => replicationOf(other)?.replicas?.some(({ ip, port }) => isAt(node, ip, port)));
-  if (listing) return rootMaster(listing, snapshot);
-  for (const other of nodes) {
-    const masterId = peersOf(other).find((p) =>
+    nodes.find((other) => replicationOf(other)?.replicas?.some(({ ip, port }) => isNodeAt(node, ip, port)));
+  if (upstreamNode) return rootMaster(upstreamNode, snapshot);
+  for (const reporter of nodes) {
+    const masterId = peersOf(reporter).find((p) =>
       node.container?.cutOffFrom === undefined
-        ? isAt(node, p.ip, p.port)
-        : nodeAt(snapshot, p.ip, p.port) === node,
+        ? isNodeAt(node, p.ip, p.port)
+        : findNodeAt(snapshot, p.ip, p.port) === node,
     )?.masterId;
-    const master = masterId && byClusterId(snapshot).get(masterId);
+    const master = masterId && nodesByClusterId(snapshot).get(masterId);
     if (master) return master;
   }
   return undefined;
 }
 
 /** The responding master that most sentinels send clients to, or that their leader has just promoted. */
-export function sentinelsMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const views = snapshot.nodes.flatMap((node) => viewsOf(node).slice(0, 1));
+export function masterChosenBySentinels(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  const views = snapshot.nodes.flatMap((node) => sentinelViewsOf(node).slice(0, 1));
   const masters = mastersOf(snapshot);
-  const promoted = views.flatMap((view) => chosenIn(view) ?? []);
+  const promoted = views.flatMap((view) => promotedReplicaIn(view) ?? []);
   return (
-    masters.find((node) => promoted.some(({ ip, port }) => isAt(node, ip, port))) ??
+    masters.find((node) => promoted.some(({ ip, port }) => isNodeAt(node, ip, port))) ??
     masters.find(
-      (node) => views.filter((view) => isAt(node, view.masterIp, view.masterPort)).length * 2 > views.length,
+      (node) =>
+        views.filter((view) => isNodeAt(node, view.masterIp, view.masterPort)).length * 2 > views.length,
     )
   );
 }
@@ -197,15 +221,16 @@ export function sentinelsMaster(snapshot: TopologySnapshot): NodeSnapshot | unde
  * The master that clients should use even if other nodes claim to be master too: that of the sentinels, or else the
  * only one with replicas. Undefined in a cluster, and if nothing decides between them.
  */
-export function rightfulMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+export function authoritativeMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
   if (snapshot.shape === 'cluster') return undefined;
   const masters = mastersOf(snapshot);
   if (masters.length < 2) return masters[0];
-  const followed = masters.filter((master) => replicationOf(master)?.replicas?.length);
-  return sentinelsMaster(snapshot) ?? only(followed);
+  const mastersWithReplicas = masters.filter((master) => replicationOf(master)?.replicas?.length);
+  return masterChosenBySentinels(snapshot) ?? onlyItem(mastersWithReplicas);
 }
 
-const byPlace = (a: NodeSnapshot, b: NodeSnapshot) => (a.shard ?? 0) - (b.shard ?? 0) || a.index - b.index;
+const byShardAndIndex = (a: NodeSnapshot, b: NodeSnapshot) =>
+  (a.shard ?? 0) - (b.shard ?? 0) || a.index - b.index;
 
 /**
  * Groups replicas under the master they report. A node that does not answer goes where the rest of its cluster places
@@ -213,35 +238,36 @@ const byPlace = (a: NodeSnapshot, b: NodeSnapshot) => (a.shard ?? 0) - (b.shard 
  * keep their position after a failover. Of rival masters, the rightful one comes first.
  */
 export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure {
-  const sentinels = sentinelNodes(snapshot).sort(byPlace);
-  const data = dataNodes(snapshot).sort(byPlace);
-  const beneath = new Map<NodeSnapshot, NodeSnapshot[]>();
+  const sentinels = sentinelNodes(snapshot).sort(byShardAndIndex);
+  const sortedDataNodes = dataNodes(snapshot).sort(byShardAndIndex);
+  const replicasByMaster = new Map<NodeSnapshot, NodeSnapshot[]>();
   // Operations need a master that answers, and none runs on a read-only source.
   const trustsPeers = isReadOnly(snapshot);
-  for (const n of data)
-    if (observedRole(n) === 'master' || (trustsPeers && isMasterElsewhere(n, snapshot))) beneath.set(n, []);
-  const homeless = data.filter((n) => {
-    if (beneath.has(n)) return false;
-    const root = rootMaster(n, snapshot) ?? reportedMaster(n, snapshot);
-    if (root && beneath.has(root)) beneath.get(root)?.push(n);
-    return !root || !beneath.has(root);
+  for (const node of sortedDataNodes)
+    if (observedRole(node) === 'master' || (trustsPeers && isMasterReportedByPeer(node, snapshot)))
+      replicasByMaster.set(node, []);
+  const unassigned = sortedDataNodes.filter((node) => {
+    if (replicasByMaster.has(node)) return false;
+    const root = rootMaster(node, snapshot) ?? reportedMaster(node, snapshot);
+    if (root && replicasByMaster.has(root)) replicasByMaster.get(root)?.push(node);
+    return !root || !replicasByMaster.has(root);
   });
   const masterless = new Map<number, NodeSnapshot[]>();
-  for (const n of homeless) {
-    const family = [...beneath]
-      .filter(([m]) => m.shard === n.shard)
+  for (const node of unassigned) {
+    const shardEntry = [...replicasByMaster]
+      .filter(([m]) => m.shard === node.shard)
       .sort((a, b) => b[1].length - a[1].length)[0];
-    if (family) family[1].push(n);
-    else getOrCreate(masterless, n.shard ?? 0, () => []).push(n);
+    if (shardEntry) shardEntry[1].push(node);
+    else getOrCreate(masterless, node.shard ?? 0, () => []).push(node);
   }
-  const rightful = beneath.size > 1 ? rightfulMaster(snapshot) : undefined;
+  const authoritative = replicasByMaster.size > 1 ? authoritativeMaster(snapshot) : undefined;
   const shards = [
-    ...[...beneath].map(([master, replicas]) => ({
+    ...[...replicasByMaster].map(([master, replicas]) => ({
       key: master.id,
       master,
-      replicas: replicas.sort(byPlace),
+      replicas: replicas.sort(byShardAndIndex),
       place:
-        master === rightful
+        master === authoritative
           ? -1
           : Math.min(...[master, ...replicas].map((n) => (n.shard ?? 0) * 10_000 + n.index)),
     })),
@@ -264,9 +290,9 @@ export const votingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
  * @throws Failure that lists the nodes there are
  */
 export function findNodeByName({ id, nodes, missing }: TopologySnapshot, name: string): NodeSnapshot {
-  const matches = nodesNamed(nodes, name);
-  const [found, another] = matches;
-  if (found && !another) return found;
+  const matches = findNodesByName(nodes, name);
+  const [match, secondMatch] = matches;
+  if (match && !secondMatch) return match;
   const removed = missing?.nodes.find((node) =>
     [node.name, node.id, node.remains.containerName].includes(name),
   );
@@ -276,7 +302,7 @@ export function findNodeByName({ id, nodes, missing }: TopologySnapshot, name: s
       remedies: ['startTopology'],
       about: id,
     });
-  throw new UnclearNode(name, matches, nodes);
+  throw new UnresolvedNodeName(name, matches, nodes);
 }
 
 type SpecAndNodes = Pick<TopologySnapshot, 'spec' | 'nodes'>;
@@ -294,12 +320,13 @@ export const hasChosenNodes = ({ origin, exercise }: TopologySnapshot): boolean 
   origin === 'created' && exercise === undefined;
 
 /** Whether the user gave a cluster's master no replica, or removed the last one. */
-export const isAloneByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
+export const hasNoReplicaByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot): boolean =>
   hasChosenNodes(snapshot) &&
   !snapshot.nodes.some(({ id, shard }) => shard === master.shard && id !== master.id);
 
 /** The only node that answers as master; undefined if there is none or several. */
-export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined => only(mastersOf(snapshot));
+export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined =>
+  onlyItem(mastersOf(snapshot));
 
 export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter((node) => observedRole(node) === 'master');
@@ -308,14 +335,14 @@ export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
   'server' in answer ? answer.server.runId : undefined;
 
 /** Whether the node refuses us for lack of the right password. */
-export const isLocked = ({ answer }: Pick<NodeSnapshot, 'answer'>): boolean =>
+export const refusesOurPassword = ({ answer }: Pick<NodeSnapshot, 'answer'>): boolean =>
   answer.kind === 'unreachable' && answer.reason === 'auth';
 
 /** Where a node looks for the other nodes of its topology. */
-export function othersKnownTo({
+export function peerAddressesOf({
   answer,
 }: NodeSnapshot): readonly { readonly ip: string; readonly port: number }[] {
-  if (answer.kind === 'sentinel') return answer.views.flatMap(serversIn);
+  if (answer.kind === 'sentinel') return answer.views.flatMap(listedServersIn);
   if (answer.kind !== 'data') return [];
   const { cluster, replication } = answer;
   if (cluster) return cluster.peers.filter(({ id }) => id !== cluster.myId);
@@ -324,27 +351,27 @@ export function othersKnownTo({
     : [{ ip: replication.masterHost, port: replication.masterPort }];
 }
 
-export function promotedIn(
+export function promotedNodeIn(
   view: SentinelView | undefined,
   topology: TopologySnapshot,
 ): NodeSnapshot | undefined {
-  const chosen = chosenIn(view);
-  return chosen && nodeAt(topology, chosen.ip, chosen.port);
+  const replica = promotedReplicaIn(view);
+  return replica && findNodeAt(topology, replica.ip, replica.port);
 }
 
 /** Where a sentinel sends clients. The leader of a failover names the promoted replica before it lists that as the master. */
 export const masterNamedIn = (view: SentinelView, topology: TopologySnapshot): NodeSnapshot | undefined =>
   view.failoverState === 'reconf_slaves'
-    ? promotedIn(view, topology)
-    : nodeAt(topology, view.masterIp, view.masterPort);
+    ? promotedNodeIn(view, topology)
+    : findNodeAt(topology, view.masterIp, view.masterPort);
 
 /** The nodes that are meant to be sentinels, whether they respond or not. */
 export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended }) => intended === 'sentinel');
 
-export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
+export const sentinelViewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
   answer.kind === 'sentinel' ? answer.views : [];
 
 /** The replica that a sentinel has chosen in its failover. */
-export const chosenIn = (view: SentinelView | undefined): SentinelReplica | undefined =>
+export const promotedReplicaIn = (view: SentinelView | undefined): SentinelReplica | undefined =>
   view?.replicas.find(({ flags }) => flags.includes('promoted'));

@@ -1,7 +1,7 @@
 import { type Text, text } from './text';
 
 /** The default titles are those of the editor. */
-const TITLES = {
+const ACTION_TITLES = {
   acceptLoss: text('Accept the Loss'),
   addReplica: text('Add Replica…'),
   addSentinel: text('Add Sentinel…'),
@@ -42,7 +42,7 @@ const TITLES = {
 };
 
 /** Something that advice tells the user to use. Each entry point has its own name for it. */
-export type UserAction = keyof typeof TITLES;
+export type UserAction = keyof typeof ACTION_TITLES;
 
 /** Refers to an action as the argument of a text, which then reads correctly in the editor and on the command line. */
-export const userAction = (action: UserAction): Text => ({ ...TITLES[action], action });
+export const userAction = (action: UserAction): Text => ({ ...ACTION_TITLES[action], action });

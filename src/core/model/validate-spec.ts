@@ -1,6 +1,6 @@
 import { DEFAULT_IMAGE } from './images/official-images';
 import { containsPassword, isSecretName, maskSecrets } from './mask';
-import { countWarnings, MAX_MEGABYTES } from './sizes';
+import { MAX_MEGABYTES, sentinelCountWarnings } from './sizes';
 import { dataNodeCount, nodeCount, type Spec } from './spec';
 import { type Text, text } from './text';
 
@@ -15,7 +15,7 @@ export interface SpecProblem {
 export const MAX_NODES = 100;
 
 /** A sentinel accepts more, but reads its settings as 32-bit numbers when it starts again (sentinel.c, `atoi`). */
-const MAX_FOR_SENTINELS = 2 ** 31 - 1;
+const MAX_SENTINEL_SETTING = 2 ** 31 - 1;
 
 /** A replica asks for votes only four node timeouts after its last attempt, which at first is in 1970. ms */
 const MAX_NODE_TIMEOUT_MS = 400_000_000_000;
@@ -24,10 +24,10 @@ const MAX_NODE_TIMEOUT_MS = 400_000_000_000;
 export const MIN_NODE_TIMEOUT_MS = 100;
 
 /** How much of a user's line a problem quotes, characters. */
-const QUOTED_LENGTH = 80;
+const MAX_QUOTED_LENGTH = 80;
 
-const shortened = (words: string): string =>
-  words.length > QUOTED_LENGTH ? `${words.slice(0, QUOTED_LENGTH)}…` : words;
+const truncate = (line: string): string =>
+  line.length > MAX_QUOTED_LENGTH ? `${line.slice(0, MAX_QUOTED_LENGTH)}…` : line;
 
 /** All errors and warnings about a spec. @param machines those of a Swarm that it is to be created on */
 export function specProblems(
@@ -35,68 +35,69 @@ export function specProblems(
   takenNames: readonly string[],
   machines: readonly string[] = [],
 ): SpecProblem[] {
-  const found: SpecProblem[] = [];
-  const error = (field: string, what: Text | undefined) =>
-    what && found.push({ field, severity: 'error', what });
-  const warning = (field: string, what: Text) => found.push({ field, severity: 'warning', what });
+  const problems: SpecProblem[] = [];
+  const addError = (field: string, what: Text | undefined) =>
+    what && problems.push({ field, severity: 'error', what });
+  const addWarning = (field: string, what: Text) => problems.push({ field, severity: 'warning', what });
 
-  const atMost = (field: string, value: number, most: number): void => {
-    if (value > most) error(field, text('Enter a whole number up to {0}.', String(most)));
+  const checkMax = (field: string, value: number, max: number): void => {
+    if (value > max) addError(field, text('Enter a whole number up to {0}.', String(max)));
   };
 
-  error('name', nameProblem(spec.name, takenNames));
-  error('image', imageProblem(spec.image));
-  if (nodeCount(spec) > MAX_NODES) error('size', text('At most {0} nodes on one engine.', MAX_NODES));
-  else error('firstPort', portsProblem(spec));
+  addError('name', topologyNameProblem(spec.name, takenNames));
+  addError('image', imageProblem(spec.image));
+  if (nodeCount(spec) > MAX_NODES) addError('size', text('At most {0} nodes on one engine.', MAX_NODES));
+  else addError('firstPort', portsProblem(spec));
   if (spec.maxmemoryMb !== undefined && !(Number.isInteger(spec.maxmemoryMb) && spec.maxmemoryMb >= 1))
-    error('maxmemoryMb', text('Enter a whole number of MB, at least 1.'));
-  atMost('maxmemoryMb', spec.maxmemoryMb ?? 0, MAX_MEGABYTES);
+    addError('maxmemoryMb', text('Enter a whole number of MB, at least 1.'));
+  checkMax('maxmemoryMb', spec.maxmemoryMb ?? 0, MAX_MEGABYTES);
   if (spec.appRights !== undefined && spec.auth !== 'users')
-    error('appRights', text('This option requires ACL users (“auth”: “users”).'));
-  for (const line of spec.extraConfig) error('extraConfig', extraConfigProblem(line));
+    addError('appRights', text('This option requires ACL users (“auth”: “users”).'));
+  for (const line of spec.extraConfig) addError('extraConfig', extraConfigProblem(line));
 
   if (spec.shape === 'cluster') {
-    if (!Number.isInteger(spec.masters) || spec.masters < 1) error('masters', text('At least 1 master.'));
+    if (!Number.isInteger(spec.masters) || spec.masters < 1) addError('masters', text('At least 1 master.'));
     else if (spec.masters < 3 && spec.replicasPerMaster > 0) {
-      warning('masters', text('With fewer than 3 masters, a cluster cannot fail over automatically.'));
+      addWarning('masters', text('With fewer than 3 masters, a cluster cannot fail over automatically.'));
     }
     if (!Number.isInteger(spec.replicasPerMaster) || spec.replicasPerMaster < 0)
-      error('replicasPerMaster', text('Replicas per master: 0 or more.'));
+      addError('replicasPerMaster', text('Replicas per master: 0 or more.'));
     if (spec.replicasPerMaster === 0 && spec.masters > 1)
-      warning(
+      addWarning(
         'replicasPerMaster',
         text('Without replicas, the slots of a master are unavailable while it is stopped.'),
       );
     if (spec.nodeTimeoutMs < MIN_NODE_TIMEOUT_MS)
-      error('nodeTimeoutMs', text('The node timeout must be at least 100 ms.'));
-    atMost('nodeTimeoutMs', spec.nodeTimeoutMs, MAX_NODE_TIMEOUT_MS);
+      addError('nodeTimeoutMs', text('The node timeout must be at least 100 ms.'));
+    checkMax('nodeTimeoutMs', spec.nodeTimeoutMs, MAX_NODE_TIMEOUT_MS);
   }
   if (spec.shape === 'replication') {
     if (!Number.isInteger(spec.replicas) || spec.replicas < 0)
-      error('replicas', text('Replicas: 0 or more.'));
+      addError('replicas', text('Replicas: 0 or more.'));
   } else if (spec.clients === 'host' && machines.length > 1) {
-    error('clients', text('Clients must run in containers, because the nodes are on several machines.'));
+    addError('clients', text('Clients must run in containers, because the nodes are on several machines.'));
   }
   if (spec.shape === 'sentinel') {
-    if (!Number.isInteger(spec.replicas) || spec.replicas < 1) error('replicas', text('At least 1 replica.'));
-    if (spec.masterName !== undefined) error('masterName', masterNameProblem(spec.masterName));
-    if (spec.sentinels < 1) error('sentinels', text('At least 1 sentinel.'));
+    if (!Number.isInteger(spec.replicas) || spec.replicas < 1)
+      addError('replicas', text('At least 1 replica.'));
+    if (spec.masterName !== undefined) addError('masterName', masterNameProblem(spec.masterName));
+    if (spec.sentinels < 1) addError('sentinels', text('At least 1 sentinel.'));
     if (spec.quorum < 1 || spec.quorum > spec.sentinels)
-      error(
+      addError(
         'quorum',
         text('The quorum must be between 1 and the number of sentinels ({0}).', spec.sentinels),
       );
-    for (const what of countWarnings(spec.sentinels)) warning('sentinels', what);
-    if (spec.downAfterMs < 100) error('downAfterMs', text('Down-after must be at least 100 ms.'));
+    for (const what of sentinelCountWarnings(spec.sentinels)) addWarning('sentinels', what);
+    if (spec.downAfterMs < 100) addError('downAfterMs', text('Down-after must be at least 100 ms.'));
     if (spec.failoverTimeoutMs < 1000)
-      error('failoverTimeoutMs', text('The failover timeout must be at least 1000 ms.'));
-    if (spec.parallelSyncs < 1) error('parallelSyncs', text('Parallel syncs: at least 1.'));
+      addError('failoverTimeoutMs', text('The failover timeout must be at least 1000 ms.'));
+    if (spec.parallelSyncs < 1) addError('parallelSyncs', text('Parallel syncs: at least 1.'));
     for (const field of ['downAfterMs', 'failoverTimeoutMs', 'parallelSyncs'] as const)
-      atMost(field, spec[field], MAX_FOR_SENTINELS);
+      checkMax(field, spec[field], MAX_SENTINEL_SETTING);
     if (spec.sentinels <= MAX_NODES && spec.firstSentinelPort + spec.sentinels - 1 > 65_535)
-      error('firstSentinelPort', text('The last port would be above {0}.', 65_535));
+      addError('firstSentinelPort', text('The last port would be above {0}.', 65_535));
   }
-  return found;
+  return problems;
 }
 
 /** A spec with its sizes raised to what a new topology needs: removals can leave fewer nodes. */
@@ -114,16 +115,16 @@ export function masterNameProblem(name: string): Text | undefined {
 
 /** In a cluster, the bus port is the port + 10000 and must not exceed 65535 either. */
 function portsProblem(spec: Spec): Text | undefined {
-  const highest = spec.shape === 'cluster' ? 55535 : 65535;
+  const maxPort = spec.shape === 'cluster' ? 55535 : 65535;
   if (!Number.isInteger(spec.firstPort) || spec.firstPort < 1024)
     return text('Enter a port number of at least 1024.');
-  if (spec.firstPort + dataNodeCount(spec) - 1 > highest)
-    return text('The last port would be above {0}.', highest);
+  if (spec.firstPort + dataNodeCount(spec) - 1 > maxPort)
+    return text('The last port would be above {0}.', maxPort);
   return undefined;
 }
 
 /** Directives that the topology sets itself. */
-const ours = new Set([
+const RESERVED_DIRECTIVES = new Set([
   'port',
   'tls-port',
   'tls-cert-file',
@@ -165,23 +166,24 @@ export function extraConfigProblem(line: string): Text | undefined {
   if (containsPassword(trimmed) || isSecretName(directive))
     return text(
       '“{0}” would be stored in plain text with the topology. Passwords belong in the option “Password” (in a topology file: “auth”), which keeps them only in the nodes’ own files.',
-      shortened(maskSecrets(trimmed)),
+      truncate(maskSecrets(trimmed)),
     );
   if (trimmed.startsWith('#')) return undefined;
   // Settings of modules are named `module.setting`, or like `search-_numeric-compress`.
   if (!/^[a-z][\w.-]*$/i.test(directive))
-    return text('“{0}” is not a configuration directive.', shortened(directive));
+    return text('“{0}” is not a configuration directive.', truncate(directive));
   // Text that is copied from a web page may have no-break spaces, which a server takes for part of the name.
   if (/^[^ \t]/.test(trimmed.slice(directive.length)))
-    return text('Put an ordinary space after “{0}”.', shortened(directive));
+    return text('Put an ordinary space after “{0}”.', truncate(directive));
   const name = directive.toLowerCase();
-  if (ours.has(name)) return text('“{0}” is set by Topology Lab, so you cannot set it here.', directive);
+  if (RESERVED_DIRECTIVES.has(name))
+    return text('“{0}” is set by Topology Lab, so you cannot set it here.', directive);
   if (setsNodeTimeout(trimmed))
     return text(
       'Set “{0}” with the option “Node timeout” (in a topology file: “nodeTimeoutMs”) instead.',
       directive,
     );
-  if (trimmed === directive) return text('“{0}” needs a value.', shortened(directive));
+  if (trimmed === directive) return text('“{0}” needs a value.', truncate(directive));
   return undefined;
 }
 
@@ -190,7 +192,7 @@ export function extraConfigProblem(line: string): Text | undefined {
  * and a label value, so it must be valid for all of them.
  * @returns the problem, or undefined
  */
-export function nameProblem(name: string, taken: readonly string[]): Text | undefined {
+export function topologyNameProblem(name: string, takenNames: readonly string[]): Text | undefined {
   if (name === '') return text('A topology needs a name.');
   if (name.length > 40)
     return text('At most 40 characters, because the name becomes part of container names.');
@@ -198,23 +200,25 @@ export function nameProblem(name: string, taken: readonly string[]): Text | unde
   if (!/^[a-z0-9-]+$/.test(name))
     return text('Use lowercase letters, digits and hyphens only: Docker and Sentinel use this name too.');
   if (name.endsWith('-')) return text('The name must not end with a hyphen.');
-  if (taken.includes(name)) return text('There is already a topology named {0}.', name);
+  if (takenNames.includes(name)) return text('There is already a topology named {0}.', name);
   return undefined;
 }
 
 // The grammar of image references from github.com/distribution/reference.
-const component = '[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*';
+const PATH_COMPONENT_PATTERN = '[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*';
 
-const host = '(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\\[[0-9a-fA-F:]+\\])(?::[0-9]+)?';
+const REGISTRY_HOST_PATTERN = '(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\\[[0-9a-fA-F:]+\\])(?::[0-9]+)?';
 
-const tag = '[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}';
+const TAG_PATTERN = '[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}';
 
-const digest = '[a-z0-9]+(?:[+._-][a-z0-9]+)*:[0-9a-fA-F]{32,}';
+const DIGEST_PATTERN = '[a-z0-9]+(?:[+._-][a-z0-9]+)*:[0-9a-fA-F]{32,}';
 
-const reference = new RegExp(`^(?:${host}/)?${component}(?:/${component})*(?::${tag})?(?:@${digest})?$`);
+const IMAGE_REFERENCE = new RegExp(
+  `^(?:${REGISTRY_HOST_PATTERN}/)?${PATH_COMPONENT_PATTERN}(?:/${PATH_COMPONENT_PATTERN})*(?::${TAG_PATTERN})?(?:@${DIGEST_PATTERN})?$`,
+);
 
 /** An example of an image in a private registry. */
-export const OWN_IMAGE = 'registry.example:5000/team/valkey:9.1';
+export const EXAMPLE_PRIVATE_IMAGE = 'registry.example:5000/team/valkey:9.1';
 
 /**
  * What is wrong with an image reference such as `redis:8` or `registry.local:5000/team/valkey@sha256:…`; undefined if
@@ -224,13 +228,13 @@ export function imageProblem(image: string): Text | undefined {
   if (image === '') return text('Enter an image name.');
   if (image.length > 255) return text('At most 255 characters.');
   if (/\s/.test(image)) return text('An image reference has no spaces.');
-  if (reference.test(image)) return undefined;
-  if (reference.test(image.toLowerCase())) return text('Image names are lowercase.');
-  return text('Not an image reference. Use something like {0} or {1}.', DEFAULT_IMAGE, OWN_IMAGE);
+  if (IMAGE_REFERENCE.test(image)) return undefined;
+  if (IMAGE_REFERENCE.test(image.toLowerCase())) return text('Image names are lowercase.');
+  return text('Not an image reference. Use something like {0} or {1}.', DEFAULT_IMAGE, EXAMPLE_PRIVATE_IMAGE);
 }
 
 /** A name that is not taken: the wanted one, or with the first free number appended. */
-export function freeName(wanted: string, taken: readonly string[]): string {
-  if (!taken.includes(wanted)) return wanted;
-  for (let n = 2; ; n++) if (!taken.includes(`${wanted}-${n}`)) return `${wanted}-${n}`;
+export function findFreeName(preferredName: string, takenNames: readonly string[]): string {
+  if (!takenNames.includes(preferredName)) return preferredName;
+  for (let n = 2; ; n++) if (!takenNames.includes(`${preferredName}-${n}`)) return `${preferredName}-${n}`;
 }

@@ -5,7 +5,7 @@ import type { TopologySnapshot } from '../model/snapshot';
 import type { TopologyReader } from './roles';
 
 /** Queries a topology until each of its nodes has answered, or counts as down. @throws Failure, Cancelled */
-export async function awaitSlowNodes(
+export async function waitForSlowNodes(
   monitor: TopologyReader,
   topologyId: string,
   signal?: AbortSignal,

@@ -2,8 +2,8 @@ import type { ContainerRow } from '../docker/containers/container-row';
 import type { Engine } from '../docker/engine';
 import type { Log } from '../model/log';
 import type { Login } from '../model/secrets';
-import type { Answer, ContainerFacts, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
-import type { Connections } from '../redis/connection';
+import type { ContainerFacts, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { ConnectionPool } from '../redis/connection';
 import type { TlsIdentity } from '../redis/tls';
 import type { TlsFilePaths } from '../startup/configuration';
 
@@ -16,10 +16,10 @@ export interface DiscoverySettings {
 }
 
 /** Identifies a server in the way a snapshot does. */
-export type ServerPlace = Pick<NodeSnapshot, 'container' | 'port'>;
+export type ServerLocation = Pick<NodeSnapshot, 'container' | 'port'>;
 
 export interface DiscoveryOptions {
-  readonly connections: Connections;
+  readonly connections: ConnectionPool;
   readonly secrets: SecretStore;
   readonly settings: () => DiscoverySettings;
   readonly log: Log;
@@ -35,7 +35,7 @@ export interface SecretStore {
   delete(key: string): PromiseLike<void>;
 }
 
-export const NO_SECRETS: SecretStore = {
+export const EMPTY_SECRET_STORE: SecretStore = {
   get: async () => undefined,
   store: async () => {},
   delete: async () => {},
@@ -44,47 +44,47 @@ export const NO_SECRETS: SecretStore = {
 /** Finds the servers that Topology Lab did not create, and knows their logins. */
 export interface Discoverer {
   /** Sets the engine to search; undefined for none. */
-  use(engine: Engine | undefined): void;
+  setEngine(engine: Engine | undefined): void;
   readonly enabled: boolean;
   /** Whether containers are being examined. */
   readonly busy: boolean;
   /** Whether a connection is in use by discovery, given its key. Others must not close it. */
   isUsing(key: string): boolean;
-  /** Updates the known containers. @param mayAsk whether new ones may be examined now */
-  look(rows: readonly ContainerRow[], mayAsk: boolean): void;
+  /** Updates the known containers. @param mayExamine whether new ones may be examined now */
+  updateContainers(rows: readonly ContainerRow[], mayExamine: boolean): void;
   /**
    * Waits for examinations in progress, for at most the given time, ms.
    * @param which `all` includes containers whose command names no server, such as those with a process supervisor
    * @returns whether there were any
    */
-  settle(mostMs: number, which?: 'likely' | 'all'): Promise<boolean>;
+  waitForExaminations(timeoutMs: number, which?: 'likely' | 'all'): Promise<boolean>;
   /** The topologies formed by the discovered servers, according to their latest answers. */
   topologies(
     rows: readonly ContainerRow[],
-    ours: readonly TopologySnapshot[],
+    createdTopologies: readonly TopologySnapshot[],
     previous: ReadonlyMap<string, TopologySnapshot>,
   ): TopologySnapshot[];
   /** From the next listing on, the servers of these containers are one topology with this name. */
-  nameMembers(name: string, containers: readonly string[]): void;
+  groupContainers(name: string, containers: readonly string[]): void;
   /** The container with this name, if it has a server. It need not be part of a topology. */
   containerNamed(name: string): ContainerFacts | undefined;
   /** The names of the stopped containers that seem to be servers. */
   readonly stoppedNames: string[];
   /** A server answered, or failed to. */
-  took(node: ServerPlace, answer: Answer): void;
+  onAnswer(node: ServerLocation, answer: NodeAnswer): void;
   /** The login for a server: entered by the user, or found in its configuration. */
-  loginOf(node: ServerPlace): Promise<Login | undefined>;
+  loginOf(node: ServerLocation): Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. @throws Failure */
-  identityOf(node: ServerPlace): Promise<TlsIdentity | undefined>;
+  identityOf(node: ServerLocation): Promise<TlsIdentity | undefined>;
   /** The paths of a server's TLS files in its container, if it uses TLS. */
-  tlsFilesOf(node: ServerPlace): TlsFilePaths | undefined;
+  tlsFilesOf(node: ServerLocation): TlsFilePaths | undefined;
   /**
    * Uses a login the user entered. {@link keepLogin} or {@link discardLogin} must follow, depending on whether it
    * worked.
    */
-  tryLogin(node: ServerPlace, login: Login): void;
-  keepLogin(node: ServerPlace): Promise<void>;
-  discardLogin(node: ServerPlace): void;
+  tryLogin(node: ServerLocation, login: Login): void;
+  keepLogin(node: ServerLocation): Promise<void>;
+  discardLogin(node: ServerLocation): void;
   /** Transfers a login to a recreated container with the same data. */
-  copyLogin(node: ServerPlace, newContainerId: string): Promise<void>;
+  copyLogin(node: ServerLocation, newContainerId: string): Promise<void>;
 }

@@ -1,42 +1,42 @@
-import type { Endpoint } from '../docker/connection/endpoint';
+import type { EngineEndpoint } from '../docker/connection/endpoint';
 import type { Engine } from '../docker/engine';
 import { engineFailure } from '../docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../docker/events';
-import { Cancelled, debugOf, Failure } from '../model/failure';
+import { Cancelled, debugOnError, Failure } from '../model/failure';
 import { formatDuration } from '../model/format';
 import { text } from '../model/text';
 import { startTimeout, timeLimits } from '../time-limits';
 import type { MonitorContext } from './monitor-context';
 
-interface EngineLinkOptions extends MonitorContext {
+interface EngineConnectionOptions extends MonitorContext {
   /** Returns the engine to use. Called again for each reconnect. */
-  readonly endpoint: () => Promise<Endpoint>;
+  readonly endpoint: () => Promise<EngineEndpoint>;
   /** Called when an engine has connected and is now in use; undefined when there is none. */
-  readonly use: (engine: Engine | undefined) => void;
+  readonly onEngineChange: (engine: Engine | undefined) => void;
   /** Lists everything on the engine before the connection is considered complete. */
-  readonly list: () => Promise<void>;
+  readonly listAll: () => Promise<void>;
   readonly onEvent: (event: EngineEvent) => void;
-  readonly onLease: () => void;
+  readonly onLeaseEvent: () => void;
   /** Events are arriving (again). Those in between were missed. */
-  readonly onEvents: () => void;
+  readonly onEventsConnected: () => void;
 }
 
 /** How soon to retry an unreachable engine while something is being viewed, ms. */
-const RETRY_MS = 3000;
+const RECONNECT_DELAY_MS = 3000;
 
 /** The connection to one engine. It opens on first use and is restored when lost. Its state is kept in the store. */
 export class EngineConnection {
   #connecting: Promise<Engine> | undefined;
   #engine: Engine | undefined;
-  #events: { dispose(): void } | undefined;
-  #retry: NodeJS.Timeout | undefined;
-  #endpoint: Endpoint | undefined;
+  #eventSubscription: { dispose(): void } | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
+  #endpoint: EngineEndpoint | undefined;
   #version = '';
   /** Counts calls of `close`, so that an attempt started before one does not complete after it. */
-  #closings = 0;
+  #closeCount = 0;
   #disposed = false;
 
-  constructor(private readonly options: EngineLinkOptions) {}
+  constructor(private readonly options: EngineConnectionOptions) {}
 
   get engine(): Engine | undefined {
     return this.#engine;
@@ -48,7 +48,7 @@ export class EngineConnection {
   }
 
   /** The latest endpoint, whether or not connecting succeeded. */
-  get endpoint(): Endpoint | undefined {
+  get endpoint(): EngineEndpoint | undefined {
     return this.#endpoint;
   }
 
@@ -61,7 +61,7 @@ export class EngineConnection {
     const connecting = this.#open().catch((error: unknown) => {
       if (this.#connecting === connecting) {
         this.#connecting = undefined;
-        this.#retryLater();
+        this.#scheduleRetry();
       }
       throw error;
     });
@@ -76,27 +76,27 @@ export class EngineConnection {
   watch(): void {
     const engine = this.#engine;
     if (!engine) return;
-    const { discovery, onEvent, onLease } = this.options;
-    this.#events?.dispose();
+    const { discovery, onEvent, onLeaseEvent } = this.options;
+    this.#eventSubscription?.dispose();
     const handlers = {
       onEvent,
-      onLease,
-      onConnected: () => this.#onBack(engine),
-      onTrouble: (error: unknown) => this.#onTrouble(engine, error),
+      onLease: onLeaseEvent,
+      onConnected: () => this.#onEventsConnected(engine),
+      onError: (error: unknown) => this.#onEventsError(engine, error),
     };
-    this.#events = watchEvents(engine, handlers, { foreign: discovery.enabled });
+    this.#eventSubscription = watchEvents(engine, handlers, { includeForeign: discovery.enabled });
   }
 
   close(): void {
-    this.#closings++;
-    clearTimeout(this.#retry);
-    this.#events?.dispose();
-    this.#events = undefined;
+    this.#closeCount++;
+    clearTimeout(this.#retryTimer);
+    this.#eventSubscription?.dispose();
+    this.#eventSubscription = undefined;
     this.#engine?.dispose();
     this.#engine = undefined;
     this.#endpoint = undefined;
     this.#connecting = undefined;
-    this.options.use(undefined);
+    this.options.onEngineChange(undefined);
   }
 
   dispose(): void {
@@ -105,17 +105,17 @@ export class EngineConnection {
   }
 
   async #open(): Promise<Engine> {
-    const { store, use, list } = this.options;
-    const began = this.#closings;
+    const { store, onEngineChange, listAll } = this.options;
+    const closeCountAtStart = this.#closeCount;
     const endpoint = await this.#findEndpoint();
-    if (began !== this.#closings) return this.#anew();
+    if (closeCountAtStart !== this.#closeCount) return this.#reconnectUnlessDisposed();
     this.#endpoint = endpoint;
     store.setEngine({ kind: 'connecting', name: endpoint.name });
     // Loaded on first use, since loading dockerode would slow down activation.
     const { connectEngine, pingEngine } = await import('../docker/connection/connect-engine');
     const engine = connectEngine(endpoint);
     const stopTimer = startTimeout(timeLimits.engineCheck, () => {
-      if (!engine.local || began !== this.#closings) return;
+      if (!engine.local || closeCountAtStart !== this.#closeCount) return;
       const delay = text(
         'Waiting up to {0} for Docker, which may be waking up…',
         formatDuration(timeLimits.engineWaking),
@@ -124,58 +124,58 @@ export class EngineConnection {
     });
     try {
       const { version } = await pingEngine(engine).finally(stopTimer);
-      if (began === this.#closings) {
+      if (closeCountAtStart === this.#closeCount) {
         this.#engine = engine;
         this.#version = version;
         store.setEngine({ kind: 'ready', name: engine.name, version });
-        use(engine);
+        onEngineChange(engine);
         // Before the listing, which then also covers what happened until the events began to arrive.
         this.watch();
-        await list();
+        await listAll();
       }
     } catch (error) {
       engine.dispose();
-      if (began !== this.#closings) return this.#anew();
-      this.#events?.dispose();
-      this.#events = undefined;
+      if (closeCountAtStart !== this.#closeCount) return this.#reconnectUnlessDisposed();
+      this.#eventSubscription?.dispose();
+      this.#eventSubscription = undefined;
       this.#engine = undefined;
-      use(undefined);
-      throw this.#unavailable(engine.name, error);
+      onEngineChange(undefined);
+      throw this.#markUnavailable(engine.name, error);
     }
-    if (began !== this.#closings) {
+    if (closeCountAtStart !== this.#closeCount) {
       engine.dispose();
-      return this.#anew();
+      return this.#reconnectUnlessDisposed();
     }
     return engine;
   }
 
   /** The connection was closed while it was being opened, so a different engine may be wanted now. */
-  #anew(): Promise<Engine> {
+  #reconnectUnlessDisposed(): Promise<Engine> {
     return this.#disposed ? Promise.reject(new Cancelled()) : this.connect();
   }
 
-  async #findEndpoint(): Promise<Endpoint> {
+  async #findEndpoint(): Promise<EngineEndpoint> {
     try {
       return await this.options.endpoint();
     } catch (error) {
-      throw this.#unavailable('', error);
+      throw this.#markUnavailable('', error);
     }
   }
 
-  #unavailable(name: string, error: unknown): Failure {
+  #markUnavailable(name: string, error: unknown): Failure {
     const failure = engineFailure({ name }, text('The Docker engine {0} cannot be used', name), error);
     this.options.store.setEngine({ kind: 'unavailable', name, failure });
     return failure;
   }
 
-  #onBack(engine: Engine): void {
-    const { store, onEvents } = this.options;
+  #onEventsConnected(engine: Engine): void {
+    const { store, onEventsConnected } = this.options;
     if (store.engine.kind !== 'ready')
       store.setEngine({ kind: 'ready', name: engine.name, version: this.#version });
-    onEvents();
+    onEventsConnected();
   }
 
-  #onTrouble(engine: Engine, error: unknown): void {
+  #onEventsError(engine: Engine, error: unknown): void {
     // The missing events only revealed the problem. Users need to know that the engine is unavailable, and why.
     const cause = error instanceof Failure ? (error.cause ?? error) : error;
     const failure = engineFailure(
@@ -187,11 +187,11 @@ export class EngineConnection {
     this.options.store.setEngine({ kind: 'unavailable', name: engine.name, failure });
   }
 
-  #retryLater(): void {
-    clearTimeout(this.#retry);
-    if (this.#disposed || !this.options.viewers.areAny) return;
-    this.#retry = setTimeout(() => {
-      if (!this.#connecting) this.connect().catch(debugOf(this.options.log, 'engine'));
-    }, RETRY_MS);
+  #scheduleRetry(): void {
+    clearTimeout(this.#retryTimer);
+    if (this.#disposed || !this.options.viewers.hasAny) return;
+    this.#retryTimer = setTimeout(() => {
+      if (!this.#connecting) this.connect().catch(debugOnError(this.options.log, 'engine'));
+    }, RECONNECT_DELAY_MS);
   }
 }

@@ -1,5 +1,5 @@
-import { TimelineVolumes } from '../activity/timeline-volumes';
-import { Timelines } from '../activity/timelines';
+import { ActivityVolumes } from '../activity/timeline-volumes';
+import { ActivityLogs } from '../activity/timelines';
 import type { TopologySnapshot } from '../model/snapshot';
 import type { EngineMonitor } from './engine-monitor';
 import { ReplicationHistory } from './history/history-recorder';
@@ -10,9 +10,9 @@ import type { StoreChange } from './store';
 export interface SessionFeatures {
   createDiagnoser(source: TopologySource, isMoving?: (topologyId: string) => boolean): Diagnoser;
   /** Ticks the last step of each exercise, and writes the progress to the engine. */
-  keepExercises(monitor: EngineMonitor, diagnostics: Diagnoser): Ending & { flush(): Promise<void> };
+  trackExercises(monitor: EngineMonitor, diagnostics: Diagnoser): DisposableLike & { flush(): Promise<void> };
   /** Gives the live count of a replaced master's writes what happened before polling began. @returns what ends that */
-  keepCounting(monitor: EngineMonitor): () => void;
+  trackLostWrites(monitor: EngineMonitor): () => void;
 }
 
 interface SessionOptions<Source> {
@@ -27,18 +27,18 @@ interface SessionOptions<Source> {
 export class Session<Source extends TopologySource = TopologySource> {
   readonly monitor: Source;
   readonly history: ReplicationHistory;
-  readonly timeline: Timelines;
+  readonly activity: ActivityLogs;
   readonly diagnostics: Diagnoser;
 
   constructor({ monitor, intervalMs, isMoving }: SessionOptions<Source>, features: SessionFeatures) {
     this.monitor = monitor;
     this.history = new ReplicationHistory(monitor.store, monitor.now, intervalMs);
-    this.timeline = new Timelines(monitor);
+    this.activity = new ActivityLogs(monitor);
     this.diagnostics = features.createDiagnoser(monitor, isMoving);
   }
 
   dispose(): void {
-    this.timeline.dispose();
+    this.activity.dispose();
     this.history.dispose();
     this.diagnostics.dispose();
     this.monitor.dispose();
@@ -47,7 +47,7 @@ export class Session<Source extends TopologySource = TopologySource> {
 
 interface EngineSessionOptions extends SessionOptions<EngineMonitor> {
   /** The context or address from the settings; undefined for the current engine. */
-  readonly asked: string | undefined;
+  readonly requestedEngine: string | undefined;
 }
 
 /** The session of an engine, which also keeps timelines and the progress of exercises there. */
@@ -57,36 +57,36 @@ export class EngineSession extends Session<EngineMonitor> {
    * may switch to another engine.
    */
   readonly id: string;
-  readonly asked: string | undefined;
-  readonly #timelineVolumes: TimelineVolumes;
-  readonly #exercises: ReturnType<SessionFeatures['keepExercises']>;
-  readonly #stopCounting: () => void;
+  readonly requestedEngine: string | undefined;
+  readonly #activityVolumes: ActivityVolumes;
+  readonly #exercises: ReturnType<SessionFeatures['trackExercises']>;
+  readonly #stopTrackingLostWrites: () => void;
 
   constructor(options: EngineSessionOptions, features: SessionFeatures) {
     super(options, features);
-    this.id = `engine:${options.asked ?? ''}`;
-    this.asked = options.asked;
-    this.#timelineVolumes = new TimelineVolumes(this.monitor, this.timeline);
-    this.#exercises = features.keepExercises(this.monitor, this.diagnostics);
-    this.#stopCounting = features.keepCounting(this.monitor);
+    this.id = `engine:${options.requestedEngine ?? ''}`;
+    this.requestedEngine = options.requestedEngine;
+    this.#activityVolumes = new ActivityVolumes(this.monitor, this.activity);
+    this.#exercises = features.trackExercises(this.monitor, this.diagnostics);
+    this.#stopTrackingLostWrites = features.trackLostWrites(this.monitor);
   }
 
   /** The engine's display name, or the requested context or address until it is known. */
   get name(): string {
     const { engine } = this.monitor.store;
-    return (engine.kind === 'idle' ? '' : engine.name) || (this.asked ?? '');
+    return (engine.kind === 'idle' ? '' : engine.name) || (this.requestedEngine ?? '');
   }
 
   /** Writes the timelines and the progress of exercises to the engine. Call before the process ends. */
   async flush(): Promise<void> {
-    await this.timeline.dated();
-    await Promise.all([this.#timelineVolumes.flush(), this.#exercises.flush()]);
+    await this.activity.whenIdle();
+    await Promise.all([this.#activityVolumes.flush(), this.#exercises.flush()]);
   }
 
   override dispose(): void {
-    this.#timelineVolumes.dispose();
+    this.#activityVolumes.dispose();
     this.#exercises.dispose();
-    this.#stopCounting();
+    this.#stopTrackingLostWrites();
     super.dispose();
   }
 }
@@ -96,29 +96,29 @@ export interface TopologyLocation {
   readonly topology: TopologySnapshot;
 }
 
-export interface Ending {
+export interface DisposableLike {
   dispose(): void;
 }
 
 /** One object for each session, created and disposed along with that session. */
-export interface PerSession<T> extends Ending {
+export interface PerSession<T> extends DisposableLike {
   readonly bySession: ReadonlyMap<Session, T>;
 }
 
 interface Attachment {
-  readonly attach: (session: Session) => Ending;
-  readonly ends: Map<Session, Ending>;
+  readonly attach: (session: Session) => DisposableLike;
+  readonly disposables: Map<Session, DisposableLike>;
 }
 
 /** The engines in this window: the current one first, followed by the additional ones from the settings. */
 export class EngineSessions {
-  readonly #attached = new Set<Attachment>();
+  readonly #attachments = new Set<Attachment>();
   #all: readonly EngineSession[];
-  #addresses: Session | undefined;
+  #addressSession: Session | undefined;
 
-  /** @param make creates a session for a context or address, or for the current engine if undefined */
-  constructor(private readonly make: (asked: string | undefined) => EngineSession) {
-    this.#all = [make(undefined)];
+  /** @param createSession creates a session for a context or address, or for the current engine if undefined */
+  constructor(private readonly createSession: (requestedEngine: string | undefined) => EngineSession) {
+    this.#all = [createSession(undefined)];
   }
 
   get all(): readonly EngineSession[] {
@@ -126,18 +126,18 @@ export class EngineSessions {
   }
 
   /** The servers that are watched by address. They are not among {@link all}: nothing can be created or changed there. */
-  get addresses(): Session | undefined {
-    return this.#addresses;
+  get addressSession(): Session | undefined {
+    return this.#addressSession;
   }
 
   /** The engines, and the servers that are watched by address. */
-  get shown(): readonly Session[] {
-    return this.#addresses ? [...this.#all, this.#addresses] : this.#all;
+  get allWithAddresses(): readonly Session[] {
+    return this.#addressSession ? [...this.#all, this.#addressSession] : this.#all;
   }
 
-  showAddresses(session: Session): void {
-    this.#addresses = session;
-    for (const one of this.#attached) this.#attach(one);
+  setAddressSession(session: Session): void {
+    this.#addressSession = session;
+    for (const attachment of this.#attachments) this.#attach(attachment);
   }
 
   /** The current engine's session, which always exists. */
@@ -147,44 +147,44 @@ export class EngineSessions {
     return main;
   }
 
-  get several(): boolean {
+  get hasSeveral(): boolean {
     return this.#all.length > 1;
   }
 
   /** Adds and removes sessions so that the additional engines match the given ones. */
-  fit(asked: readonly string[]): void {
-    const present = new Map(this.#all.map((session) => [session.asked, session]));
-    const wanted = [undefined, ...new Set(asked)];
-    const gone = this.#all.filter((session) => !wanted.includes(session.asked));
-    this.#all = wanted.map((one) => present.get(one) ?? this.make(one));
-    for (const session of gone) {
-      for (const { ends } of this.#attached) {
-        ends.get(session)?.dispose();
-        ends.delete(session);
+  setAdditionalEngines(requestedEngines: readonly string[]): void {
+    const existingSessions = new Map(this.#all.map((session) => [session.requestedEngine, session]));
+    const wantedEngines = [undefined, ...new Set(requestedEngines)];
+    const removedSessions = this.#all.filter((session) => !wantedEngines.includes(session.requestedEngine));
+    this.#all = wantedEngines.map((one) => existingSessions.get(one) ?? this.createSession(one));
+    for (const session of removedSessions) {
+      for (const { disposables } of this.#attachments) {
+        disposables.get(session)?.dispose();
+        disposables.delete(session);
       }
       session.dispose();
     }
-    for (const one of this.#attached) this.#attach(one);
+    for (const attachment of this.#attachments) this.#attach(attachment);
   }
 
-  /** Like {@link eachShown}, for engines only. */
-  each(attach: (session: EngineSession) => Ending): Ending {
-    return this.eachShown((session) =>
+  /** Like {@link attachToAll}, for engines only. */
+  attachToEngines(attach: (session: EngineSession) => DisposableLike): DisposableLike {
+    return this.attachToAll((session) =>
       session instanceof EngineSession ? attach(session) : { dispose() {} },
     );
   }
 
   /** Runs `attach` for every session, including ones added later, and disposes its result when the session is removed. */
-  eachShown<T extends Ending>(attach: (session: Session) => T): PerSession<T> {
-    const one = { attach, ends: new Map<Session, T>() };
-    this.#attached.add(one);
-    this.#attach(one);
+  attachToAll<T extends DisposableLike>(attach: (session: Session) => T): PerSession<T> {
+    const attachment = { attach, disposables: new Map<Session, T>() };
+    this.#attachments.add(attachment);
+    this.#attach(attachment);
     return {
-      bySession: one.ends,
+      bySession: attachment.disposables,
       dispose: () => {
-        this.#attached.delete(one);
-        for (const end of one.ends.values()) end.dispose();
-        one.ends.clear();
+        this.#attachments.delete(attachment);
+        for (const disposable of attachment.disposables.values()) disposable.dispose();
+        attachment.disposables.clear();
       },
     };
   }
@@ -193,13 +193,15 @@ export class EngineSessions {
   topologiesOf(session: Session): readonly TopologySnapshot[] {
     const { topologies } = session.monitor.store;
     if (!(session instanceof EngineSession)) return topologies;
-    const before = this.#all
+    const earlierTopologies = this.#all
       .slice(0, this.#all.indexOf(session))
       .flatMap((one) => one.monitor.store.topologies);
-    if (before.length === 0) return topologies;
-    const ids = new Set(before.map(({ id }) => id));
+    if (earlierTopologies.length === 0) return topologies;
+    const ids = new Set(earlierTopologies.map(({ id }) => id));
     // Container ids are random, so a shared container means that it is the same engine.
-    const containers = new Set(before.flatMap(({ nodes }) => nodes.map(({ container }) => container?.id)));
+    const containers = new Set(
+      earlierTopologies.flatMap(({ nodes }) => nodes.map(({ container }) => container?.id)),
+    );
     return topologies.filter(
       ({ id, nodes }) => !ids.has(id) && !nodes.some((n) => n.container && containers.has(n.container.id)),
     );
@@ -213,45 +215,46 @@ export class EngineSessions {
   }
 
   /** The engine that a tree row belongs to, given the id of an engine, topology, node, or group. */
-  of(id: unknown): EngineSession | undefined {
+  sessionOf(id: unknown): EngineSession | undefined {
     if (typeof id !== 'string') return undefined;
-    const [owner = ''] = id.split('#');
+    const [ownerId = ''] = id.split('#');
     return this.#all.find((session) => {
       const { store } = session.monitor;
-      return session.id === owner || store.get(owner) || store.findNode(id) || store.findJoining(id);
+      return session.id === ownerId || store.get(ownerId) || store.findNode(id) || store.findJoining(id);
     });
   }
 
   /** The session of the servers that are watched by address or in Kubernetes, if the topology or node with this id is among them. */
-  byAddress(id: unknown): Session | undefined {
-    return typeof id === 'string' && /^(address|kubernetes):/.test(id) ? this.#addresses : undefined;
+  addressSessionOf(id: unknown): Session | undefined {
+    return typeof id === 'string' && /^(address|kubernetes):/.test(id) ? this.#addressSession : undefined;
   }
 
   /** Reports every change in any engine's store. Called without a change when an engine is added or removed. */
   subscribe(listener: (change?: StoreChange) => void): () => void {
-    let telling = false;
-    const each = this.eachShown(({ monitor }) => {
-      const end = monitor.store.subscribe(listener);
-      if (telling) listener();
+    let isNotifying = false;
+    const subscriptions = this.attachToAll(({ monitor }) => {
+      const unsubscribe = monitor.store.subscribe(listener);
+      if (isNotifying) listener();
       return {
         dispose: () => {
-          end();
-          if (telling) listener();
+          unsubscribe();
+          if (isNotifying) listener();
         },
       };
     });
-    telling = true;
+    isNotifying = true;
     return () => {
-      telling = false;
-      each.dispose();
+      isNotifying = false;
+      subscriptions.dispose();
     };
   }
 
   dispose(): void {
-    for (const session of this.shown) session.dispose();
+    for (const session of this.allWithAddresses) session.dispose();
   }
 
-  #attach({ attach, ends }: Attachment): void {
-    for (const session of this.shown) if (!ends.has(session)) ends.set(session, attach(session));
+  #attach({ attach, disposables }: Attachment): void {
+    for (const session of this.allWithAddresses)
+      if (!disposables.has(session)) disposables.set(session, attach(session));
   }
 }

@@ -5,11 +5,11 @@ import type { EngineMonitor } from './engine-monitor';
 import type { TopologyReader } from './roles';
 
 /** The topology created by this extension that has this name, if any. */
-export const ofName = (monitor: TopologyReader, name: string): TopologySnapshot | undefined =>
+export const findCreatedTopology = (monitor: TopologyReader, name: string): TopologySnapshot | undefined =>
   monitor.store.topologies.find((topology) => topology.name === name && topology.origin === 'created');
 
 /** A topology and the monitor of its engine. */
-export interface Somewhere {
+export interface TopologyOnEngine {
   readonly topology: TopologySnapshot;
   readonly on: EngineMonitor;
 }
@@ -18,15 +18,15 @@ export interface Somewhere {
  * The topologies of this engine and the others in this window. If two sessions reach the same engine, each topology is
  * included once.
  */
-export function allTopologies(monitor: EngineMonitor): Somewhere[] {
-  const seen = new Set<string>();
-  return [monitor, ...monitor.beside]
+export function allTopologies(monitor: EngineMonitor): TopologyOnEngine[] {
+  const seenIds = new Set<string>();
+  return [monitor, ...monitor.otherMonitors]
     .flatMap((on) => on.store.topologies.map((topology) => ({ topology, on })))
-    .filter(({ topology: { id } }) => !seen.has(id) && seen.add(id));
+    .filter(({ topology: { id } }) => !seenIds.has(id) && seenIds.add(id));
 }
 
 /** How long a picker waits for the other engines, which may be remote and slow, ms. */
-const OTHERS_MS = 2000;
+const OTHER_ENGINES_TIMEOUT_MS = 2000;
 
 /**
  * Connects to the engine and lists its contents, so that there is something to choose from. Does the same for the other
@@ -34,23 +34,23 @@ const OTHERS_MS = 2000;
  * @throws Failure if no engine can be reached
  */
 export async function ensureListed(monitor: EngineMonitor): Promise<void> {
-  const others = Promise.allSettled(monitor.beside.map(list));
+  const otherListings = Promise.allSettled(monitor.otherMonitors.map(connectAndList));
   try {
-    await list(monitor);
+    await connectAndList(monitor);
   } catch (error) {
-    await others;
-    if (!monitor.beside.some(({ store }) => store.listed)) throw error;
+    await otherListings;
+    if (!monitor.otherMonitors.some(({ store }) => store.listed)) throw error;
     monitor.log.debug(`offering what the other engines have: ${errorMessage(error)}`);
   }
-  await Promise.race([others, sleep(OTHERS_MS, undefined, { ref: false })]);
+  await Promise.race([otherListings, sleep(OTHER_ENGINES_TIMEOUT_MS, undefined, { ref: false })]);
 }
 
-async function list(monitor: EngineMonitor): Promise<void> {
+async function connectAndList(monitor: EngineMonitor): Promise<void> {
   await monitor.connect();
   if (!monitor.store.listed) await monitor.refresh();
 }
 
-interface Engines {
+interface EngineMonitors {
   readonly all: readonly { readonly monitor: EngineMonitor }[];
   readonly main: { readonly monitor: EngineMonitor };
 }
@@ -60,12 +60,16 @@ interface Engines {
  * created in another way.
  * @param file the file's mark
  */
-export function topologyOfFile({ all }: Engines, name: string, file: string): Somewhere | undefined {
-  const named = all.flatMap(({ monitor: on }) => {
-    const topology = ofName(on, name);
+export function topologyOfFile(
+  { all }: EngineMonitors,
+  name: string,
+  file: string,
+): TopologyOnEngine | undefined {
+  const sameName = all.flatMap(({ monitor: on }) => {
+    const topology = findCreatedTopology(on, name);
     return topology ? [{ topology, on }] : [];
   });
-  return named.find(({ topology }) => topology.file === file) ?? named[0];
+  return sameName.find(({ topology }) => topology.file === file) ?? sameName[0];
 }
 
 /**
@@ -73,13 +77,13 @@ export function topologyOfFile({ all }: Engines, name: string, file: string): So
  * it would be created.
  * @throws Failure if none is found and the current engine cannot be reached
  */
-export async function findForFile(
-  sessions: Engines,
+export async function findTopologyForFile(
+  sessions: EngineMonitors,
   name: string,
   file: string,
 ): Promise<{ readonly topology: TopologySnapshot | undefined; readonly on: EngineMonitor }> {
-  const [current] = await Promise.allSettled(sessions.all.map(({ monitor }) => monitor.relist()));
-  const found = topologyOfFile(sessions, name, file);
-  if (!found && current?.status === 'rejected') throw current.reason;
-  return found ?? { topology: undefined, on: sessions.main.monitor };
+  const [currentEngineResult] = await Promise.allSettled(sessions.all.map(({ monitor }) => monitor.relist()));
+  const match = topologyOfFile(sessions, name, file);
+  if (!match && currentEngineResult?.status === 'rejected') throw currentEngineResult.reason;
+  return match ?? { topology: undefined, on: sessions.main.monitor };
 }

@@ -3,9 +3,9 @@ import { listAllLeaseVolumes } from '../docker/volumes/volumes';
 import { LeaseWatch } from '../locks/lease-watch';
 import { readAnnouncement } from '../locks/work-lease';
 import { isStopped } from '../model/capabilities';
-import { debugOf, errorMessage } from '../model/failure';
+import { debugOnError, errorMessage } from '../model/failure';
 import type { MonitorContext } from './monitor-context';
-import { Turns } from './turns';
+import { CoalescingQueue } from './turns';
 
 interface OtherOperationsOptions extends MonitorContext {
   /** The engine, while it is connected and anything is being viewed. */
@@ -15,7 +15,7 @@ interface OtherOperationsOptions extends MonitorContext {
 }
 
 /** A lease ends or lapses without an event, so it is read this often, ms. */
-const POLL_MS = 500;
+const LEASE_POLL_INTERVAL_MS = 500;
 
 /** Keeps the operations that other windows and processes announce in their leases among the store's activities. */
 export class OtherOperations {
@@ -23,56 +23,56 @@ export class OtherOperations {
   /** By the description of the lease's holder, since successive operations take a lease of the same name. */
   readonly #running = new Map<
     string,
-    { readonly topology: string; readonly end: (settles: boolean) => void }
+    { readonly topology: string; readonly end: (needsSettling: boolean) => void }
   >();
-  readonly #readings = new Turns(async () => {
+  readonly #readQueue = new CoalescingQueue(async () => {
     clearTimeout(this.#timer);
     await this.#read().catch((error: unknown) => {
       this.options.log.debug(`the leases could not be read: ${errorMessage(error)}`);
-      this.#giveUp();
+      this.#endAll();
     });
-    if (this.#running.size > 0) this.#timer = setTimeout(() => this.look(), POLL_MS).unref();
+    if (this.#running.size > 0) this.#timer = setTimeout(() => this.poll(), LEASE_POLL_INTERVAL_MS).unref();
   });
   #timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly options: OtherOperationsOptions) {}
 
   /** Reads the leases. Readings take turns, so that an older one never replaces a newer one. */
-  look(): void {
-    void this.#readings.next();
+  poll(): void {
+    void this.#readQueue.enqueue();
   }
 
   async #read(): Promise<void> {
-    const { activities } = this.options.store;
+    const { runningOperations } = this.options.store;
     const engine = this.options.engine();
-    if (!engine) return this.#giveUp();
+    if (!engine) return this.#endAll();
     const now = Date.now();
     const leases = this.#leases;
     leases.observe(await listAllLeaseVolumes(engine), now);
     const states = new Map(leases.names.map((name) => [leases.holderOf(name) ?? '', leases.stateOf(name)]));
     for (const [holder, state] of states) {
-      const said = state !== 'gone' && !this.#running.has(holder) && readAnnouncement(holder);
-      if (!said || said.origin === activities.origin) continue;
-      const { topology, doing, effects } = said;
-      this.#running.set(holder, { topology, end: activities.begin(topology, doing, effects) });
+      const announcement = state !== 'gone' && !this.#running.has(holder) && readAnnouncement(holder);
+      if (!announcement || announcement.origin === runningOperations.origin) continue;
+      const { topology, doing, effects } = announcement;
+      this.#running.set(holder, { topology, end: runningOperations.begin(topology, doing, effects) });
     }
     for (const [holder, { topology, end }] of this.#running) {
       const state = states.get(holder);
       if (state === 'alive' || state === 'unsure') continue;
       this.#running.delete(holder);
-      void this.#settles(topology).then((settles) => end(settles && state !== 'gone'));
+      void this.#needsSettling(topology).then((needsSettling) => end(needsSettling && state !== 'gone'));
     }
   }
 
   /** A lease does not say what its operation has done. Until the store has caught up, it counts as running. */
-  async #settles(topologyId: string): Promise<boolean> {
+  async #needsSettling(topologyId: string): Promise<boolean> {
     const { store, log, refresh } = this.options;
-    await refresh(topologyId).catch(debugOf(log, 'list after an operation'));
+    await refresh(topologyId).catch(debugOnError(log, 'list after an operation'));
     const topology = store.get(topologyId);
     return topology !== undefined && !isStopped(topology);
   }
 
-  #giveUp(): void {
+  #endAll(): void {
     for (const { end } of this.#running.values()) end(false);
     this.#running.clear();
   }

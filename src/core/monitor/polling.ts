@@ -1,8 +1,8 @@
-import { isAsked, ownViews } from '../model/answers/node-answers';
+import { shouldPoll, withMonitoredViews } from '../model/answers/node-answers';
 import { withReplicaDelays } from '../model/health/replica-progress';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { masterNameOf } from '../model/spec';
-import { containerOf } from '../model/topology';
+import { requireContainer } from '../model/topology';
 import { deepEqual } from '../model/util/deep-equal';
 import type { NodeConnection } from '../redis/connection';
 import { queryNode, type ServerKind } from '../redis/queries/query-node';
@@ -14,39 +14,39 @@ interface PollingOptions extends MonitorContext {
   /** Time between rounds, ms. */
   readonly intervalMs: () => number;
   /** Called when a node no longer answers, after the store has been updated. */
-  readonly onSilence?: (node: NodeSnapshot) => void;
+  readonly onUnreachable?: (node: NodeSnapshot) => void;
 }
 
 /**
  * Polls the nodes of the topologies being viewed, once per round. A node is never queried twice at the same time, so
  * one that hangs delays no other. If nothing is being viewed, no node is polled.
  */
-export class Polling {
-  readonly #outstanding = new Map<string, Promise<void>>();
-  readonly #appendOnly = new Map<string, boolean>();
+export class NodePoller {
+  readonly #pendingQueries = new Map<string, Promise<void>>();
+  readonly #appendOnlyByContainer = new Map<string, boolean>();
   #timer: NodeJS.Timeout | undefined;
   #disposed = false;
 
   constructor(private readonly options: PollingOptions) {}
 
   /** Starts a round now if anything is being viewed. */
-  kick(): void {
+  pollNow(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (!this.#disposed && this.options.viewers.areAny) this.#round();
+    if (!this.#disposed && this.options.viewers.hasAny) this.#runRound();
   }
 
   /**
    * Queries the nodes of these topologies now, whether or not they are being viewed, and waits for their answers. If a query is
    * already in progress, the node is queried again afterwards, since the first answer may reflect an earlier state.
    */
-  async askNow(topologies: readonly TopologySnapshot[]): Promise<void> {
-    const askAnew = async (topology: TopologySnapshot, node: NodeSnapshot): Promise<void> => {
-      await this.#outstanding.get(node.id);
-      await this.#ask(topology, node);
+  async queryNow(topologies: readonly TopologySnapshot[]): Promise<void> {
+    const queryAgain = async (topology: TopologySnapshot, node: NodeSnapshot): Promise<void> => {
+      await this.#pendingQueries.get(node.id);
+      await this.#query(topology, node);
     };
     await Promise.all(
-      topologies.flatMap((topology) => topology.nodes.map((node) => askAnew(topology, node))),
+      topologies.flatMap((topology) => topology.nodes.map((node) => queryAgain(topology, node))),
     );
   }
 
@@ -55,7 +55,7 @@ export class Polling {
    * asked. Undefined if it never answered.
    */
   hadAppendOnlyFile(containerId: string): boolean | undefined {
-    return this.#appendOnly.get(containerId);
+    return this.#appendOnlyByContainer.get(containerId);
   }
 
   dispose(): void {
@@ -63,40 +63,53 @@ export class Polling {
     clearTimeout(this.#timer);
   }
 
-  #round(): void {
-    let nodes = 0;
+  #runRound(): void {
+    let nodeCount = 0;
     for (const topology of this.options.store.topologies) {
-      if (!this.options.viewers.see(topology.id)) continue;
-      for (const node of topology.nodes) void this.#ask(topology, node);
-      nodes += topology.nodes.length;
+      if (!this.options.viewers.isViewing(topology.id)) continue;
+      for (const node of topology.nodes) void this.#query(topology, node);
+      nodeCount += topology.nodes.length;
     }
-    this.#timer = setTimeout(() => this.kick(), roundMs(this.options.intervalMs(), nodes));
+    this.#timer = setTimeout(() => this.pollNow(), pollIntervalMs(this.options.intervalMs(), nodeCount));
   }
 
   /** Queries a node unless a query is in progress. Resolves when it has answered. */
-  #ask(topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
-    const asking = this.#outstanding.get(node.id);
-    if (asking) return asking;
-    const connection = isAsked(node.container) && this.options.connectionTo(node.id);
+  #query(topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
+    const pendingQuery = this.#pendingQueries.get(node.id);
+    if (pendingQuery) return pendingQuery;
+    const connection = shouldPoll(node.container) && this.options.connectionTo(node.id);
     if (!connection) return Promise.resolve();
-    const asked = queryNode(connection, kindOf(topology, node), this.options.now, timeLimits.poll)
-      .then((answer) => this.#take(topology, node, answer))
-      .finally(() => this.#outstanding.delete(node.id));
-    this.#outstanding.set(node.id, asked);
-    return asked;
+    const query = queryNode(connection, serverKindOf(topology, node), this.options.now, timeLimits.poll)
+      .then((answer) => this.#storeAnswer(topology, node, answer))
+      .finally(() => this.#pendingQueries.delete(node.id));
+    this.#pendingQueries.set(node.id, query);
+    return query;
   }
 
   /** Stores an answer, provided that the queried container is still the node's and can still be reached. */
-  #take({ id: topologyId, origin }: TopologySnapshot, asked: NodeSnapshot, answer: Answer): void {
-    const node = this.options.store.get(topologyId)?.nodes.find((n) => n.id === asked.id);
-    if (this.#disposed || !node || node.container?.id !== containerOf(asked).id || !isAsked(node.container))
+  #storeAnswer(
+    { id: topologyId, origin }: TopologySnapshot,
+    queriedNode: NodeSnapshot,
+    answer: NodeAnswer,
+  ): void {
+    const node = this.options.store.get(topologyId)?.nodes.find((n) => n.id === queriedNode.id);
+    if (
+      this.#disposed ||
+      !node ||
+      node.container?.id !== requireContainer(queriedNode).id ||
+      !shouldPoll(node.container)
+    )
       return;
-    if (answer.kind === 'data') this.#appendOnly.set(containerOf(node).id, answer.server.appendOnlyFile);
-    const next = following(answer, node.answer);
-    this.options.store.setNodes(topologyId, [{ ...node, answer: ownViews(next, node.monitors) }]);
+    if (answer.kind === 'data')
+      this.#appendOnlyByContainer.set(requireContainer(node).id, answer.server.appendOnlyFile);
+    const mergedAnswer = mergeWithPreviousAnswer(answer, node.answer);
+    this.options.store.setNodes(topologyId, [
+      { ...node, answer: withMonitoredViews(mergedAnswer, node.monitors) },
+    ]);
     // Discovery needs all masters of a sentinel.
-    if (origin === 'discovered') this.options.discovery.took(node, next);
-    if (next.kind === 'unreachable' && node.answer.kind !== 'unreachable') this.options.onSilence?.(node);
+    if (origin === 'discovered') this.options.discovery.onAnswer(node, mergedAnswer);
+    if (mergedAnswer.kind === 'unreachable' && node.answer.kind !== 'unreachable')
+      this.options.onUnreachable?.(node);
   }
 }
 
@@ -105,34 +118,34 @@ export class Polling {
  * 50 nodes the interval grows with their number, to stay within a tenth of a core. It stops growing at 100 nodes, because
  * the charts need a sample every two seconds.
  */
-export const roundMs = (intervalMs: number, nodes: number): number =>
-  (intervalMs * Math.min(Math.max(nodes, 50), 100)) / 50;
+export const pollIntervalMs = (intervalMs: number, nodeCount: number): number =>
+  (intervalMs * Math.min(Math.max(nodeCount, 50), 100)) / 50;
 
 /**
  * Reuses parts of the previous answer: the time since when a node has been unreachable, what it said last, and its view of the cluster as
  * the same object if unchanged. Comparing or sending the answers of 100 nodes then does not require going through 100
  * views of 100 nodes each.
  */
-export function following(answer: Answer, before: Answer): Answer {
+export function mergeWithPreviousAnswer(answer: NodeAnswer, previous: NodeAnswer): NodeAnswer {
   if (answer.kind === 'unreachable') {
     const { unanswered, ...rest } = answer;
-    if (before.kind !== 'unreachable')
-      return unanswered && 'server' in before
-        ? { ...rest, unanswered: { ...unanswered, last: before } }
+    if (previous.kind !== 'unreachable')
+      return unanswered && 'server' in previous
+        ? { ...rest, unanswered: { ...unanswered, last: previous } }
         : answer;
-    const { since } = before;
+    const { since } = previous;
     // A node that has refused us is not merely slow until it has answered again.
-    if (!unanswered || !before.unanswered) return { ...rest, since };
+    if (!unanswered || !previous.unanswered) return { ...rest, since };
     const forMs = answer.since + unanswered.forMs - since;
-    return { ...rest, since, unanswered: { ...before.unanswered, forMs } };
+    return { ...rest, since, unanswered: { ...previous.unanswered, forMs } };
   }
-  if (answer.kind !== 'data' || before.kind !== 'data') return answer;
-  const { cluster } = before;
-  const measured = withReplicaDelays(answer, before);
+  if (answer.kind !== 'data' || previous.kind !== 'data') return answer;
+  const { cluster } = previous;
+  const measured = withReplicaDelays(answer, previous);
   return cluster && deepEqual(answer.cluster, cluster) ? { ...measured, cluster } : measured;
 }
 
-function kindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {
+function serverKindOf(topology: TopologySnapshot, node: NodeSnapshot): ServerKind {
   if (topology.origin === 'discovered') return { kind: 'unknown' };
   // A learner may have typed any master name.
   if (topology.exercise && node.intended === 'sentinel') return { kind: 'unknown' };

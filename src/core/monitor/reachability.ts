@@ -6,66 +6,74 @@
 
 import type { Engine } from '../docker/engine';
 import { ignoreNotFound } from '../docker/engine-errors';
-import { networkAddresses } from '../docker/networks/networks';
+import { readNetworkAddresses } from '../docker/networks/networks';
 import { runsInContainerOf } from '../docker/networks/own-container';
-import { whyNoListener } from '../docker/networks/ports';
-import type { Place } from '../model/addresses/server-url';
+import { tryListen } from '../docker/networks/ports';
+import type { ServerAddress } from '../model/addresses/server-url';
 import type { Spec } from '../model/spec';
-import { dialTcp, isNear } from '../redis/dial';
+import { dialTcp, isInLocalNetwork } from '../redis/dial';
 import type { EngineMonitor } from './engine-monitor';
 
-type Surroundings = Pick<EngineMonitor, 'connect' | 'containerSettings'>;
+type ReachabilityContext = Pick<EngineMonitor, 'connect' | 'containerSettings'>;
 
 /** Whether a spec leaves open which addresses its servers give to clients. */
-const leavesClientsOpen = (spec: Spec): boolean => spec.shape !== 'replication' && spec.clients === undefined;
+const hasUnspecifiedClients = (spec: Spec): boolean =>
+  spec.shape !== 'replication' && spec.clients === undefined;
 
 /**
  * The spec of a new topology, for clients on the host if it leaves that open and {@link needsHostClients}.
- * @param node of a first attempt at the topology
+ * @param nodeAddress of a first attempt at the topology
  * @returns the same object if nothing changes
  * @throws Failure
  */
-export async function withReachableClients(monitor: Surroundings, spec: Spec, node?: Place): Promise<Spec> {
-  const isForHost = leavesClientsOpen(spec) && (await needsHostClients(monitor, node));
+export async function withReachableClients(
+  monitor: ReachabilityContext,
+  spec: Spec,
+  nodeAddress?: ServerAddress,
+): Promise<Spec> {
+  const isForHost = hasUnspecifiedClients(spec) && (await needsHostClients(monitor, nodeAddress));
   return isForHost ? ({ ...spec, clients: 'host' } as Spec) : spec;
 }
 
 /**
  * Whether programs here reach published ports at 127.0.0.1, but no containers.
- * @param node a running server, which tells for sure
+ * @param nodeAddress a running server, which tells for sure
  * @throws Failure
  */
-export async function needsHostClients(monitor: Surroundings, node?: Place): Promise<boolean> {
+export async function needsHostClients(
+  monitor: ReachabilityContext,
+  nodeAddress?: ServerAddress,
+): Promise<boolean> {
   const engine = await monitor.connect();
   if (!publishesOnLoopback(monitor, engine)) return false;
-  if (await (node ? acceptsAt(node) : mayBeInNetworksOf(engine))) return false;
+  if (await (nodeAddress ? acceptsConnection(nodeAddress) : mayBeInNetworksOf(engine))) return false;
   // A dev container has no published ports, but can join the topology's network.
   return !(await runsInContainerOf(engine));
 }
 
 /** Whether 127.0.0.1 leads to the ports of a new topology. Otherwise, it does not help if nodes announce it. */
-export const publishesOnLoopback = (monitor: Surroundings, engine: Engine): boolean =>
+export const publishesOnLoopback = (monitor: ReachabilityContext, engine: Engine): boolean =>
   engine.local &&
   engine.machines.length === 0 &&
   ['127.0.0.1', '0.0.0.0'].includes(monitor.containerSettings().publishOn);
 
 /** This machine is in the engine's networks only if it can listen on their gateway's address. */
 async function mayBeInNetworksOf(engine: Engine): Promise<boolean> {
-  const bridge = await networkAddresses(engine, 'bridge').catch(ignoreNotFound);
+  const bridge = await readNetworkAddresses(engine, 'bridge').catch(ignoreNotFound);
   // An engine without a default network offers nothing to try.
-  return !bridge || (await whyNoListener(0, bridge.gateway)) === undefined;
+  return !bridge || (await tryListen(0, bridge.gateway)) === undefined;
 }
 
 /** Whether a running topology accepts a connection from here at a container's address. */
 export async function reachesContainers(monitor: EngineMonitor, topologyId: string): Promise<boolean> {
   const [node] = monitor.store.get(topologyId)?.nodes ?? [];
   const address = node && monitor.targetTo(node.id)?.address;
-  return address !== undefined && acceptsAt(address);
+  return address !== undefined && acceptsConnection(address);
 }
 
 /** Nothing is sent. */
-async function acceptsAt({ host, port }: Place): Promise<boolean> {
-  if (!isNear(host)) return false;
+async function acceptsConnection({ host, port }: ServerAddress): Promise<boolean> {
+  if (!isInLocalNetwork(host)) return false;
   const socket = await dialTcp(host, port).catch(() => undefined);
   socket?.destroy();
   return socket !== undefined;

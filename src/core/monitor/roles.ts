@@ -7,11 +7,11 @@ import type { Engine } from '../docker/engine';
 import type { Log } from '../model/log';
 import type { ClientAccess } from '../model/observed/client-access';
 import type { Examination, FailoverCondition, Finding } from '../model/rules/rule';
-import type { Secrets } from '../model/secrets';
+import type { TopologySecrets } from '../model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
 import type { NodeConnection } from '../redis/connection';
-import type { Target } from '../redis/dial';
+import type { ServerTarget } from '../redis/dial';
 import type { Credentials } from './credentials';
 import type { Discoverer } from './discoverer';
 import type { Store } from './store';
@@ -24,15 +24,15 @@ export interface TopologyReader {
   /** Lists the topologies again without querying their nodes. */
   relist(): Promise<void>;
   /** Queries the nodes of one topology now. Undefined if it does not exist. */
-  askAll(topologyId: string): Promise<TopologySnapshot | undefined>;
+  queryNodes(topologyId: string): Promise<TopologySnapshot | undefined>;
   /**
-   * Like {@link askAll}, for a topology that has to exist.
+   * Like {@link queryNodes}, for a topology that has to exist.
    * @param options `relist` lists the topologies first. `retry` asks once more if a node is unreachable
    * @throws Failure
    */
   query(topologyId: string, options?: { relist?: boolean; retry?: boolean }): Promise<TopologySnapshot>;
   /** Keeps a topology polled on behalf of `who`, until it is called with undefined. */
-  attention(who: string, topologyId: string | undefined): void;
+  setViewing(viewer: string, topologyId: string | undefined): void;
 }
 
 /** Also sends commands to servers. Needs no engine, so it is all that servers watched by address offer. */
@@ -40,9 +40,9 @@ export interface ServerAccess extends TopologyReader {
   /** The shared connection to a node's server. @throws Failure if the node does not exist (any longer) */
   connectionTo(nodeId: string): Promise<NodeConnection>;
   /** The routes to a node's server, for a connection of one's own. Undefined if the node does not exist. */
-  targetTo(nodeId: string): Target | undefined;
+  targetTo(nodeId: string): ServerTarget | undefined;
   /** Why a node's server has exited, from its last output. Undefined while it runs, or if it has no container. */
-  postMortem(node: NodeSnapshot): Promise<string | undefined>;
+  readExitReason(node: NodeSnapshot): Promise<string | undefined>;
 }
 
 /** Talks to the container engine, and to no server. */
@@ -57,14 +57,20 @@ export interface EngineAccess {
 export interface NodeControl extends ServerAccess, EngineAccess {
   readonly credentials: Pick<
     Credentials,
-    'secretsOf' | 'loginOf' | 'loginFor' | 'authorityOf' | 'rememberAuthority' | 'logInAs' | 'forget'
+    | 'secretsOf'
+    | 'loginOf'
+    | 'loginForNode'
+    | 'caCertificateOf'
+    | 'rememberCaCertificate'
+    | 'overrideLogin'
+    | 'forget'
   >;
   /** Lists the containers and queries every node. */
   refresh(): Promise<void>;
   /** Lists the containers after an operation, whatever its result was. Never rejects. */
-  relistAfterwards(): Promise<void>;
+  relistAfterOperation(): Promise<void>;
   /** Returns a test for whether the process that held a lease on the topology has ended. */
-  endedWork(topologyId: string): Promise<(lease: string) => boolean>;
+  readWorkEndedCheck(topologyId: string): Promise<(lease: string) => boolean>;
   /** Whether a container's server had an append-only file when it last answered. */
   hadAppendOnlyFile(containerId: string): boolean | undefined;
 }
@@ -75,22 +81,22 @@ export interface Provisioner extends NodeControl {
   /** The user's settings for every container created. */
   containerSettings(): ContainerSettings;
   /** Closes the shared connection to a node's server, so that the next one uses the current login. */
-  reopen(node: NodeSnapshot): void;
-  beginMaking(topologyId: string, secrets: Secrets): void;
-  endMaking(topologyId: string, proven: boolean): void;
+  resetConnection(node: NodeSnapshot): void;
+  beginCreating(topologyId: string, secrets: TopologySecrets): void;
+  endCreating(topologyId: string, isVerified: boolean): void;
   beginAdding(addition: string): void;
   endAdding(addition: string, joined: readonly string[]): void;
 }
 
 /** What views and diagnostics need from an engine, or from the servers that are watched by address. */
 export interface TopologySource
-  extends Pick<ServerAccess, 'log' | 'relist' | 'askAll' | 'targetTo' | 'connectionTo'> {
+  extends Pick<ServerAccess, 'log' | 'relist' | 'queryNodes' | 'targetTo' | 'connectionTo'> {
   readonly store: Store;
   readonly now: () => number;
   /** Sets what `who` is viewing: a topology's id, `all`, or undefined for nothing. Only that is polled. */
-  attention(who: string, what: string | undefined): void;
-  onAttention(listener: () => void): () => void;
-  isLookedAt(topologyId: string): boolean;
+  setViewing(viewer: string, subject: string | undefined): void;
+  onViewersChange(listener: () => void): () => void;
+  isViewed(topologyId: string): boolean;
   /** Lists the topologies, and queries every node. */
   refresh(): Promise<void>;
   dispose(): void;
@@ -101,13 +107,13 @@ export interface Diagnoser {
   /** Reports the id of a topology whose findings changed. */
   onChange(listener: (topologyId: string) => void): () => void;
   /** A topology's findings, most severe first. Empty if it has not been evaluated. */
-  of(topologyId: string): readonly Finding[];
+  findingsOf(topologyId: string): readonly Finding[];
   /** One line on what the last evaluation could not check; undefined if it had all it needs. */
-  notChecked(topologyId: string): Text | undefined;
+  describeUnchecked(topologyId: string): Text | undefined;
   /** Whether it could fail over, as of the last evaluation. */
-  conditions(topologyId: string): readonly FailoverCondition[];
+  failoverConditionsOf(topologyId: string): readonly FailoverCondition[];
   /** The topology with the evidence behind its findings, which repairs are planned from. */
-  examined(topologyId: string): TopologySnapshot | undefined;
+  examinedTopology(topologyId: string): TopologySnapshot | undefined;
   /** Gathers evidence and evaluates it now, whether or not the topology is being viewed. */
   examine(topologyId: string): Promise<readonly Finding[]>;
   /**
@@ -122,6 +128,6 @@ export interface Diagnoser {
     options?: { readonly evenIfHidden?: boolean },
   ): Promise<Examination | undefined>;
   /** Tries what a client on this machine would. @returns the verdict, given the topology with its evidence */
-  walkAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined>;
+  probeAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined>;
   dispose(): void;
 }

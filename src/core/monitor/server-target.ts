@@ -4,26 +4,26 @@ import { execCommands, openTunnel } from '../docker/exec/exec';
 import { hostInContainer, isLoopback } from '../model/addresses/addresses';
 import type { Login } from '../model/secrets';
 import type { ContainerFacts, NodeSnapshot } from '../model/snapshot';
-import { getOrCreate, oncePer } from '../model/util/collections';
-import type { Target } from '../redis/dial';
+import { getOrCreate, memoizeByObject } from '../model/util/collections';
+import type { ServerTarget } from '../redis/dial';
 import { RouteProofs } from '../redis/route-proofs';
 import type { TlsIdentity } from '../redis/tls';
 import { timeLimits } from '../time-limits';
 
 /** What is known about the routes to each engine's servers. Dropped along with the engine's connection. */
-const proofsOf = oncePer((_: Engine) => new RouteProofs());
+const routeProofsOf = memoizeByObject((_: Engine) => new RouteProofs());
 
 /**
  * How many tunnels are opened at once on one machine. Each starts a program in a container. With a hundred at once on
  * two cores, none was ready within its time limit, and the retries kept it that way.
  */
-const TUNNELS_AT_ONCE = 6;
+const MAX_CONCURRENT_TUNNELS = 6;
 
 /** By machine, so that one that hangs does not hold up the others. */
-const tunnelLimits = oncePer((_: Engine) => new Map<string | undefined, LimitFunction>());
+const tunnelLimits = memoizeByObject((_: Engine) => new Map<string | undefined, LimitFunction>());
 
 /** The parts of a node needed to reach its server. */
-export interface Reachable extends Pick<NodeSnapshot, 'name' | 'port'> {
+export interface ReachableNode extends Pick<NodeSnapshot, 'name' | 'port'> {
   readonly container?: ContainerRoutes | undefined;
 }
 
@@ -39,31 +39,32 @@ type ContainerRoutes = Pick<
  */
 export function serverTarget(
   engine: Engine,
-  node: Reachable,
+  node: ReachableNode,
   login: () => Promise<Login | undefined>,
   tls?: () => Promise<TlsIdentity | undefined>,
-): Target {
+): ServerTarget {
   // Nothing proves who listens at an address outside the engine, so it is not dialed.
   if (!node.container) return { key: node.name, name: node.name, published: undefined, tunnel: undefined };
   const { id, networkId, publishedPort, publishedOn = '', machine, loopback } = node.container;
   const ip = addressInNetwork(node.container);
   // Published on another machine's loopback address. On this machine, that port may belong to something else.
-  const hidden = !engine.local && isLoopback(publishedOn);
-  const isThere = engine.local || machine !== undefined;
-  const host = isThere && !EVERY_ADDRESS.includes(publishedOn) ? publishedOn : engine.portHost;
-  const inContainer = hostInContainer(node.port, node.container);
-  const askWith = (program: string, commands: readonly string[]): Promise<string> =>
+  const isOnRemoteLoopback = !engine.local && isLoopback(publishedOn);
+  const canUsePublishedAddress = engine.local || machine !== undefined;
+  const host =
+    canUsePublishedAddress && !WILDCARD_ADDRESSES.includes(publishedOn) ? publishedOn : engine.portHost;
+  const containerHost = hostInContainer(node.port, node.container);
+  const runCli = (program: string, commands: readonly string[]): Promise<string> =>
     execCommands(engine, id, [program, '-p', String(node.port)], [...commands, 'exit'], timeLimits.exec);
   return {
     key: `${id} ${ip} ${publishedPort}${loopback ? ` ${loopback}` : ''}`,
     name: node.name,
-    published: publishedPort === undefined || hidden ? undefined : { host, port: publishedPort },
+    published: publishedPort === undefined || isOnRemoteLoopback ? undefined : { host, port: publishedPort },
     address: engine.local && ip !== undefined ? { host: ip, port: node.port, network: networkId } : undefined,
-    tunnel: () => openTunnel(engine, id, node.port, inContainer || undefined),
+    tunnel: () => openTunnel(engine, id, node.port, containerHost || undefined),
     networkTunnel: engine.local || !ip ? undefined : () => openTunnel(engine, id, node.port, ip),
-    limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(TUNNELS_AT_ONCE)),
-    ownClient: (commands) => askWith('redis-cli', commands).catch(() => askWith('valkey-cli', commands)),
-    proofs: proofsOf(engine),
+    limitTunnels: getOrCreate(tunnelLimits(engine), machine, () => pLimit(MAX_CONCURRENT_TUNNELS)),
+    runContainerCli: (commands) => runCli('redis-cli', commands).catch(() => runCli('valkey-cli', commands)),
+    proofs: routeProofsOf(engine),
     login,
     ...(tls && { tls }),
   };
@@ -76,7 +77,7 @@ function addressInNetwork({ ip, sharedNetwork }: ContainerRoutes): string | unde
 }
 
 /** The addresses that engines report for ports published on all of the host's addresses, or without an address. */
-const EVERY_ADDRESS = ['', '0.0.0.0', '::'];
+const WILDCARD_ADDRESSES = ['', '0.0.0.0', '::'];
 
 /** One key per server, so that a sentinel in several topologies has a single connection. */
 export const connectionKey = ({

@@ -1,15 +1,15 @@
 import type { Backup } from '../model/backup';
-import { type ExerciseProgress, uniteProgress } from '../model/exercise-progress';
+import { type ExerciseProgress, mergeProgress } from '../model/exercise-progress';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
-import { type CountedWrites, LossWatch } from '../model/losses/loss-watch';
+import { type CountedWrites, LossTracker } from '../model/losses/loss-watch';
 import type { InterruptedDrill } from '../model/observed/interrupted-drill';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
 import { getOrCreate } from '../model/util/collections';
 import { deepEqual } from '../model/util/deep-equal';
 import { Emitter } from '../model/util/emitter';
-import { Activities } from './activities';
+import { RunningOperations } from './activities';
 
 /** Ticks the steps that the servers have reached. @returns the same object if nothing has changed */
 export type AdvanceExercise = (progress: ExerciseProgress, snapshot: TopologySnapshot) => ExerciseProgress;
@@ -35,7 +35,7 @@ export class Store {
   #engine: EngineStatus = { kind: 'idle' };
   #topologies: ReadonlyMap<string, TopologySnapshot> = new Map();
   #listed = false;
-  #saved: readonly Backup[] = [];
+  #backups: readonly Backup[] = [];
   #hasUnfinishedBackups = false;
   #interruptedDrills: readonly InterruptedDrill[] = [];
   #liveDrills: readonly InterruptedDrill[] = [];
@@ -45,14 +45,14 @@ export class Store {
   readonly #progressed = new Emitter<string>();
   /** Reports the id of a topology whose nodes' answers have changed the progress of its exercise. */
   readonly onProgress = this.#progressed.subscribe;
-  readonly #lossWatches = new Map<string, LossWatch>();
-  readonly #lost = new Emitter<{ readonly topology: TopologySnapshot; readonly loss: DataLoss }>();
+  readonly #lossWatches = new Map<string, LossTracker>();
+  readonly #dataLost = new Emitter<{ readonly topology: TopologySnapshot; readonly loss: DataLoss }>();
   /** Reports data that the nodes' answers show to be lost. */
-  readonly onLoss = this.#lost.subscribe;
-  readonly activities = new Activities((id) => {
+  readonly onLoss = this.#dataLost.subscribe;
+  readonly runningOperations = new RunningOperations((id) => {
     const before = this.#topologies.get(id);
     if (!before) return;
-    const after = this.#withActivities({ ...before, revision: before.revision + 1 });
+    const after = this.#withRunningOperations({ ...before, revision: before.revision + 1 });
     this.#topologies = new Map(this.#topologies).set(id, after);
     this.#changes.emit({ kind: 'topology', id, nodes: [] });
   });
@@ -77,8 +77,8 @@ export class Store {
   }
 
   /** The backups on the engine, newest first. */
-  get saved(): readonly Backup[] {
-    return this.#saved;
+  get backups(): readonly Backup[] {
+    return this.#backups;
   }
 
   /** Whether there are unfinished backups, which can only be deleted. */
@@ -129,16 +129,18 @@ export class Store {
    */
   setTopologies(topologies: readonly TopologySnapshot[], complete = true): void {
     const listed = topologies.map((t) => this.#withExercise(t));
-    for (const topology of listed) this.activities.compare(this.get(topology.id), topology);
-    this.#topologies = new Map(listed.map((t) => [t.id, this.#watched(this.#withActivities(t), false)]));
+    for (const topology of listed) this.runningOperations.recordCompletions(this.get(topology.id), topology);
+    this.#topologies = new Map(
+      listed.map((t) => [t.id, this.#trackLosses(this.#withRunningOperations(t), false)]),
+    );
     for (const id of this.#lossWatches.keys()) if (!this.#topologies.has(id)) this.#lossWatches.delete(id);
     this.#listed ||= complete;
     this.#changes.emit({ kind: 'list' });
   }
 
-  setSaved(backups: readonly Backup[], hasUnfinished = false): void {
-    if (deepEqual(backups, this.#saved) && hasUnfinished === this.#hasUnfinishedBackups) return;
-    this.#saved = backups;
+  setBackups(backups: readonly Backup[], hasUnfinished = false): void {
+    if (deepEqual(backups, this.#backups) && hasUnfinished === this.#hasUnfinishedBackups) return;
+    this.#backups = backups;
     this.#hasUnfinishedBackups = hasUnfinished;
     this.#changes.emit({ kind: 'list' });
   }
@@ -154,7 +156,7 @@ export class Store {
   clear(): void {
     this.#topologies = new Map();
     this.#lossWatches.clear();
-    this.#saved = [];
+    this.#backups = [];
     this.#hasUnfinishedBackups = false;
     this.#interruptedDrills = [];
     this.#liveDrills = [];
@@ -167,7 +169,7 @@ export class Store {
     if (!before || changed.length === 0) return;
     const byId = new Map(changed.map((n) => [n.id, n]));
     const nodes = before.nodes.map((n) => byId.get(n.id) ?? n);
-    const after = this.#watched({ ...before, nodes, revision: before.revision + 1 }, true);
+    const after = this.#trackLosses({ ...before, nodes, revision: before.revision + 1 }, true);
     const progress = before.exercise && this.advanceExercise(before.exercise, after);
     if (progress) this.#exercises.set(id, progress);
     this.#topologies = new Map(this.#topologies).set(id, this.#withExercise(after));
@@ -185,11 +187,12 @@ export class Store {
 
   /** Adds to what is known of an exercise. Its topology may be listed later. */
   setExercise(id: string, record: ExerciseRecord): void {
-    const known = this.#exercises.get(id);
-    if (known === 'ended') return;
-    const united = known && record !== 'ended' ? uniteProgress(known, record) : record;
-    if (united === known) return;
-    this.#exercises.set(id, united);
+    const existingRecord = this.#exercises.get(id);
+    if (existingRecord === 'ended') return;
+    const mergedRecord =
+      existingRecord && record !== 'ended' ? mergeProgress(existingRecord, record) : record;
+    if (mergedRecord === existingRecord) return;
+    this.#exercises.set(id, mergedRecord);
     const before = this.#topologies.get(id);
     if (!before) return;
     this.#topologies = new Map(this.#topologies).set(
@@ -201,7 +204,7 @@ export class Store {
 
   /** Tells the live count what a master wrote before it was polled. The next poll shows it. */
   countWrites(id: string, counted: CountedWrites): void {
-    this.#lossWatches.get(id)?.count(counted);
+    this.#lossWatches.get(id)?.setBacklogCount(counted);
   }
 
   /** What has been written so far is not to count in any loss. */
@@ -210,11 +213,11 @@ export class Store {
   }
 
   /** Reports what a topology has lost, and gives its replaced masters their count of writes. */
-  #watched(topology: TopologySnapshot, isPoll: boolean): TopologySnapshot {
-    const watch = getOrCreate(this.#lossWatches, topology.id, () => new LossWatch());
-    const circumstances = { now: Date.now(), backups: this.#saved, drills: this.#liveDrills };
-    const { losses, soleWrites } = watch.see(topology, isPoll, circumstances);
-    for (const loss of losses) this.#lost.emit({ topology, loss });
+  #trackLosses(topology: TopologySnapshot, isPoll: boolean): TopologySnapshot {
+    const watch = getOrCreate(this.#lossWatches, topology.id, () => new LossTracker());
+    const circumstances = { now: Date.now(), backups: this.#backups, drills: this.#liveDrills };
+    const { losses, soleWrites } = watch.onSnapshot(topology, isPoll, circumstances);
+    for (const loss of losses) this.#dataLost.emit({ topology, loss });
     const isCurrent = (node: NodeSnapshot): boolean => deepEqual(node.soleWrites, soleWrites.get(node.id));
     if (topology.nodes.every(isCurrent)) return topology;
     const nodes = topology.nodes.map((node) =>
@@ -223,9 +226,9 @@ export class Store {
     return { ...topology, nodes };
   }
 
-  #withActivities(topology: TopologySnapshot): TopologySnapshot {
-    const activities = this.activities.of(topology);
-    return activities || topology.activities ? { ...topology, activities } : topology;
+  #withRunningOperations(topology: TopologySnapshot): TopologySnapshot {
+    const runningOperations = this.runningOperations.forTopology(topology);
+    return runningOperations || topology.runningOperations ? { ...topology, runningOperations } : topology;
   }
 
   /** Converting a topology to another shape ends its exercise. */

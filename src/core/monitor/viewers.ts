@@ -2,23 +2,23 @@
 export class Viewers {
   readonly #viewed = new Map<string, string>();
 
-  /** @param what a topology's id, `all`, or undefined for nothing */
-  set(who: string, what: string | undefined): void {
-    if (what === undefined) this.#viewed.delete(who);
-    else this.#viewed.set(who, what);
+  /** @param subject a topology's id, `all`, or undefined for nothing */
+  set(viewer: string, subject: string | undefined): void {
+    if (subject === undefined) this.#viewed.delete(viewer);
+    else this.#viewed.set(viewer, subject);
   }
 
-  get areAny(): boolean {
+  get hasAny(): boolean {
     return this.#viewed.size > 0;
   }
 
-  see(topologyId: string): boolean {
-    return [...this.#viewed.values()].some((what) => what === topologyId || what === 'all');
+  isViewing(topologyId: string): boolean {
+    return [...this.#viewed.values()].some((subject) => subject === topologyId || subject === 'all');
   }
 
-  /** Like {@link see}, also for topologies whose ids begin with this one and an @. */
-  seeBelow(id: string): boolean {
-    return this.see(id) || [...this.#viewed.values()].some((what) => what.startsWith(`${id}@`));
+  /** Like {@link isViewing}, also for topologies whose ids begin with this one and an @. */
+  isViewingAnyUnder(id: string): boolean {
+    return this.isViewing(id) || [...this.#viewed.values()].some((subject) => subject.startsWith(`${id}@`));
   }
 
   clear(): void {

@@ -1,11 +1,11 @@
 import type { Duplex } from 'node:stream';
 import { type ListedClient, parseClientList } from '../model/parse/client-list';
 import { type MonitoredCommand, type SentCommand, withoutArguments } from '../model/parse/monitor';
-import { ESCAPES } from '../model/quoting';
+import { CONFIG_ESCAPES } from '../model/quoting';
 import { timeLimits } from '../time-limits';
-import type { Target } from './dial';
+import type { ServerTarget } from './dial';
 import { openClient } from './open-client';
-import { ConnectionLost, ServerError, within } from './reply';
+import { ConnectionLost, ServerError, withReplyTimeout } from './reply';
 
 /** What arrives on a connection that has sent MONITOR, and may also send CLIENT LIST. */
 export type MonitorEvent =
@@ -19,18 +19,18 @@ const LINE_FEED = 0x0a;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
-const unescaped = (_: string, hex: string | undefined, char = ''): string =>
-  hex === undefined ? (ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(hex, 16));
+const decodeEscape = (_: string, hex: string | undefined, char = ''): string =>
+  hex === undefined ? (CONFIG_ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(hex, 16));
 
 /** Turns the bytes of such a connection into events. */
 export class MonitorParser {
   /** How much the server has sent, without its lists of clients. */
   commandBytes = 0;
   /** The beginning of a line that continues in the next chunk. */
-  #begun: Buffer[] = [];
+  #partialLine: Buffer[] = [];
   #lineBytes = 0;
   /** The lines of a reply to CLIENT LIST that is arriving. */
-  #listing: string[] | undefined;
+  #clientListLines: string[] | undefined;
 
   /** @param maxCommandBytes the rest of a command's line is skipped; it then has only the words that end before that */
   constructor(private readonly maxCommandBytes = Number.POSITIVE_INFINITY) {}
@@ -40,16 +40,18 @@ export class MonitorParser {
     for (let start = 0; start < chunk.length;) {
       const lineFeed = chunk.indexOf(LINE_FEED, start);
       const end = lineFeed < 0 ? chunk.length : lineFeed;
-      const limit = this.#listing ? Number.POSITIVE_INFINITY : this.maxCommandBytes;
-      const room = limit - this.#lineBytes;
-      if (room > 0) this.#begun.push(chunk.subarray(start, Math.min(end, start + room)));
+      const limit = this.#clientListLines ? Number.POSITIVE_INFINITY : this.maxCommandBytes;
+      const bytesAllowed = limit - this.#lineBytes;
+      if (bytesAllowed > 0)
+        this.#partialLine.push(chunk.subarray(start, Math.min(end, start + bytesAllowed)));
       this.#lineBytes += end - start;
-      if (!this.#listing) this.commandBytes += end - start;
+      if (!this.#clientListLines) this.commandBytes += end - start;
       if (lineFeed < 0) break;
-      const line = this.#begun.length === 1 ? (this.#begun[0] as Buffer) : Buffer.concat(this.#begun);
+      const line =
+        this.#partialLine.length === 1 ? (this.#partialLine[0] as Buffer) : Buffer.concat(this.#partialLine);
       const event = this.#parseLine(line, this.#lineBytes > limit);
       if (event) events.push(event);
-      this.#begun = [];
+      this.#partialLine = [];
       this.#lineBytes = 0;
       start = lineFeed + 1;
     }
@@ -57,15 +59,15 @@ export class MonitorParser {
   }
 
   #parseLine(bytes: Buffer, isClipped: boolean): MonitorEvent | undefined {
-    const listing = this.#listing;
-    const command = listing ? undefined : parseCommand(bytes, isClipped);
+    const clientListLines = this.#clientListLines;
+    const command = clientListLines ? undefined : parseCommand(bytes, isClipped);
     if (command) return { kind: 'command', command };
     const line = bytes.toString('latin1');
-    if (listing && line !== '\r') listing.push(line);
-    else if (listing) {
-      this.#listing = undefined;
-      return { kind: 'clients', clients: parseClientList(listing.join('\n')) };
-    } else if (line.startsWith('$')) this.#listing = [];
+    if (clientListLines && line !== '\r') clientListLines.push(line);
+    else if (clientListLines) {
+      this.#clientListLines = undefined;
+      return { kind: 'clients', clients: parseClientList(clientListLines.join('\n')) };
+    } else if (line.startsWith('$')) this.#clientListLines = [];
     else if (line.startsWith('-')) return { kind: 'reply', refusal: new ServerError(line.slice(1).trim()) };
     else return { kind: line === '+OK\r' ? 'reply' : 'unknown' };
     return undefined;
@@ -86,7 +88,7 @@ function parseCommand(line: Buffer, isClipped: boolean): SentCommand | undefined
   const word = (index: number): string => {
     const opening = quotes[2 * index];
     const quoted = opening === undefined ? '' : line.toString('latin1', opening + 1, quotes[2 * index + 1]);
-    return quoted.includes('\\') ? quoted.replace(/\\x([\da-f]{2})|\\(.)/g, unescaped) : quoted;
+    return quoted.includes('\\') ? quoted.replace(/\\x([\da-f]{2})|\\(.)/g, decodeEscape) : quoted;
   };
   return {
     at: Number(seconds) * 1000,
@@ -98,9 +100,9 @@ function parseCommand(line: Buffer, isClipped: boolean): SentCommand | undefined
   };
 }
 
-export interface FeedListener {
-  /** @param command with its time by our clock @param sent the start of its line, which must not be kept */
-  onCommand(command: MonitoredCommand, sent: SentCommand): void;
+export interface CommandFeedListener {
+  /** @param command with its time by our clock @param rawCommand the start of its line, which must not be kept */
+  onCommand(command: MonitoredCommand, rawCommand: SentCommand): void;
   /** The server's clients: before the first command, and after each {@link CommandFeed.listClients}. */
   onClients(clients: readonly ListedClient[]): void;
 }
@@ -118,13 +120,13 @@ export class CommandFeed {
   private constructor(private readonly stream: Duplex) {}
 
   /** @throws NoRoute, NoReply; ServerError if the user may not use MONITOR */
-  static async open(target: Target, listener: FeedListener): Promise<CommandFeed> {
+  static async open(target: ServerTarget, listener: CommandFeedListener): Promise<CommandFeed> {
     const { redis, stream } = await openClient(target, timeLimits.reply);
     try {
-      const [seconds, micros] = await within(timeLimits.reply, redis.time());
-      const aheadMs = Number(seconds) * 1000 + Number(micros) / 1000 - Date.now();
+      const [seconds, micros] = await withReplyTimeout(timeLimits.reply, redis.time());
+      const clockOffsetMs = Number(seconds) * 1000 + Number(micros) / 1000 - Date.now();
       const feed = new CommandFeed(stream);
-      await within(timeLimits.reply, feed.#start(listener, aheadMs));
+      await withReplyTimeout(timeLimits.reply, feed.#start(listener, clockOffsetMs));
       return feed;
     } catch (error) {
       stream.destroy();
@@ -150,21 +152,24 @@ export class CommandFeed {
     this.stream.destroy();
   }
 
-  /** @param aheadMs how far the server's clock is ahead of ours */
-  #start(listener: FeedListener, aheadMs: number): Promise<void> {
+  /** @param clockOffsetMs how far the server's clock is ahead of ours */
+  #start(listener: CommandFeedListener, clockOffsetMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const clientListeners = this.stream.listeners('data') as ((chunk: Buffer) => void)[];
       this.stream.on('data', (chunk: Buffer) => {
         for (const event of this.#parser.push(chunk)) {
           if (event.kind === 'command') {
-            const sent = event.command;
-            listener.onCommand({ ...withoutArguments(sent), at: sent.at - aheadMs }, sent);
+            const rawCommand = event.command;
+            listener.onCommand(
+              { ...withoutArguments(rawCommand), at: rawCommand.at - clockOffsetMs },
+              rawCommand,
+            );
           } else if (event.kind === 'clients') listener.onClients(event.clients);
           else if (event.kind === 'reply' && event.refusal) reject(event.refusal);
           else if (event.kind === 'reply') resolve();
         }
       });
-      for (const ofClient of clientListeners) this.stream.off('data', ofClient);
+      for (const clientListener of clientListeners) this.stream.off('data', clientListener);
       this.stream.once('close', () => reject(new ConnectionLost('connection lost')));
       this.stream.write('CLIENT LIST\r\nMONITOR\r\n');
     });

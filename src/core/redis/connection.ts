@@ -1,51 +1,51 @@
 import { Socket } from 'node:net';
 import pLimit from 'p-limit';
 import { timeLimits } from '../time-limits';
-import type { RouteName, Target } from './dial';
-import { type Client, openClient } from './open-client';
-import { type Pieces, pipeCommands } from './pipe';
-import { isQuestion } from './queries/questions';
+import type { RouteName, ServerTarget } from './dial';
+import { openClient, type RedisClient } from './open-client';
+import { type CommandChunks, pipeCommands } from './pipe';
+import { isReadOnlyCommand } from './queries/questions';
 import {
   type BytesReply,
-  type Command,
   ConnectionLost,
   isReplyError,
-  isSilence,
+  isReplyTimeout,
   NoReply,
-  type Reply,
+  type RedisCommand,
+  type RedisReply,
   ServerError,
-  within,
+  withReplyTimeout,
 } from './reply';
-import { LookupStalls, MAX_LOOKUP_MS, SentinelStalls } from './stalls';
-import { isForServersOnly, tlsErrorMessage } from './tls';
+import { DNS_LOOKUP_TIMEOUT_MS, LookupStalls, SentinelStalls } from './stalls';
+import { hasServerOnlyCertificate, tlsErrorMessage } from './tls';
 
 const setsAuthPass = ([name, action, ...rest]: readonly string[]): boolean =>
   name === 'SENTINEL' && action === 'SET' && rest.includes('auth-pass');
 
 /** A server runs a short pipeline in one go, so these clients can subscribe again only after it. */
-const DISMISS_GUESTS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 'default'];
+const KILL_ANONYMOUS_SUBSCRIBERS = ['CLIENT', 'KILL', 'TYPE', 'pubsub', 'USER', 'default'];
 
 /**
  * A plain connection to one server: no retries, no queueing, no redirection. It opens on first use and reopens after it
  * broke. Errors are reported with their cause.
  */
 export class NodeConnection {
-  #opening: Promise<Client> | undefined;
+  #opening: Promise<RedisClient> | undefined;
   #route: RouteName | undefined;
   #remoteAddress: string | undefined;
   #localPort: number | undefined;
   #closed = false;
-  readonly #piping = pLimit(1);
+  readonly #pipeQueue = pLimit(1);
   /** How many calls wait for replies, for each client that has any. */
-  readonly #waiting = new Map<Client, number>();
+  readonly #pendingCalls = new Map<RedisClient, number>();
   /** Clients that take no more commands, because a reply is overdue. */
-  readonly #retired = new WeakSet<Client>();
+  readonly #retiredClients = new WeakSet<RedisClient>();
   /** Time limits are extended while the server is blocked in a name lookup. */
-  readonly stalls: LookupStalls;
+  readonly lookupStalls: LookupStalls;
   readonly sentinelStalls: SentinelStalls;
 
-  constructor(private readonly target: Target) {
-    this.stalls = new LookupStalls(target);
+  constructor(private readonly target: ServerTarget) {
+    this.lookupStalls = new LookupStalls(target);
     this.sentinelStalls = new SentinelStalls(target);
   }
 
@@ -75,17 +75,20 @@ export class NodeConnection {
 
   /** Whether the server's certificate may not be used by a client; undefined without TLS. @throws as run */
   async isCertificateForServersOnly(): Promise<boolean | undefined> {
-    return isForServersOnly((await this.#open(timeLimits.reply)).stream);
+    return hasServerOnlyCertificate((await this.#open(timeLimits.reply)).stream);
   }
 
   /** Sends one command. @param timeoutMs how long to wait for the answer, ms @throws NoRoute, NoReply, ServerError */
-  async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<Reply> {
+  async run(args: readonly string[], timeoutMs = timeLimits.reply): Promise<RedisReply> {
     const [reply] = await this.runAll([args], timeoutMs);
     return reply ?? null;
   }
 
   /** Sends several commands in one pipeline. @throws NoRoute, NoReply, and the first ServerError */
-  async runAll(commands: readonly (readonly string[])[], timeoutMs = timeLimits.reply): Promise<Reply[]> {
+  async runAll(
+    commands: readonly (readonly string[])[],
+    timeoutMs = timeLimits.reply,
+  ): Promise<RedisReply[]> {
     return (await this.batch(commands, timeoutMs)).map((reply) => {
       if (reply instanceof ServerError) throw reply;
       return reply;
@@ -99,9 +102,12 @@ export class NodeConnection {
   async batch(
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.reply,
-  ): Promise<(Reply | ServerError)[]> {
-    const first = commands.some(setsAuthPass) && (await this.#publishesPassword()) ? [DISMISS_GUESTS] : [];
-    return (await this.#pipeline<Reply>('call', [...first, ...commands], timeoutMs)).slice(first.length);
+  ): Promise<(RedisReply | ServerError)[]> {
+    const prelude =
+      commands.some(setsAuthPass) && (await this.#publishesPassword()) ? [KILL_ANONYMOUS_SUBSCRIBERS] : [];
+    return (await this.#pipeline<RedisReply>('call', [...prelude, ...commands], timeoutMs)).slice(
+      prelude.length,
+    );
   }
 
   /**
@@ -118,7 +124,7 @@ export class NodeConnection {
    * @throws NoRoute, NoReply
    */
   batchBytes(
-    commands: readonly Command[],
+    commands: readonly RedisCommand[],
     timeoutMs = timeLimits.reply,
   ): Promise<(BytesReply | ServerError)[]> {
     return this.#pipeline('callBuffer', commands, timeoutMs);
@@ -131,65 +137,68 @@ export class NodeConnection {
    * @returns the error replies
    * @throws NoRoute, NoReply
    */
-  pipe(commands: Pieces, count: number, timeoutMs: number): Promise<ServerError[]> {
-    return this.#piping(async () => {
+  pipe(commands: CommandChunks, count: number, timeoutMs: number): Promise<ServerError[]> {
+    return this.#pipeQueue(async () => {
       const client = await this.#open(timeoutMs);
-      return this.#inTime(client, pipeCommands(client.stream, commands, count), timeoutMs);
+      return this.#awaitReplies(client, pipeCommands(client.stream, commands, count), timeoutMs);
     });
   }
 
   /** @param mayBeLate whether it is harmless if the server executes the commands after we have given up */
-  async #inTime<T>(
-    client: Client,
+  async #awaitReplies<T>(
+    client: RedisClient,
     replies: Promise<T>,
     timeoutMs: number,
     mayBeLate = () => false,
   ): Promise<T> {
-    this.#waiting.set(client, (this.#waiting.get(client) ?? 0) + 1);
+    this.#pendingCalls.set(client, (this.#pendingCalls.get(client) ?? 0) + 1);
     try {
-      return await this.#patiently(timeoutMs, (limitMs) => within(limitMs, replies));
+      return await this.#waitAllowingForLookup(timeoutMs, (limitMs) => withReplyTimeout(limitMs, replies));
     } catch (error) {
-      this.#retired.add(client);
+      this.#retiredClients.add(client);
       // A poll that gives up must not cut off an operation that shares its connection and has more patience.
       if (!mayBeLate()) client.redis.disconnect();
       if (error instanceof NoReply) error.node ??= this.target.name;
       throw error;
     } finally {
-      const others = (this.#waiting.get(client) ?? 1) - 1;
-      if (others > 0) this.#waiting.set(client, others);
-      else this.#waiting.delete(client);
-      if (others === 0 && this.#retired.has(client)) client.redis.disconnect();
+      const remainingCalls = (this.#pendingCalls.get(client) ?? 1) - 1;
+      if (remainingCalls > 0) this.#pendingCalls.set(client, remainingCalls);
+      else this.#pendingCalls.delete(client);
+      if (remainingCalls === 0 && this.#retiredClients.has(client)) client.redis.disconnect();
     }
   }
 
   /** @param wait called once more if the server is blocked in a name lookup, so it must not repeat a command */
-  async #patiently<T>(timeoutMs: number, wait: (limitMs: number) => Promise<T>): Promise<T> {
+  async #waitAllowingForLookup<T>(timeoutMs: number, wait: (limitMs: number) => Promise<T>): Promise<T> {
     try {
       return await wait(timeoutMs);
     } catch (error) {
-      if (!isSilence(error) || this.#closed || !(await this.stalls.explains(timeoutMs))) throw error;
+      if (!isReplyTimeout(error) || this.#closed || !(await this.lookupStalls.isStalledByLookup(timeoutMs)))
+        throw error;
     }
-    return wait(Math.max(timeoutMs, MAX_LOOKUP_MS)).catch((error: unknown) => {
-      if (error instanceof NoReply) this.stalls.giveUp();
+    return wait(Math.max(timeoutMs, DNS_LOOKUP_TIMEOUT_MS)).catch((error: unknown) => {
+      if (error instanceof NoReply) this.lookupStalls.ruleOut();
       throw error;
     });
   }
 
   async #pipeline<T>(
     method: 'call' | 'callBuffer',
-    commands: readonly Command[],
+    commands: readonly RedisCommand[],
     timeoutMs: number,
   ): Promise<(T | ServerError)[]> {
     const client = await this.#open(timeoutMs);
     const pipeline = client.redis.pipeline();
     for (const [name = '', ...args] of commands) pipeline[method](String(name), ...args);
-    const replies = await this.#inTime(client, pipeline.exec(), timeoutMs, () => commands.every(isQuestion));
+    const replies = await this.#awaitReplies(client, pipeline.exec(), timeoutMs, () =>
+      commands.every(isReadOnlyCommand),
+    );
     return (replies ?? []).map(([error, value]) => {
       if (!error) return value as T;
       if (isReplyError(error)) return new ServerError(error.message);
       // A half-closed connection would still accept commands.
       client.redis.disconnect();
-      const cause = client.broke() ?? error;
+      const cause = client.streamError() ?? error;
       throw new ConnectionLost(`connection lost: ${tlsErrorMessage(cause)}`, { cause });
     });
   }
@@ -198,7 +207,7 @@ export class NodeConnection {
     this.#closed = true;
     const opening = this.#opening;
     this.#opening = undefined;
-    for (const { redis } of this.#waiting.keys()) redis.disconnect();
+    for (const { redis } of this.#pendingCalls.keys()) redis.disconnect();
     opening?.then(
       ({ redis }) => redis.disconnect(),
       () => {
@@ -212,10 +221,10 @@ export class NodeConnection {
   }
 
   /** The current client, or a new one if there is none or its connection was closed. */
-  async #open(timeoutMs: number): Promise<Client> {
+  async #open(timeoutMs: number): Promise<RedisClient> {
     for (;;) {
       if (this.#closed) throw new NoReply('the connection was closed');
-      this.#opening ??= this.#patiently(timeoutMs, (limitMs) => openClient(this.target, limitMs));
+      this.#opening ??= this.#waitAllowingForLookup(timeoutMs, (limitMs) => openClient(this.target, limitMs));
       const opening = this.#opening;
       const client = await opening.catch((error: unknown) => {
         if (this.#opening === opening) this.#opening = undefined;
@@ -226,24 +235,24 @@ export class NodeConnection {
         this.#remoteAddress = client.stream.remoteAddress;
         this.#localPort = client.stream.localPort;
       }
-      if (!client.stream.destroyed && !this.#retired.has(client)) return client;
+      if (!client.stream.destroyed && !this.#retiredClients.has(client)) return client;
       if (this.#opening === opening) this.#opening = undefined;
     }
   }
 }
 
 /** One connection per server, kept until the routes to the server change. */
-export class Connections {
+export class ConnectionPool {
   readonly #byServer = new Map<string, NodeConnection>();
 
   /** The server's connection. Opens a new one if its routes have changed (another address or published port). */
-  to(key: string, target: Target): NodeConnection {
-    const present = this.#byServer.get(key);
-    if (present?.key === target.key) return present;
-    present?.close();
-    const made = new NodeConnection(target);
-    this.#byServer.set(key, made);
-    return made;
+  to(key: string, target: ServerTarget): NodeConnection {
+    const existing = this.#byServer.get(key);
+    if (existing?.key === target.key) return existing;
+    existing?.close();
+    const connection = new NodeConnection(target);
+    this.#byServer.set(key, connection);
+    return connection;
   }
 
   keepOnly(isInUse: (key: string) => boolean): void {

@@ -1,13 +1,13 @@
 import type { Duplex } from 'node:stream';
 import { Cancelled, Failure, throwIfCancelled } from '../model/failure';
 import { OWN_CLIENT_NAME } from '../model/parse/client-list';
-import { decode, hasOption, isCommand, type TypedReply } from '../model/parse/typed-command';
+import { decodeUtf8, hasOption, isCommand, type TypedReply } from '../model/parse/typed-command';
 import { text } from '../model/text';
 import { timeLimits } from '../time-limits';
-import type { Target } from './dial';
+import type { ServerTarget } from './dial';
 import { openClient } from './open-client';
-import { ConnectionLost, isReplyError, ServerError, within } from './reply';
-import { type ReadReply, ReplyReader } from './reply-reader';
+import { ConnectionLost, isReplyError, ServerError, withReplyTimeout } from './reply';
+import { type ParsedReply, ReplyReader } from './reply-reader';
 
 /** A connection for a user's own commands, which may take any time and may change the connection's state. */
 export class ConsoleConnection {
@@ -17,26 +17,26 @@ export class ConsoleConnection {
   #queued: (readonly string[])[] | undefined;
   #isWatching = false;
   /** The user's own AUTH or HELLO. */
-  #login: readonly string[] | undefined;
+  #loginCommand: readonly string[] | undefined;
 
   get database(): number {
     return this.#database;
   }
 
   /** What redis-cli adds to its prompt. */
-  get mode(): string {
+  get promptSuffix(): string {
     return `${this.#database === 0 ? '' : `[${this.#database}]`}${this.#queued ? '(TX)' : ''}`;
   }
 
   /** The mode, and what else sets this connection apart from a new one. */
   get state(): string {
-    return `${this.mode}${this.#isWatching && !this.#queued ? '(WATCH)' : ''}${this.#login ? '(AUTH)' : ''}`;
+    return `${this.promptSuffix}${this.#isWatching && !this.#queued ? '(WATCH)' : ''}${this.#loginCommand ? '(AUTH)' : ''}`;
   }
 
   /** The commands that take effect if these words are sent: in a transaction, none until EXEC, and then all. */
-  executedBy(words: readonly string[]): readonly (readonly string[])[] {
-    if (!this.#queued) return [words];
-    return isCommand(words, 'EXEC') ? this.#queued : [];
+  executedBy(args: readonly string[]): readonly (readonly string[])[] {
+    if (!this.#queued) return [args];
+    return isCommand(args, 'EXEC') ? this.#queued : [];
   }
 
   /** Whether a MULTI or WATCH ties the next command to this connection. */
@@ -52,10 +52,10 @@ export class ConsoleConnection {
    * Connects unless it is connected, and selects the same database as before.
    * @throws Failure, once, if more than that was lost with the last connection; otherwise as `openClient`
    */
-  async open(target: Target): Promise<void> {
+  async open(target: ServerTarget): Promise<void> {
     if (this.#isOpen) return;
     this.close();
-    if (this.isInTransaction || this.#login) {
+    if (this.isInTransaction || this.#loginCommand) {
       this.#reset();
       throw new Failure(
         text(
@@ -64,15 +64,18 @@ export class ConsoleConnection {
         ),
       );
     }
-    const named = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
-    const { redis, stream } = await openClient(named, timeLimits.reply).catch((error: unknown) => {
+    const namedTarget = { ...target, clientName: `${OWN_CLIENT_NAME}:console` };
+    const { redis, stream } = await openClient(namedTarget, timeLimits.reply).catch((error: unknown) => {
       // The user may know the password that we do not.
       if (!(error instanceof ServerError && error.code === 'WRONGPASS')) throw error;
-      return openClient({ ...named, login: async () => undefined }, timeLimits.reply);
+      return openClient({ ...namedTarget, login: async () => undefined }, timeLimits.reply);
     });
     try {
       // After this reply, none is outstanding. A server that refuses PING will tell the user why.
-      await within(timeLimits.reply, this.#database === 0 ? redis.ping() : redis.select(this.#database));
+      await withReplyTimeout(
+        timeLimits.reply,
+        this.#database === 0 ? redis.ping() : redis.select(this.#database),
+      );
     } catch (error) {
       if (!isReplyError(error) || this.#database !== 0) {
         if (isReplyError(error)) this.#database = 0;
@@ -90,9 +93,9 @@ export class ConsoleConnection {
    * @returns whether the server accepted the login
    * @throws as `open` and `send`
    */
-  async openLike(other: ConsoleConnection, target: Target, signal: AbortSignal): Promise<boolean> {
-    const login = other.#login;
-    if (this.#isOpen && this.#login === login && this.#database === other.#database) return true;
+  async openLike(other: ConsoleConnection, target: ServerTarget, signal: AbortSignal): Promise<boolean> {
+    const login = other.#loginCommand;
+    if (this.#isOpen && this.#loginCommand === login && this.#database === other.#database) return true;
     this.close();
     this.#reset();
     this.#database = other.#database;
@@ -103,7 +106,7 @@ export class ConsoleConnection {
       signal,
     );
     if (reply.kind === 'error') return false;
-    this.#login = login;
+    this.#loginCommand = login;
     return true;
   }
 
@@ -114,12 +117,12 @@ export class ConsoleConnection {
   async listen(
     command: readonly Uint8Array[],
     signal: AbortSignal,
-    take: (read: ReadReply) => boolean,
+    onReply: (result: ParsedReply) => boolean,
   ): Promise<void> {
     try {
       throwIfCancelled(signal);
       if (!this.#stream?.writable) throw new ConnectionLost('connection lost');
-      await exchange(this.#stream, command, signal, take);
+      await sendAndRead(this.#stream, command, signal, onReply);
     } finally {
       this.close();
     }
@@ -129,14 +132,14 @@ export class ConsoleConnection {
    * Sends a command exactly once. Canceling closes the connection, which ends a blocking command on the server.
    * @throws ConnectionLost, NotRedis, Cancelled
    */
-  async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ReadReply> {
+  async send(command: readonly Uint8Array[], signal: AbortSignal): Promise<ParsedReply> {
     throwIfCancelled(signal);
     const stream = this.#stream;
     if (!stream?.writable) throw new ConnectionLost('connection lost');
     try {
-      const read = await exchange(stream, command, signal, () => true);
-      this.#track(command.map(decode), read.reply);
-      return read;
+      const result = await sendAndRead(stream, command, signal, () => true);
+      this.#updateState(command.map(decodeUtf8), result.reply);
+      return result;
     } catch (error) {
       this.close();
       throw error;
@@ -151,50 +154,50 @@ export class ConsoleConnection {
   #reset(): void {
     this.#queued = undefined;
     this.#isWatching = false;
-    this.#login = undefined;
+    this.#loginCommand = undefined;
   }
 
-  #track(words: readonly string[], reply: TypedReply | undefined): void {
-    const is = (...names: string[]): boolean => isCommand(words, ...names);
+  #updateState(args: readonly string[], reply: TypedReply | undefined): void {
+    const isOneOf = (...names: string[]): boolean => isCommand(args, ...names);
     const queued = this.#queued;
-    if (queued && (is('EXEC') || (is('DISCARD') && reply?.kind !== 'error'))) {
+    if (queued && (isOneOf('EXEC') || (isOneOf('DISCARD') && reply?.kind !== 'error'))) {
       this.#queued = undefined;
       this.#isWatching = false;
       if (reply?.kind === 'array')
-        for (const [i, command] of queued.entries()) this.#track(command, reply.items[i]);
+        for (const [i, command] of queued.entries()) this.#updateState(command, reply.items[i]);
     } else if (reply?.kind === 'error') return;
-    else if (is('RESET', 'QUIT')) {
+    else if (isOneOf('RESET', 'QUIT')) {
       this.#reset();
       this.#database = 0;
       // RESET also takes away our login and the connection's name.
       this.close();
-    } else if (queued) queued.push(words);
-    else if (is('MULTI')) this.#queued = [];
-    else if (is('SELECT')) this.#database = Number(words[1]);
-    else if (is('WATCH', 'UNWATCH')) this.#isWatching = is('WATCH');
-    else if (is('AUTH') || (is('HELLO') && hasOption(words, 'AUTH'))) this.#login = words;
+    } else if (queued) queued.push(args);
+    else if (isOneOf('MULTI')) this.#queued = [];
+    else if (isOneOf('SELECT')) this.#database = Number(args[1]);
+    else if (isOneOf('WATCH', 'UNWATCH')) this.#isWatching = isOneOf('WATCH');
+    else if (isOneOf('AUTH') || (isOneOf('HELLO') && hasOption(args, 'AUTH'))) this.#loginCommand = args;
   }
 }
 
-function exchange(
+function sendAndRead(
   stream: Duplex,
   command: readonly Uint8Array[],
   signal: AbortSignal,
-  isLast: (read: ReadReply) => boolean,
-): Promise<ReadReply> {
+  isLast: (result: ParsedReply) => boolean,
+): Promise<ParsedReply> {
   let stopListening = (): void => {};
-  return new Promise<ReadReply>((resolve, reject) => {
+  return new Promise<ParsedReply>((resolve, reject) => {
     let reader = new ReplyReader();
     const onData = (chunk: Buffer): void => {
       try {
-        for (let rest = chunk, read = reader.read(rest); read; read = reader.read(rest)) {
-          if (isLast(read)) {
+        for (let rest = chunk, result = reader.read(rest); result; result = reader.read(rest)) {
+          if (isLast(result)) {
             stopListening();
-            resolve(read);
+            resolve(result);
             return;
           }
           reader = new ReplyReader();
-          rest = rest.subarray(read.end);
+          rest = rest.subarray(result.end);
         }
       } catch (error) {
         reject(error);
@@ -208,7 +211,11 @@ function exchange(
       stream.off('data', onData).off('end', onEnd).off('close', onEnd);
       signal.removeEventListener('abort', onAbort);
     };
-    const words = command.flatMap((word) => [Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]);
-    stream.write(Buffer.concat([Buffer.from(`*${command.length}\r\n`), ...words]));
+    const bulkStrings = command.flatMap((word) => [
+      Buffer.from(`$${word.length}\r\n`),
+      word,
+      Buffer.from('\r\n'),
+    ]);
+    stream.write(Buffer.concat([Buffer.from(`*${command.length}\r\n`), ...bulkStrings]));
   }).finally(() => stopListening());
 }

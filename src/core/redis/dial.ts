@@ -1,7 +1,7 @@
 import { BlockList, connect, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
-import type { Place } from '../model/addresses/server-url';
+import type { ServerAddress } from '../model/addresses/server-url';
 import { errorMessage } from '../model/failure';
 import type { Login } from '../model/secrets';
 import { startTimeout, timeLimits } from '../time-limits';
@@ -22,16 +22,16 @@ export class NoRoute extends Error {
   override readonly name = 'NoRoute';
   constructor(
     readonly target: string,
-    readonly tried: readonly FailedRoute[],
+    readonly failedRoutes: readonly FailedRoute[],
     /** The most telling reason: the server is there, but one side does not trust the other. */
     cause?: unknown,
   ) {
-    super([...new Set(tried.map(({ why }) => why))].join('; ') || 'no route to it', { cause });
+    super([...new Set(failedRoutes.map(({ why }) => why))].join('; ') || 'no route to it', { cause });
   }
 
   /** The result of the last route that got far enough to tell. Later routes start closer to the server. */
   get how(): FailedRoute['how'] {
-    return this.tried.findLast(({ how }) => how !== 'unreachable')?.how ?? 'unreachable';
+    return this.failedRoutes.findLast(({ how }) => how !== 'unreachable')?.how ?? 'unreachable';
   }
 }
 
@@ -58,7 +58,7 @@ export const ROUTE_NAMES = ['address', 'published', 'tunnel'] as const;
 export type RouteName = (typeof ROUTE_NAMES)[number];
 
 /** A server and the routes that may lead to it. */
-export interface Target {
+export interface ServerTarget {
   /** Changes with the routes, so that connections over an old route are not reused. */
   readonly key: string;
   /** The node's name, for errors. */
@@ -70,11 +70,11 @@ export interface Target {
   /** For a server in a pod: a shell word that expands to its password there. */
   readonly passwordInPod?: string | undefined;
   /** Its published port on the engine's host, or the address at which it is watched. */
-  readonly published?: Place;
+  readonly published?: ServerAddress;
   /** Whether that is an address which the user gave, and not one that a server announced. */
-  readonly isGiven?: boolean;
+  readonly isUserAddress?: boolean;
   /** Its address in the container network with id `network`, if the engine may be on this machine. */
-  readonly address?: Place & { readonly network?: string | undefined };
+  readonly address?: ServerAddress & { readonly network?: string | undefined };
   /** Connects to the server's port through a program in the container, so it cannot lead to another server. */
   readonly tunnel?: () => Promise<Duplex>;
   /** A tunnel to the container's network address instead of its loopback address. Only for engines on other machines. */
@@ -83,7 +83,7 @@ export interface Target {
    * Runs commands in the container's own client and returns its output. If the image has no shell, which the tunnel
    * needs, this identifies the server behind the other routes.
    */
-  readonly ownClient?: (commands: readonly string[]) => Promise<string>;
+  readonly runContainerCli?: (commands: readonly string[]) => Promise<string>;
   /**
    * Tests of a disconnected network must not bypass it. The tunnel may then only be used to verify the other routes.
    */
@@ -103,11 +103,11 @@ export interface Target {
 }
 
 /** The same server, but only by routes that fail while its container is disconnected from its network. */
-export const overNetwork = (target: Target): Target =>
+export const withNetworkRoutesOnly = (target: ServerTarget): ServerTarget =>
   target.networkTunnel ? { ...target, tunnel: target.networkTunnel } : { ...target, avoidsTunnel: true };
 
 /** A route to a server that does not go through its container. */
-export interface DirectRoute extends Place {
+export interface DirectRoute extends ServerAddress {
   readonly route: Exclude<RouteName, 'tunnel'>;
   /** Identifies the route among all known ones. */
   readonly key: string;
@@ -116,14 +116,26 @@ export interface DirectRoute extends Place {
 }
 
 /** The direct routes to a server that are available from this machine. */
-export function directRoutes({ address, published, proofs, key }: Target): DirectRoute[] {
-  const direct = (route: DirectRoute['route'], { host, port }: Place, isSure: boolean): DirectRoute => {
-    const name = `${key} ${host}:${port}`;
-    return { route, host, port, key: name, isProven: isSure || !proofs || proofs.holds(name) };
+export function directRoutes({ address, published, proofs, key }: ServerTarget): DirectRoute[] {
+  const toDirectRoute = (
+    route: DirectRoute['route'],
+    { host, port }: ServerAddress,
+    isKnownLocal: boolean,
+  ): DirectRoute => {
+    const routeKey = `${key} ${host}:${port}`;
+    return {
+      route,
+      host,
+      port,
+      key: routeKey,
+      isProven: isKnownLocal || !proofs || proofs.isProven(routeKey),
+    };
   };
   return [
-    ...(address && isNear(address.host) ? [direct('address', address, hasBridge(address.network))] : []),
-    ...(published ? [direct('published', published, false)] : []),
+    ...(address && isInLocalNetwork(address.host)
+      ? [toDirectRoute('address', address, hasBridge(address.network))]
+      : []),
+    ...(published ? [toDirectRoute('published', published, false)] : []),
   ];
 }
 
@@ -131,14 +143,15 @@ export function directRoutes({ address, published, proofs, key }: Target): Direc
  * Whether this machine is in the address's network. If not, as with Docker Desktop or in a container on another
  * network, a container's address leads nowhere or to a different host.
  */
-export function isNear(host: string): boolean {
+export function isInLocalNetwork(host: string): boolean {
   if (process.platform !== 'linux') return false;
-  const near = new BlockList();
-  for (const { cidr, family } of Object.values(networkInterfaces()).flatMap((all) => all ?? [])) {
+  const localSubnets = new BlockList();
+  for (const { cidr, family } of Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])) {
     const [address = '', prefix] = cidr?.split('/') ?? [];
-    if (prefix !== undefined) near.addSubnet(address, Number(prefix), family === 'IPv6' ? 'ipv6' : 'ipv4');
+    if (prefix !== undefined)
+      localSubnets.addSubnet(address, Number(prefix), family === 'IPv6' ? 'ipv6' : 'ipv4');
   }
-  return near.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4');
+  return localSubnets.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4');
 }
 
 /**
@@ -152,44 +165,44 @@ export const hasBridge = (network: string | undefined): boolean =>
  * Retrying is worthwhile for a server that was just started: it is listening before a program in its container could
  * ask it. ms
  */
-const STARTING_MS = 150;
+const STARTUP_GRACE_MS = 150;
 
 /** Opens one of a target's routes, without TLS. @throws Error, Failure */
-export async function openRoute(target: Target, route: DirectRoute | 'tunnel'): Promise<Duplex> {
+export async function openRoute(target: ServerTarget, route: DirectRoute | 'tunnel'): Promise<Duplex> {
   if (route === 'tunnel') {
     if (!target.tunnel) throw new Error('no route to it');
     return target.tunnel();
   }
   return retry(
     () => dialTcp(route.host, route.port),
-    (error) => failedRoute(route.route, error).how === 'refused',
-    { timeoutMs: route.isProven ? STARTING_MS : 0, everyMs: 15 },
+    (error) => toFailedRoute(route.route, error).how === 'refused',
+    { timeoutMs: route.isProven ? STARTUP_GRACE_MS : 0, everyMs: 15 },
   );
 }
 
-export function failedRoute(route: RouteName, error: unknown): FailedRoute {
-  const said = errorMessage(error);
+export function toFailedRoute(route: RouteName, error: unknown): FailedRoute {
+  const message = errorMessage(error);
   // Which program a tunnel would have run there is of no use to a reader.
-  const stopped = /container ([\da-f]{12})\w* is not running/i.exec(said)?.[1];
-  const why = stopped ? `container ${stopped} is not running` : said;
+  const stoppedContainerId = /container ([\da-f]{12})\w* is not running/i.exec(message)?.[1];
+  const why = stoppedContainerId ? `container ${stoppedContainerId} is not running` : message;
   // A tunnel runs a program such as nc in a container, which prints "Connection refused" rather than ECONNREFUSED.
-  const how = /refused/i.test(why)
+  const outcome = /refused/i.test(why)
     ? 'refused'
     : /ECONNRESET|reset by peer/i.test(why)
       ? 'hungUp'
       : 'unreachable';
-  return { route, why, how };
+  return { route, why, how: outcome };
 }
 
 /** Opens a stream over the first route that leads to the server, without sending anything. @throws NoRoute */
-export async function dial(target: Target): Promise<Duplex> {
-  const tried: FailedRoute[] = [];
+export async function dialServer(target: ServerTarget): Promise<Duplex> {
+  const failedRoutes: FailedRoute[] = [];
   for (const route of [...directRoutes(target).filter((r) => r.isProven), 'tunnel'] as const) {
     try {
       return await openRoute(target, route);
     } catch (error) {
-      tried.push(failedRoute(route === 'tunnel' ? route : route.route, error));
+      failedRoutes.push(toFailedRoute(route === 'tunnel' ? route : route.route, error));
     }
   }
-  throw new NoRoute(target.name, tried);
+  throw new NoRoute(target.name, failedRoutes);
 }

@@ -3,42 +3,42 @@ import type { Redis, RedisOptions } from 'ioredis';
 import { rememberPasswords } from '../known-passwords';
 import { errorMessage, Failure } from '../model/failure';
 import { OWN_CLIENT_NAME } from '../model/parse/client-list';
-import { configWord } from '../model/quoting';
+import { quoteConfigArg } from '../model/quoting';
 import type { Login } from '../model/secrets';
 import { timeLimits } from '../time-limits';
 import {
   type DirectRoute,
   directRoutes,
   type FailedRoute,
-  failedRoute,
   NoRoute,
   openRoute,
   type RouteName,
-  type Target,
+  type ServerTarget,
+  toFailedRoute,
 } from './dial';
-import { isReplyError, NoReply, NotRedis, ServerError, within } from './reply';
-import { leadsTo, type RouteProofs } from './route-proofs';
-import { isUntrusted, secure, type TlsIdentity } from './tls';
+import { isReplyError, NoReply, NotRedis, ServerError, withReplyTimeout } from './reply';
+import { leadsToSameServer, type RouteProofs } from './route-proofs';
+import { isTlsTrustError, startTls, type TlsIdentity } from './tls';
 
 /** The replies of a server without a password to AUTH (redis/src/acl.c, authCommand; before 6.0 networking.c). */
-const WANTS_NONE = /without any password configured|no password is set/;
+const NO_PASSWORD_SET_PATTERN = /without any password configured|no password is set/;
 
 /** A client that has connected and logged in. */
-export interface Client {
+export interface RedisClient {
   readonly redis: Redis;
   readonly stream: Duplex;
   readonly route: RouteName;
   /** The error that broke the underlying stream. The client itself only knows that it closed. */
-  readonly broke: () => Error | undefined;
+  readonly streamError: () => Error | undefined;
 }
 
 /** One route did not lead to a server; others may. */
 class RouteFailed extends Error {
   constructor(
-    readonly met: FailedRoute,
+    readonly failedRoute: FailedRoute,
     override readonly cause: unknown,
   ) {
-    super(met.why);
+    super(failedRoute.why);
   }
 }
 
@@ -48,104 +48,105 @@ class RouteFailed extends Error {
  * @param timeoutMs how long each reply may take, ms; over the tunnel at least `timeLimits.handshake`
  * @throws NoRoute, NoReply, NotRedis, ServerError; Failure if the login or the certificates for TLS are not available
  */
-export async function openClient(target: Target, timeoutMs: number): Promise<Client> {
+export async function openClient(target: ServerTarget, timeoutMs: number): Promise<RedisClient> {
   const { proofs } = target;
   const identity = await target.tls?.();
   // Examining routes requires a program in the container. Concurrent connections share one search.
-  const search = proofs?.underWay(target.key);
-  if (search) await search;
+  const pendingSearch = proofs?.pendingSearch(target.key);
+  if (pendingSearch) await pendingSearch;
   const routes = directRoutes(target);
-  const entrance: Entrance = { target, identity, timeoutMs, tried: [] };
-  const untrusted: DirectRoute[] = [];
-  for (const route of routes.filter((r) => r.isProven || isCertified(identity))) {
+  const attempt: ConnectAttempt = { target, identity, timeoutMs, failedRoutes: [] };
+  const untrustedRoutes: DirectRoute[] = [];
+  for (const route of routes.filter((r) => r.isProven || hasNamedCertificate(identity))) {
     try {
-      return await enter(entrance, route);
+      return await connectOverRoute(attempt, route);
     } catch (error) {
       if (!(error instanceof RouteFailed)) throw error;
-      entrance.tried.push(error.met);
+      attempt.failedRoutes.push(error.failedRoute);
       // The other routes lead to the same server, so trying them would only bother it again.
-      if (route.isProven && isUntrusted(error)) throw new NoRoute(target.name, entrance.tried, error);
-      if (isUntrusted(error)) untrusted.push(route);
+      if (route.isProven && isTlsTrustError(error))
+        throw new NoRoute(target.name, attempt.failedRoutes, error);
+      if (isTlsTrustError(error)) untrustedRoutes.push(route);
       proofs?.forget(route.key);
     }
   }
-  const doubtful = routes.filter((route) => proofs?.isDue(route.key));
-  if (!proofs || doubtful.length === 0) return enterContainer(entrance, doubtful);
+  const unprovenRoutes = routes.filter((route) => proofs?.isDue(route.key));
+  if (!proofs || unprovenRoutes.length === 0) return fallBackToTunnel(attempt, unprovenRoutes);
   try {
-    return await proofs.search(target.key, () => searchRoute(entrance, proofs, doubtful));
+    return await proofs.runSearch(target.key, () => connectByProvingRoute(attempt, proofs, unprovenRoutes));
   } catch (error) {
     // This server itself is not trusted, and it is not a different one. Until that changes, one route is enough to
     // tell.
-    if (isUntrusted(error)) for (const route of untrusted) proofs.prove(route.key);
+    if (isTlsTrustError(error)) for (const route of untrustedRoutes) proofs.markProven(route.key);
     throw error;
   }
 }
 
 /** What is needed to enter a server. */
-interface Entrance {
-  readonly target: Target;
+interface ConnectAttempt {
+  readonly target: ServerTarget;
   readonly identity: TlsIdentity | undefined;
   readonly timeoutMs: number;
   /** The failures so far. */
-  readonly tried: FailedRoute[];
+  readonly failedRoutes: FailedRoute[];
 }
 
 /**
  * Whether the server has a certificate for its own name. If so, whoever presents it is this server, whatever the route.
  */
-const isCertified = (identity: TlsIdentity | undefined) => identity?.name !== undefined;
+const hasNamedCertificate = (identity: TlsIdentity | undefined) => identity?.name !== undefined;
 
 /**
  * Connects over the tunnel, asks the server which of the direct routes lead to it, and switches to the first that does.
  * The tunnel goes first because a server that is still starting refuses connections on every route, and is listening by
  * the time the tunnel is open.
  */
-async function searchRoute(
-  entrance: Entrance,
+async function connectByProvingRoute(
+  attempt: ConnectAttempt,
   proofs: RouteProofs,
-  doubtful: readonly DirectRoute[],
-): Promise<Client> {
-  const { target, identity, tried } = entrance;
-  let inside: Client | undefined;
-  let noTunnel: NoRoute | undefined;
+  unprovenRoutes: readonly DirectRoute[],
+): Promise<RedisClient> {
+  const { target, identity, failedRoutes } = attempt;
+  let tunnelClient: RedisClient | undefined;
+  let tunnelError: NoRoute | undefined;
   try {
-    if (!target.avoidsTunnel) inside = await enterContainer(entrance, doubtful);
+    if (!target.avoidsTunnel) tunnelClient = await fallBackToTunnel(attempt, unprovenRoutes);
   } catch (error) {
     if (!(error instanceof NoRoute)) throw error;
-    noTunnel = error;
+    tunnelError = error;
   }
   const listClients = async () => {
-    if (noTunnel) return listByOwnClient(target);
-    inside ??= await enterTunnel(entrance);
-    return String(await inside.redis.call(...LIST_CLIENTS));
+    if (tunnelError) return listClientsWithContainerCli(target);
+    tunnelClient ??= await connectOverTunnel(attempt);
+    return String(await tunnelClient.redis.call(...LIST_CLIENTS));
   };
-  for (const route of doubtful) {
+  for (const route of unprovenRoutes) {
     try {
-      if (!route.isProven && !isCertified(identity)) {
-        const stream = await openSecured(entrance, route);
-        const isIt = await leadsTo(stream, listClients).finally(() => stream.destroy());
-        if (!isIt) throw new Error(`${route.host}:${route.port} leads to another server`);
+      if (!route.isProven && !hasNamedCertificate(identity)) {
+        const stream = await openSecured(attempt, route);
+        const isSameServer = await leadsToSameServer(stream, listClients).finally(() => stream.destroy());
+        if (!isSameServer) throw new Error(`${route.host}:${route.port} leads to another server`);
       }
-      proofs.prove(route.key);
-      const client = await enter(entrance, route);
-      inside?.redis.disconnect();
+      proofs.markProven(route.key);
+      const client = await connectOverRoute(attempt, route);
+      tunnelClient?.redis.disconnect();
       return client;
     } catch (error) {
-      tried.push(failedRoute(route.route, error));
-      proofs.refute(route.key);
+      failedRoutes.push(toFailedRoute(route.route, error));
+      proofs.markFailed(route.key);
     }
   }
-  if (inside && !target.avoidsTunnel) return inside;
-  inside?.redis.disconnect();
-  throw noTunnel ?? new NoRoute(target.name, tried);
+  if (tunnelClient && !target.avoidsTunnel) return tunnelClient;
+  tunnelClient?.redis.disconnect();
+  throw tunnelError ?? new NoRoute(target.name, failedRoutes);
 }
 
 const LIST_CLIENTS = ['CLIENT', 'LIST', 'TYPE', 'normal'] as const;
 
-async function listByOwnClient({ login, ownClient }: Target): Promise<string> {
+async function listClientsWithContainerCli({ login, runContainerCli }: ServerTarget): Promise<string> {
   const auth = loginCommand(await login?.());
   const commands = [...(auth ? [auth] : []), LIST_CLIENTS];
-  return (await ownClient?.(commands.map((words) => words.map(configWord).join(' ')))) ?? '';
+  return (await runContainerCli?.(commands.map((args) => args.map(quoteConfigArg).join(' ')))) ?? '';
 }
 
 /** The command that logs in, or undefined if no login is needed. */
@@ -156,128 +157,143 @@ function loginCommand(login: Login | undefined): [string, ...string[]] | undefin
 
 /**
  * Connects over the tunnel.
- * @param doubtful direct routes that may also lead to the server, which cannot be verified without the tunnel
+ * @param unprovenRoutes direct routes that may also lead to the server, which cannot be verified without the tunnel
  * @throws as openClient
  */
-async function enterContainer(entrance: Entrance, doubtful: readonly DirectRoute[]): Promise<Client> {
-  const { target, tried } = entrance;
-  if (!target.tunnel || target.avoidsTunnel) throw new NoRoute(target.name, tried);
+async function fallBackToTunnel(
+  attempt: ConnectAttempt,
+  unprovenRoutes: readonly DirectRoute[],
+): Promise<RedisClient> {
+  const { target, failedRoutes } = attempt;
+  if (!target.tunnel || target.avoidsTunnel) throw new NoRoute(target.name, failedRoutes);
   try {
-    return await enterTunnel(entrance);
+    return await connectOverTunnel(attempt);
   } catch (error) {
     if (!(error instanceof RouteFailed)) throw error;
-    const untried = doubtful.filter(({ route }) => !tried.some((t) => t.route === route));
-    const others = await Promise.all(untried.map((route) => whyDoubtful(target, route)));
-    throw new NoRoute(target.name, [...tried, ...others, error.met], error);
+    const untried = unprovenRoutes.filter(({ route }) => !failedRoutes.some((t) => t.route === route));
+    const untriedFailures = await Promise.all(untried.map((route) => explainUnprovenRoute(target, route)));
+    throw new NoRoute(target.name, [...failedRoutes, ...untriedFailures, error.failedRoute], error);
   }
 }
 
-function enterTunnel(entrance: Entrance): Promise<Client> {
-  const open = () => enter(entrance, 'tunnel');
-  return entrance.target.limitTunnels?.(open) ?? open();
+function connectOverTunnel(attempt: ConnectAttempt): Promise<RedisClient> {
+  const open = () => connectOverRoute(attempt, 'tunnel');
+  return attempt.target.limitTunnels?.(open) ?? open();
 }
 
-async function whyDoubtful(target: Target, route: DirectRoute): Promise<FailedRoute> {
+async function explainUnprovenRoute(target: ServerTarget, route: DirectRoute): Promise<FailedRoute> {
   try {
     (await openRoute(target, route)).destroy();
     throw new Error(`${route.host}:${route.port} may lead to another server`);
   } catch (error) {
-    return failedRoute(route.route, error);
+    return toFailedRoute(route.route, error);
   }
 }
 
-async function openSecured({ target, identity }: Entrance, route: DirectRoute | 'tunnel'): Promise<Duplex> {
+async function openSecured(
+  { target, identity }: ConnectAttempt,
+  route: DirectRoute | 'tunnel',
+): Promise<Duplex> {
   const stream = await openRoute(target, route);
-  return identity ? secure(stream, identity, timeLimits.handshake) : stream;
+  return identity ? startTls(stream, identity, timeLimits.handshake) : stream;
 }
 
 /**
  * Opens a client over one route.
  * @throws RouteFailed if another route may work; otherwise NoReply, NotRedis, ServerError, Failure
  */
-async function enter(entrance: Entrance, route: DirectRoute | 'tunnel'): Promise<Client> {
-  const { target } = entrance;
+async function connectOverRoute(
+  attempt: ConnectAttempt,
+  route: DirectRoute | 'tunnel',
+): Promise<RedisClient> {
+  const { target } = attempt;
   const name = route === 'tunnel' ? route : route.route;
   const timeoutMs =
-    route === 'tunnel' ? Math.max(entrance.timeoutMs, timeLimits.handshake) : entrance.timeoutMs;
-  const stream = await openSecured(entrance, route).catch((error: unknown) => {
-    throw new RouteFailed(failedRoute(name, error), error);
+    route === 'tunnel' ? Math.max(attempt.timeoutMs, timeLimits.handshake) : attempt.timeoutMs;
+  const stream = await openSecured(attempt, route).catch((error: unknown) => {
+    throw new RouteFailed(toFailedRoute(name, error), error);
   });
-  let cause: Error | undefined;
-  let misheard: Error | undefined;
+  let streamError: Error | undefined;
+  let protocolError: Error | undefined;
   // A tunnel reports only later that nothing is listening at its other end, and an unhandled error would end the
   // process.
   stream.on('error', (error: Error) => {
-    cause ??= error;
+    streamError ??= error;
   });
-  const redis = await plainClient(stream, timeoutMs);
+  const redis = await createPlainClient(stream, timeoutMs);
   redis.on('error', (error: Error) => {
-    if (!cause) misheard ??= error;
+    if (!streamError) protocolError ??= error;
   });
   try {
     await redis.connect();
-    const isServing = await greet(redis, timeoutMs);
+    const isServing = await checkProtocol(redis, timeoutMs);
     await logIn(redis, target, timeoutMs);
-    const introduced = introduce(redis, target, timeoutMs, isServing);
-    if (!isServing) await introduced;
+    const naming = setClientName(redis, target, timeoutMs, isServing);
+    if (!isServing) await naming;
   } catch (error) {
     redis.disconnect();
     stream.destroy();
     if (error instanceof Failure || error instanceof NoReply || error instanceof NotRedis) throw error;
     // What a server sends unasked, for example that it has too many clients, arrives as an error of the client.
-    const said = isReplyError(error) ? error.message : /Last error: (.*)/.exec(misheard?.message ?? '')?.[1];
-    if (said !== undefined && !DENIED.test(said)) throw new ServerError(said);
-    if (said === undefined && misheard && !TLS_ALERT.test(misheard.message))
-      throw new NotRedis(NOT_REDIS, { cause: misheard });
-    const why = said ?? cause ?? error;
-    throw new RouteFailed({ ...failedRoute(name, why), ...(!cause && { how: 'hungUp' }) }, cause ?? error);
+    const serverMessage = isReplyError(error)
+      ? error.message
+      : /Last error: (.*)/.exec(protocolError?.message ?? '')?.[1];
+    if (serverMessage !== undefined && !PROTECTED_MODE_PATTERN.test(serverMessage))
+      throw new ServerError(serverMessage);
+    if (serverMessage === undefined && protocolError && !TLS_ALERT.test(protocolError.message))
+      throw new NotRedis(NOT_REDIS_MESSAGE, { cause: protocolError });
+    const why = serverMessage ?? streamError ?? error;
+    throw new RouteFailed(
+      { ...toFailedRoute(name, why), ...(!streamError && { how: 'hungUp' }) },
+      streamError ?? error,
+    );
   }
-  if (route !== 'tunnel') target.proofs?.follow(route.key, stream);
-  return { redis, stream, route: name, broke: () => cause ?? misheard };
+  if (route !== 'tunnel') target.proofs?.trackConnection(route.key, stream);
+  return { redis, stream, route: name, streamError: () => streamError ?? protocolError };
 }
 
 /** In protected mode, a server accepts only connections from its own loopback address, such as the tunnel's. */
-const DENIED = /^DENIED /;
+const PROTECTED_MODE_PATTERN = /^DENIED /;
 
 /** Errors after which the server closes the connection. */
-const TURNED_AWAY = /^DENIED |max number of clients/;
+const CONNECTION_REJECTED_PATTERN = /^DENIED |max number of clients/;
 
 /** How a TLS server rejects a plain connection (RFC 8446, 5.1: an alert is a record of type 21). */
 const TLS_ALERT = /RESP type 21 /;
 
-const NOT_REDIS = 'it does not reply as a Redis or Valkey server does';
+const NOT_REDIS_MESSAGE = 'it does not reply as a Redis or Valkey server does';
 
 /**
  * Checks that the other side speaks the Redis protocol before it is sent a login: the port may belong to another
  * program.
  * @returns whether it replied without an error
  */
-async function greet(redis: Redis, timeoutMs: number): Promise<boolean> {
+async function checkProtocol(redis: Redis, timeoutMs: number): Promise<boolean> {
   try {
-    const reply = await within(timeoutMs, redis.call('PING'));
-    if (reply !== 'PONG') throw new NotRedis(NOT_REDIS);
+    const reply = await withReplyTimeout(timeoutMs, redis.call('PING'));
+    if (reply !== 'PONG') throw new NotRedis(NOT_REDIS_MESSAGE);
     return true;
   } catch (error) {
     // Any other error comes from a server that requires a login, is busy or is still loading.
-    if (!isReplyError(error) || TURNED_AWAY.test(error.message)) throw error;
+    if (!isReplyError(error) || CONNECTION_REJECTED_PATTERN.test(error.message)) throw error;
     return false;
   }
 }
 
 /** The second is from a server before Redis 6.0, whose AUTH takes no user name. */
-const LACKS_USER = /^(WRONGPASS|ERR wrong number of arguments)/;
+const UNKNOWN_USER_PATTERN = /^(WRONGPASS|ERR wrong number of arguments)/;
 
-async function logIn(redis: Redis, target: Target, timeoutMs: number): Promise<void> {
+async function logIn(redis: Redis, target: ServerTarget, timeoutMs: number): Promise<void> {
   const login = await target.login?.();
   const command = loginCommand(login);
   if (!command) return;
   rememberPasswords([login?.password], [target.name, login?.user ?? '']);
   try {
-    await within(timeoutMs, redis.call(...command));
+    await withReplyTimeout(timeoutMs, redis.call(...command));
   } catch (error) {
-    if (login?.isOptional && isReplyError(error) && LACKS_USER.test(error.message)) return;
+    if (login?.isOptional && isReplyError(error) && UNKNOWN_USER_PATTERN.test(error.message)) return;
     // A password was configured, perhaps in an environment variable, but the server does not require one.
-    if (!WANTS_NONE.test(errorMessage(error))) throw error;
+    if (!NO_PASSWORD_SET_PATTERN.test(errorMessage(error))) throw error;
   }
 }
 
@@ -286,28 +302,28 @@ async function logIn(redis: Redis, target: Target, timeoutMs: number): Promise<v
  * permission, and the next command reports a broken connection.
  * @param isServing whether the server has just executed a command, so that its reply need not be waited for
  */
-async function introduce(
+async function setClientName(
   redis: Redis,
-  { clientName = OWN_CLIENT_NAME }: Target,
+  { clientName = OWN_CLIENT_NAME }: ServerTarget,
   timeoutMs: number,
   isServing: boolean,
 ): Promise<void> {
-  const named = redis.call('CLIENT', 'SETNAME', clientName).catch((error: unknown) => {
+  const reply = redis.call('CLIENT', 'SETNAME', clientName).catch((error: unknown) => {
     // Of the two, only HELLO is accepted during a long script.
     if (!isServing && errorMessage(error).startsWith('BUSY '))
       return redis.call('HELLO', '2', 'SETNAME', clientName);
     throw error;
   });
-  await (isServing ? named : within(timeoutMs, named)).catch(() => {});
+  await (isServing ? reply : withReplyTimeout(timeoutMs, reply)).catch(() => {});
 }
 
 /**
  * An ioredis client for an open stream, not yet connected. It does not retry, queue, redirect, or send commands by
  * itself, because a monitor must see a server's failures.
- * @param connectMs how long the stream may take to become usable, ms
+ * @param connectTimeoutMs how long the stream may take to become usable, ms
  */
-async function plainClient(stream: Duplex, connectMs: number): Promise<Redis> {
-  const { Redis } = await loadClient();
+async function createPlainClient(stream: Duplex, connectTimeoutMs: number): Promise<Redis> {
+  const { Redis } = await loadIoredis();
   return new Redis({
     Connector: connectorFor(stream),
     lazyConnect: true,
@@ -317,7 +333,7 @@ async function plainClient(stream: Duplex, connectMs: number): Promise<Redis> {
     retryStrategy: () => null,
     autoResubscribe: false,
     protocol: 2,
-    connectTimeout: connectMs,
+    connectTimeout: connectTimeoutMs,
     disableClientInfo: true,
   });
 }
@@ -338,13 +354,13 @@ function connectorFor(stream: Duplex): RedisOptions['Connector'] {
 }
 
 /** Loaded on first use, or while servers start: activation can do without it. */
-const loadClient = (): Promise<{ readonly Redis: typeof Redis }> => import('ioredis');
+const loadIoredis = (): Promise<{ readonly Redis: typeof Redis }> => import('ioredis');
 
 /** Whether a word is the name of a command, as far as the client library knows them. */
 export async function isServerCommand(word: string): Promise<boolean> {
-  const { Redis } = await loadClient();
+  const { Redis } = await loadIoredis();
   return ['monitor', ...Redis.prototype.getBuiltinCommands()].includes(word.toLowerCase());
 }
 
 /** Loading blocks the process, so the requests that are about to go to the engine are sent first. */
-export const preloadClient = (): Promise<unknown> => new Promise(setImmediate).then(loadClient);
+export const preloadIoredis = (): Promise<unknown> => new Promise(setImmediate).then(loadIoredis);

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { ConnectionLost, ServerError } from './reply';
 
-export type Pieces = readonly Buffer[] | AsyncIterable<Buffer>;
+export type CommandChunks = readonly Buffer[] | AsyncIterable<Buffer>;
 
 const [LINE_FEED, MINUS] = Buffer.from('\n-');
 
@@ -12,25 +12,25 @@ const [LINE_FEED, MINUS] = Buffer.from('\n-');
  * @returns the error replies
  * @throws ConnectionLost; what `commands` throws. The stream may then end within a command, and cannot be used again
  */
-export function pipeCommands(stream: Duplex, commands: Pieces, count: number): Promise<ServerError[]> {
+export function pipeCommands(stream: Duplex, commands: CommandChunks, count: number): Promise<ServerError[]> {
   return new Promise((resolve, reject) => {
     const clientListeners = stream.listeners('data') as ((chunk: Buffer) => void)[];
     const errors: ServerError[] = [];
-    let left = count;
+    let pendingReplies = count;
     let rest = Buffer.alloc(0);
     const onClose = (): void => reject(new ConnectionLost('connection lost'));
     const onData = (chunk: Buffer): void => {
       const replies = Buffer.concat([rest, chunk]);
       let start = 0;
-      for (let at = 0; at < replies.length; at++) {
-        if (replies[at] !== LINE_FEED) continue;
+      for (let index = 0; index < replies.length; index++) {
+        if (replies[index] !== LINE_FEED) continue;
         if (replies[start] === MINUS)
-          errors.push(new ServerError(replies.toString('utf8', start + 1, at - 1)));
-        start = at + 1;
-        left--;
+          errors.push(new ServerError(replies.toString('utf8', start + 1, index - 1)));
+        start = index + 1;
+        pendingReplies--;
       }
       rest = replies.subarray(start);
-      if (left > 0) return;
+      if (pendingReplies > 0) return;
       for (const listener of clientListeners) stream.on('data', listener);
       stream.off('data', onData).off('close', onClose);
       resolve(errors);
@@ -38,8 +38,8 @@ export function pipeCommands(stream: Duplex, commands: Pieces, count: number): P
     stream.on('data', onData).on('close', onClose);
     for (const listener of clientListeners) stream.off('data', listener);
     const send = async (): Promise<void> => {
-      for await (const piece of commands)
-        if (await new Promise((sent) => stream.write(piece, sent))) return onClose();
+      for await (const chunk of commands)
+        if (await new Promise((onWritten) => stream.write(chunk, onWritten))) return onClose();
     };
     send().catch(reject);
   });

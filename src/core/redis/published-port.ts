@@ -1,24 +1,24 @@
 import type { Duplex } from 'node:stream';
-import type { Place } from '../model/addresses/server-url';
+import type { ServerAddress } from '../model/addresses/server-url';
 import { errorMessage } from '../model/failure';
 import { timeLimits } from '../time-limits';
 import { NodeConnection } from './connection';
-import { dialTcp, type Target } from './dial';
-import { firstReply, RouteProofs } from './route-proofs';
-import { secure } from './tls';
+import { dialTcp, type ServerTarget } from './dial';
+import { RouteProofs, readFirstReply } from './route-proofs';
+import { startTls } from './tls';
 
 /**
  * Whether a server replies at a place. A connection proves nothing: a forwarder accepts it before it has one of its own.
  * The port may be somebody else's, so no login is sent, and an error counts as a reply.
  * @throws Failure if the certificates for TLS are not available
  */
-export async function repliesAt(target: Target, { host, port }: Place): Promise<boolean> {
+export async function repliesAt(target: ServerTarget, { host, port }: ServerAddress): Promise<boolean> {
   const identity = await target.tls?.();
   let socket: Duplex | undefined;
   try {
     socket = await dialTcp(host, port);
-    const stream = identity ? await secure(socket, identity, timeLimits.handshake) : socket;
-    return /^[+-]/.test((await firstReply(stream, 'PING\r\n')) ?? '');
+    const stream = identity ? await startTls(socket, identity, timeLimits.handshake) : socket;
+    return /^[+-]/.test((await readFirstReply(stream, 'PING\r\n')) ?? '');
   } catch {
     // Refused, dropped or silent: to a client, these are the same.
     return false;
@@ -28,11 +28,11 @@ export async function repliesAt(target: Target, { host, port }: Place): Promise<
 }
 
 /** @returns undefined if a place is proven to lead to this very server; otherwise the cause, which may be empty */
-export async function whyUnproven(
-  { address: _, ...target }: Target,
-  place: Place,
+export async function explainUnprovenAddress(
+  { address: _, ...target }: ServerTarget,
+  address: ServerAddress,
 ): Promise<string | undefined> {
-  using connection = new NodeConnection({ ...target, published: place, proofs: new RouteProofs() });
+  using connection = new NodeConnection({ ...target, published: address, proofs: new RouteProofs() });
   try {
     await connection.run(['PING']);
     return connection.route === 'published' ? undefined : '';

@@ -1,34 +1,34 @@
 import type { Duplex } from 'node:stream';
 import { BACKLOG_READER_PORT, type Info, parseInfo } from '../model/parse/info';
-import type { CommandWords } from '../model/slots/key-positions';
+import type { CommandArgs } from '../model/slots/key-positions';
 import { timeLimits } from '../time-limits';
-import type { Target } from './dial';
-import { type Client, openClient } from './open-client';
-import { ConnectionLost, isReplyError, ServerError, within } from './reply';
-import { ProtocolError, parseInteger, Tokenizer } from './tokenizer';
+import type { ServerTarget } from './dial';
+import { openClient, type RedisClient } from './open-client';
+import { ConnectionLost, isReplyError, ServerError, withReplyTimeout } from './reply';
+import { ProtocolError, parseInteger, RespTokenizer } from './tokenizer';
 
 /** @param offset the replication offset of the command's last byte */
-export type OnCommand = (command: CommandWords, offset: number) => void;
+export type OnCommand = (command: CommandArgs, offset: number) => void;
 
 /** Values are not needed, so longer words are truncated. Keys are hardly ever this long. */
-const MAX_WORD_BYTES = 4096;
+const MAX_ARG_BYTES = 4096;
 
 const READ_TIMEOUT_MS = 120_000;
 
 const [ASTERISK, DOLLAR] = Buffer.from('*$');
 
 /** Parses the reply to PSYNC, and then the commands between two replication offsets. */
-export class ReplicationStreamParser extends Tokenizer {
+export class ReplicationStreamParser extends RespTokenizer {
   #hasReply = false;
   /** The replication offset of the byte before the current chunk. */
   #chunkOffset = 0;
-  #words: string[] = [];
-  #wordCount = 0;
+  #args: string[] = [];
+  #argCount = 0;
   #isDone = false;
 
   constructor(
-    private readonly after: number,
-    private readonly until: number,
+    private readonly afterOffset: number,
+    private readonly untilOffset: number,
     private readonly onCommand: OnCommand,
   ) {
     super();
@@ -46,32 +46,32 @@ export class ReplicationStreamParser extends Tokenizer {
       const reply = bytes.toString('utf8', start + 1, end);
       if (!reply.startsWith('CONTINUE')) throw new ServerError(reply);
       this.#hasReply = true;
-      this.#chunkOffset = this.after - this.position;
-    } else if (bytes[start] === ASTERISK) this.#wordCount = parseInteger(bytes, start + 1, end);
-    else if (bytes[start] === DOLLAR && this.#wordCount > 0)
-      this.expectBulk(parseInteger(bytes, start + 1, end), true, MAX_WORD_BYTES);
+      this.#chunkOffset = this.afterOffset - this.position;
+    } else if (bytes[start] === ASTERISK) this.#argCount = parseInteger(bytes, start + 1, end);
+    else if (bytes[start] === DOLLAR && this.#argCount > 0)
+      this.expectBulk(parseInteger(bytes, start + 1, end), true, MAX_ARG_BYTES);
     else throw new ProtocolError('the replication stream does not continue with a command');
   }
 
-  protected onBulk(word = ''): void {
-    const words = this.#words;
-    if (words.push(word) < this.#wordCount) return;
-    this.#words = [];
-    this.#wordCount = 0;
+  protected onBulk(arg = ''): void {
+    const args = this.#args;
+    if (args.push(arg) < this.#argCount) return;
+    this.#args = [];
+    this.#argCount = 0;
     const offset = this.#chunkOffset + this.position;
-    const name = (words[0] ?? '').toUpperCase();
-    this.onCommand({ name, length: words.length, word: (index) => words[index] ?? '' }, offset);
-    this.#isDone = offset >= this.until;
+    const name = (args[0] ?? '').toUpperCase();
+    this.onCommand({ name, length: args.length, word: (index) => args[index] ?? '' }, offset);
+    this.#isDone = offset >= this.untilOffset;
     if (this.#isDone) this.stop();
   }
 }
 
 /** A connection that reads a server's replication backlog once, as a replica would after a break. */
 export class BacklogReader {
-  private constructor(private readonly client: Client) {}
+  private constructor(private readonly client: RedisClient) {}
 
   /** @throws NoRoute, NoReply, ServerError */
-  static async open(target: Target): Promise<BacklogReader> {
+  static async open(target: ServerTarget): Promise<BacklogReader> {
     const reader = new BacklogReader(await openClient(target, timeLimits.slowReply));
     try {
       await reader.#call('REPLCONF', 'listening-port', String(BACKLOG_READER_PORT));
@@ -97,13 +97,13 @@ export class BacklogReader {
    * The caller has seen that the backlog reaches back this far. Otherwise, the server would start a full synchronization.
    * @throws NoReply, ServerError, ProtocolError
    */
-  read(replicationId: string, after: number, until: number, onCommand: OnCommand): Promise<void> {
+  read(replicationId: string, afterOffset: number, untilOffset: number, onCommand: OnCommand): Promise<void> {
     const { stream } = this.client;
-    const parser = new ReplicationStreamParser(after, until, onCommand);
+    const parser = new ReplicationStreamParser(afterOffset, untilOffset, onCommand);
     const done = parseStream(stream, parser);
-    stream.write(`PSYNC ${replicationId} ${after + 1}\r\n`);
+    stream.write(`PSYNC ${replicationId} ${afterOffset + 1}\r\n`);
     // The server counts this connection as a replica, so it is closed at once.
-    return within(READ_TIMEOUT_MS, done).finally(() => stream.destroy());
+    return withReplyTimeout(READ_TIMEOUT_MS, done).finally(() => stream.destroy());
   }
 
   [Symbol.dispose](): void {
@@ -111,10 +111,12 @@ export class BacklogReader {
   }
 
   #call(name: string, ...args: string[]): Promise<unknown> {
-    return within(timeLimits.slowReply, this.client.redis.call(name, ...args)).catch((error: unknown) => {
-      if (isReplyError(error)) throw new ServerError(error.message);
-      throw this.client.stream.destroyed ? new ConnectionLost('connection lost', { cause: error }) : error;
-    });
+    return withReplyTimeout(timeLimits.slowReply, this.client.redis.call(name, ...args)).catch(
+      (error: unknown) => {
+        if (isReplyError(error)) throw new ServerError(error.message);
+        throw this.client.stream.destroyed ? new ConnectionLost('connection lost', { cause: error }) : error;
+      },
+    );
   }
 }
 

@@ -2,7 +2,7 @@ import { maskKnownPasswords } from '../known-passwords';
 import { maskSecrets } from '../model/mask';
 import { startTimeout } from '../time-limits';
 
-export type Reply = string | number | null | Reply[];
+export type RedisReply = string | number | null | RedisReply[];
 
 /** A reply with strings as bytes, since keys and values may not be valid text. */
 export type BytesReply = Buffer | number | null | BytesReply[];
@@ -37,7 +37,7 @@ export class NoReply extends Error {
 export class ConnectionLost extends NoReply {}
 
 /** Whether a server has kept its connection open, but not answered. */
-export const isSilence = (error: unknown): boolean =>
+export const isReplyTimeout = (error: unknown): boolean =>
   error instanceof NoReply && !(error instanceof ConnectionLost);
 
 /** Whatever listens on the port does not speak the Redis protocol. */
@@ -49,7 +49,7 @@ export const isReplyError = (error: unknown): error is Error =>
   error instanceof Error && error.name === 'ReplyError';
 
 /** Resolves with the reply, or rejects if there is none in time. @throws NoReply */
-export function within<T>(timeoutMs: number, reply: Promise<T>): Promise<T> {
+export function withReplyTimeout<T>(timeoutMs: number, reply: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const giveUp = () => reject(new NoReply(`no reply within ${timeoutMs} ms`));
     reply.then(resolve, reject).finally(startTimeout(timeoutMs, giveUp));
@@ -57,4 +57,4 @@ export function within<T>(timeoutMs: number, reply: Promise<T>): Promise<T> {
 }
 
 /** A command and its arguments, which may be binary. */
-export type Command = readonly (string | Buffer)[];
+export type RedisCommand = readonly (string | Buffer)[];

@@ -7,10 +7,10 @@ import { timeLimits, withTimeout } from '../time-limits';
  * How long a route stays proven after its last connection closed. A lost connection does not mean a different server.
  * ms
  */
-const PROVEN_MS = 5000;
+const PROOF_GRACE_MS = 5000;
 
 /** How long to wait before examining a failed route again, ms. */
-const AGAIN_MS = 1000;
+const RECHECK_DELAY_MS = 1000;
 
 interface Proof {
   open: number;
@@ -28,17 +28,17 @@ export class RouteProofs {
   readonly #failedAt = new Map<string, number>();
   readonly #searches = new Map<string, Promise<unknown>>();
 
-  holds(route: string): boolean {
+  isProven(route: string): boolean {
     const proof = this.#proven.get(route);
-    return proof !== undefined && (proof.open > 0 || performance.now() - proof.closedAt < PROVEN_MS);
+    return proof !== undefined && (proof.open > 0 || performance.now() - proof.closedAt < PROOF_GRACE_MS);
   }
 
   /** Whether an unproven route should be examined now. */
   isDue(route: string): boolean {
-    return performance.now() - (this.#failedAt.get(route) ?? Number.NEGATIVE_INFINITY) >= AGAIN_MS;
+    return performance.now() - (this.#failedAt.get(route) ?? Number.NEGATIVE_INFINITY) >= RECHECK_DELAY_MS;
   }
 
-  prove(route: string): void {
+  markProven(route: string): void {
     this.#proven.set(route, { open: 0, closedAt: performance.now() });
     this.#failedAt.delete(route);
   }
@@ -49,13 +49,13 @@ export class RouteProofs {
   }
 
   /** Records that the route leads nowhere or to another server. */
-  refute(route: string): void {
+  markFailed(route: string): void {
     this.#proven.delete(route);
     this.#failedAt.set(route, performance.now());
   }
 
   /** Tracks a connection over a proven route. The route stays proven while the connection is open. */
-  follow(route: string, stream: Duplex): void {
+  trackConnection(route: string, stream: Duplex): void {
     const proof = this.#proven.get(route);
     if (!proof) return;
     proof.open++;
@@ -66,13 +66,13 @@ export class RouteProofs {
   }
 
   /** The current search for a route to a server, if any. Never rejects. */
-  underWay(server: string): Promise<unknown> | undefined {
+  pendingSearch(server: string): Promise<unknown> | undefined {
     return this.#searches.get(server);
   }
 
-  /** Searches for a route to a server. Others can wait for it with {@link underWay}. */
-  search<T>(server: string, act: () => Promise<T>): Promise<T> {
-    const search = act();
+  /** Searches for a route to a server. Others can wait for it with {@link pendingSearch}. */
+  runSearch<T>(server: string, findRoute: () => Promise<T>): Promise<T> {
+    const search = findRoute();
     const end = () => {
       this.#searches.delete(server);
     };
@@ -86,15 +86,18 @@ export class RouteProofs {
  * replies to PING, even if with an error, and buffers the bytes that follow as the start of the next command. Their
  * number is random and appears in the server's client list (`qbuf`).
  */
-export async function leadsTo(stream: Duplex, listClients: () => Promise<string>): Promise<boolean> {
-  const rest = randomInt(300, 1300);
+export async function leadsToSameServer(
+  stream: Duplex,
+  listClients: () => Promise<string>,
+): Promise<boolean> {
+  const paddingBytes = randomInt(300, 1300);
   // It does not accept unknown clients: either a server in protected mode, or not a server at all.
-  if ((await firstReply(stream, `PING\r\n${' '.repeat(rest)}`)) === undefined) return false;
-  return new RegExp(`^.* qbuf=${rest} .* cmd=ping( |$)`, 'm').test(await listClients());
+  if ((await readFirstReply(stream, `PING\r\n${' '.repeat(paddingBytes)}`)) === undefined) return false;
+  return new RegExp(`^.* qbuf=${paddingBytes} .* cmd=ping( |$)`, 'm').test(await listClients());
 }
 
 /** The first bytes that arrive after a request; undefined if the stream ends or stays silent. */
-export function firstReply(stream: Duplex, request: string): Promise<string | undefined> {
+export function readFirstReply(stream: Duplex, request: string): Promise<string | undefined> {
   const closed = new AbortController();
   for (const event of ['close', 'error']) stream.on(event, () => closed.abort());
   stream.write(request);

@@ -7,7 +7,7 @@ const ZERO = 48;
 const MAX_LINE_BYTES = 64 * 1024;
 
 /** The rest of a longer bulk string is skipped, unless more is asked for. */
-const MAX_WORD_BYTES = 256;
+const MAX_BULK_BYTES = 256;
 
 /** The bytes are not the protocol, or a part of it that cannot be followed. The message never quotes them. */
 export class ProtocolError extends Error {
@@ -15,13 +15,13 @@ export class ProtocolError extends Error {
 }
 
 /** Splits a RESP stream into lines and bulk strings, in constant memory. */
-export abstract class Tokenizer {
+export abstract class RespTokenizer {
   /** The beginning of a line that continues in the next chunk. */
-  #partial: Buffer | undefined;
+  #partialLine: Buffer | undefined;
   /** The bytes of the current bulk string that are still to come, including its line break. */
-  #bulkLeft = 0;
-  #keepLeft = 0;
-  #word: string | undefined;
+  #bulkBytesLeft = 0;
+  #bytesToKeep = 0;
+  #bulk: string | undefined;
   #isStopped = false;
   #position = 0;
 
@@ -33,39 +33,39 @@ export abstract class Tokenizer {
   /** @param end where its line break begins */
   protected abstract onLine(bytes: Buffer, start: number, end: number): void;
 
-  /** @param word its beginning, if that was asked for */
-  protected abstract onBulk(word: string | undefined): void;
+  /** @param content its beginning, if that was asked for */
+  protected abstract onBulk(content: string | undefined): void;
 
-  protected expectBulk(length: number, keep: boolean, maxBytes = MAX_WORD_BYTES): void {
-    this.#bulkLeft = length + 2;
-    this.#keepLeft = keep ? Math.min(length, maxBytes) : 0;
-    this.#word = keep ? '' : undefined;
+  protected expectBulk(length: number, keep: boolean, maxBytes = MAX_BULK_BYTES): void {
+    this.#bulkBytesLeft = length + 2;
+    this.#bytesToKeep = keep ? Math.min(length, maxBytes) : 0;
+    this.#bulk = keep ? '' : undefined;
   }
 
   /** Ignores all further bytes, also those of the current chunk. */
   stop(): void {
     this.#isStopped = true;
-    this.#partial = undefined;
+    this.#partialLine = undefined;
   }
 
   /** @throws ProtocolError */
   push(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length && !this.#isStopped;)
-      at = this.#bulkLeft > 0 ? this.#readBulk(chunk, at) : this.#readLine(chunk, at);
+    for (let offset = 0; offset < chunk.length && !this.#isStopped;)
+      offset = this.#bulkBytesLeft > 0 ? this.#readBulk(chunk, offset) : this.#readLine(chunk, offset);
   }
 
   #readBulk(chunk: Buffer, start: number): number {
-    const length = Math.min(this.#bulkLeft, chunk.length - start);
-    if (this.#keepLeft > 0) {
-      const kept = Math.min(this.#keepLeft, length);
-      this.#word += decode(chunk, start, start + kept);
-      this.#keepLeft -= kept;
+    const length = Math.min(this.#bulkBytesLeft, chunk.length - start);
+    if (this.#bytesToKeep > 0) {
+      const kept = Math.min(this.#bytesToKeep, length);
+      this.#bulk += decode(chunk, start, start + kept);
+      this.#bytesToKeep -= kept;
     }
-    this.#bulkLeft -= length;
-    if (this.#bulkLeft === 0) {
+    this.#bulkBytesLeft -= length;
+    if (this.#bulkBytesLeft === 0) {
       if (chunk[start + length - 1] !== LF) throw new ProtocolError('a string is longer than announced');
       this.#position = start + length;
-      this.onBulk(this.#word);
+      this.onBulk(this.#bulk);
     }
     return start + length;
   }
@@ -75,12 +75,12 @@ export abstract class Tokenizer {
     let end = start;
     while (end < chunk.length && chunk[end] !== LF) end++;
     this.#position = end + 1;
-    const partial = this.#partial;
+    const partial = this.#partialLine;
     const keptEnd = Math.min(end, start + MAX_LINE_BYTES - (partial?.length ?? 0));
     if (end < chunk.length && !partial) this.#emitLine(chunk, start, keptEnd);
     else {
       const line = Buffer.concat([...(partial ? [partial] : []), chunk.subarray(start, keptEnd)]);
-      this.#partial = end < chunk.length ? undefined : line;
+      this.#partialLine = end < chunk.length ? undefined : line;
       if (end < chunk.length) this.#emitLine(line, 0, line.length);
     }
     return end + 1;
@@ -94,30 +94,32 @@ export abstract class Tokenizer {
 /** Enough for the names and options of common commands. */
 const MAX_CACHED_BYTES = 12;
 
-const cachedWords: string[] = new Array(1024).fill('');
+const stringCache: string[] = new Array(1024).fill('');
 
 /** Most short words come again and again. A new string costs more than comparing them, and so does each lookup with it. */
 function decode(bytes: Buffer, start: number, end: number): string {
   if (end - start > MAX_CACHED_BYTES) return bytes.toString('latin1', start, end);
   let hash = 0;
-  for (let at = start; at < end; at++) hash = (hash * 31 + (bytes[at] ?? 0)) & (cachedWords.length - 1);
-  const cached = cachedWords[hash] ?? '';
+  for (let offset = start; offset < end; offset++)
+    hash = (hash * 31 + (bytes[offset] ?? 0)) & (stringCache.length - 1);
+  const cached = stringCache[hash] ?? '';
   let isSame = cached.length === end - start;
-  for (let at = start; isSame && at < end; at++) isSame = cached.charCodeAt(at - start) === bytes[at];
+  for (let offset = start; isSame && offset < end; offset++)
+    isSame = cached.charCodeAt(offset - start) === bytes[offset];
   if (isSame) return cached;
-  const word = bytes.toString('latin1', start, end);
-  cachedWords[hash] = word;
-  return word;
+  const decoded = bytes.toString('latin1', start, end);
+  stringCache[hash] = decoded;
+  return decoded;
 }
 
 /** @throws ProtocolError */
 export function parseInteger(bytes: Buffer, start: number, end: number): number {
-  const first = bytes[start] === MINUS ? start + 1 : start;
-  let value = first < end ? 0 : Number.NaN;
-  for (let at = first; at < end; at++) {
-    const digit = (bytes[at] ?? 0) - ZERO;
+  const digitsStart = bytes[start] === MINUS ? start + 1 : start;
+  let value = digitsStart < end ? 0 : Number.NaN;
+  for (let offset = digitsStart; offset < end; offset++) {
+    const digit = (bytes[offset] ?? 0) - ZERO;
     value = digit >= 0 && digit <= 9 ? value * 10 + digit : Number.NaN;
   }
   if (!Number.isSafeInteger(value)) throw new ProtocolError('a length is not a number');
-  return first === start ? value : -value;
+  return digitsStart === start ? value : -value;
 }

@@ -1,26 +1,26 @@
 /** Bitnami's images write their configuration from variables (libredis.sh, libredissentinel.sh, librediscluster.sh). */
 import { text } from '../model/text';
-import type { Container, Environment } from './container';
-import { charsOf, lengthOf } from './content';
-import type { Directive } from './directives';
+import type { ContainerDefinition, Environment } from './container';
+import { contentChars, contentLength } from './content';
+import type { TracedDirective } from './directives';
 import {
-  type Bitnami,
+  type BitnamiImage,
+  bitnamiVariableName,
   BITNAMI_DEFAULTS as DEFAULTS,
   defaultMasterName,
   isReplicaMode,
-  variableName,
 } from './images';
 import { splitFields } from './shell/expand';
-import { plainWord, type Traced, textOf, type Word, wordOf } from './traced';
-import { LIMITS, Unknown } from './unknown';
-import { hasUnknown, unknownValue } from './unknown-text';
+import { plainWord, type TracedText, textOf, type Word, wordOf } from './traced';
+import { SCRIPT_LIMITS, UnknownStart } from './unknown';
+import { hasUnknownChars, unknownValue } from './unknown-text';
 
 /** For each value of a directive: its variable, and its default. Without a value, there is no directive. */
-type Variables = readonly (readonly [name: string, fallback?: string])[];
+type DirectiveVariables = readonly (readonly [name: string, fallback?: string])[];
 
-type Table = Readonly<Record<string, Variables>>;
+type DirectiveTable = Readonly<Record<string, DirectiveVariables>>;
 
-const SERVER: Table = {
+const SERVER_DIRECTIVES: DirectiveTable = {
   port: [['PORT_NUMBER']],
   requirepass: [['PASSWORD']],
   appendonly: [['AOF_ENABLED', 'yes']],
@@ -28,18 +28,24 @@ const SERVER: Table = {
   'io-threads': [['IO_THREADS']],
 };
 
-const REPLICATION: Table = {
+const REPLICATION_DIRECTIVES: DirectiveTable = {
   'replica-announce-ip': [['REPLICA_IP']],
   'replica-announce-port': [['REPLICA_PORT']],
 };
 
-const MASTER_ADDRESS: Variables = [['MASTER_HOST'], ['MASTER_PORT_NUMBER', DEFAULTS.masterPort]];
+const MASTER_ADDRESS_VARIABLES: DirectiveVariables = [
+  ['MASTER_HOST'],
+  ['MASTER_PORT_NUMBER', DEFAULTS.masterPort],
+];
 
-const REPLICA: Table = { replicaof: MASTER_ADDRESS, masterauth: [['MASTER_PASSWORD']] };
+const REPLICA_DIRECTIVES: DirectiveTable = {
+  replicaof: MASTER_ADDRESS_VARIABLES,
+  masterauth: [['MASTER_PASSWORD']],
+};
 
-const OWN_LOGIN: Table = { masterauth: [['PASSWORD']] };
+const MASTERAUTH_FROM_PASSWORD: DirectiveTable = { masterauth: [['PASSWORD']] };
 
-const CLUSTER: Table = {
+const CLUSTER_DIRECTIVES: DirectiveTable = {
   'cluster-announce-ip': [['CLUSTER_ANNOUNCE_IP']],
   'cluster-announce-port': [['CLUSTER_ANNOUNCE_PORT']],
   'cluster-announce-bus-port': [['CLUSTER_ANNOUNCE_BUS_PORT']],
@@ -47,7 +53,7 @@ const CLUSTER: Table = {
   'cluster-preferred-endpoint-type': [['CLUSTER_PREFERRED_ENDPOINT_TYPE']],
 };
 
-const sentinelTable = ({ product }: Bitnami, masterName: string): Table => ({
+const sentinelDirectives = ({ product }: BitnamiImage, masterName: string): DirectiveTable => ({
   port: [['SENTINEL_PORT_NUMBER']],
   requirepass: [['SENTINEL_PASSWORD']],
   [`sentinel monitor ${masterName}`]: [
@@ -68,8 +74,8 @@ const sentinelTable = ({ product }: Bitnami, masterName: string): Table => ({
 const isYes = (value: string): boolean => /^(?:1|yes|true)$/i.test(value);
 
 export class BitnamiVariables {
-  readonly #table: Table;
-  readonly #file: Container['file'];
+  readonly #table: DirectiveTable;
+  readonly #readFile: ContainerDefinition['file'];
   readonly environment: Environment;
 
   /**
@@ -78,33 +84,39 @@ export class BitnamiVariables {
    * @throws Unknown
    */
   constructor(
-    readonly image: Bitnami,
-    { environment, file, masterName = defaultMasterName(image.product) }: Container,
+    readonly image: BitnamiImage,
+    { environment, file, masterName = defaultMasterName(image.product) }: ContainerDefinition,
     readonly isUsualBuild: boolean,
   ) {
     this.environment = environment;
-    this.#file = file;
+    this.#readFile = file;
     // Until late 2024, Valkey's images used these names, and later ones ignore them.
     const hasOldName = [...environment.keys()].some((name) => name.startsWith('VALKEY_MASTER_'));
-    if (image.product === 'valkey' && hasOldName) throw dependsOnVersion();
+    if (image.product === 'valkey' && hasOldName) throw versionDependentError();
     this.#table = this.#tableOfImage(masterName);
   }
 
-  #tableOfImage(masterName: string): Table {
+  #tableOfImage(masterName: string): DirectiveTable {
     const { image } = this;
-    if (image.kind === 'sentinel') return sentinelTable(image, this.#certain('MASTER_SET') || masterName);
+    if (image.kind === 'sentinel')
+      return sentinelDirectives(image, this.#knownValue('MASTER_SET') || masterName);
     if (image.kind === 'cluster') {
-      if (this.#certain('EXTRA_FLAGS') !== '') throw dependsOnVersion();
-      return { ...SERVER, ...CLUSTER, ...(this.allowsEmptyPassword ? {} : OWN_LOGIN) };
+      if (this.#knownValue('EXTRA_FLAGS') !== '') throw versionDependentError();
+      return {
+        ...SERVER_DIRECTIVES,
+        ...CLUSTER_DIRECTIVES,
+        ...(this.allowsEmptyPassword ? {} : MASTERAUTH_FROM_PASSWORD),
+      };
     }
-    const mode = this.#certain('REPLICATION_MODE');
-    if (mode === '') return SERVER;
+    const mode = this.#knownValue('REPLICATION_MODE');
+    if (mode === '') return SERVER_DIRECTIVES;
     if (mode === (image.product === 'redis' ? 'master' : 'primary'))
-      return { ...SERVER, ...REPLICATION, ...OWN_LOGIN };
-    if (!isReplicaMode(mode) || (image.product === 'valkey' && mode === 'slave')) throw dependsOnVersion();
-    if (this.#certain('SENTINEL_HOST') !== '')
-      throw new Unknown(text('the image asks the sentinels who the master is'));
-    return { ...SERVER, ...REPLICATION, ...REPLICA };
+      return { ...SERVER_DIRECTIVES, ...REPLICATION_DIRECTIVES, ...MASTERAUTH_FROM_PASSWORD };
+    if (!isReplicaMode(mode) || (image.product === 'valkey' && mode === 'slave'))
+      throw versionDependentError();
+    if (this.#knownValue('SENTINEL_HOST') !== '')
+      throw new UnknownStart(text('the image asks the sentinels who the master is'));
+    return { ...SERVER_DIRECTIVES, ...REPLICATION_DIRECTIVES, ...REPLICA_DIRECTIVES };
   }
 
   get allowsEmptyPassword(): boolean {
@@ -113,24 +125,24 @@ export class BitnamiVariables {
 
   /** Empty if it is not set. @param name without the prefix */
   value(name: string): string {
-    return textOf(this.environment.get(variableName(this.image, name)) ?? []);
+    return textOf(this.environment.get(bitnamiVariableName(this.image, name)) ?? []);
   }
 
   /** What the scripts take for a variable: the content of the file that `NAME_FILE` names, if there is one. */
-  chars(name: string): Traced {
+  tracedValue(name: string): TracedText {
     const path = this.value(`${name}_FILE`);
-    if (path === '') return this.environment.get(variableName(this.image, name)) ?? [];
-    const file = this.#file(path);
-    if (file.kind !== 'text' || lengthOf(file.content) > LIMITS.script) return unknownValue();
-    const chars = charsOf(file.content);
+    if (path === '') return this.environment.get(bitnamiVariableName(this.image, name)) ?? [];
+    const file = this.#readFile(path);
+    if (file.kind !== 'text' || contentLength(file.content) > SCRIPT_LIMITS.script) return unknownValue();
+    const chars = contentChars(file.content);
     return chars.slice(0, chars.findLastIndex(({ char }) => char !== '\n') + 1);
   }
 
   /** The value of a variable that decides which directives there are. @throws Unknown */
-  #certain(name: string): string {
-    const chars = this.chars(name);
-    if (hasUnknown(chars))
-      throw new Unknown(
+  #knownValue(name: string): string {
+    const chars = this.tracedValue(name);
+    if (hasUnknownChars(chars))
+      throw new UnknownStart(
         chars.some(({ unset }) => unset)
           ? text('a variable is not set')
           : text('a variable of the image is in a file that cannot be read'),
@@ -138,7 +150,7 @@ export class BitnamiVariables {
     return textOf(chars);
   }
 
-  #directive(variable: string, ...words: (string | Word)[]): Directive {
+  #directive(variable: string, ...words: (string | Word)[]): TracedDirective {
     return {
       words: words.flatMap((word) => (typeof word === 'string' ? word.split(' ').map(plainWord) : word)),
       origin: { kind: 'variable', name: variable },
@@ -146,74 +158,90 @@ export class BitnamiVariables {
   }
 
   /** The directives that the variables stand for, with the variable of each one's first value. @throws Unknown */
-  directives(): Directive[] {
-    const isGiven = !this.isUsualBuild && this.value('CLUSTER_ANNOUNCE_IP') !== '';
+  directives(): TracedDirective[] {
+    const hasAnnounceIp = !this.isUsualBuild && this.value('CLUSTER_ANNOUNCE_IP') !== '';
     const isDynamic =
-      this.image.kind === 'cluster' && !isGiven && isYes(this.#certain('CLUSTER_DYNAMIC_IPS') || 'yes');
-    const listed = Object.entries(this.#table).flatMap(([directive, variables]) => {
+      this.image.kind === 'cluster' &&
+      !hasAnnounceIp &&
+      isYes(this.#knownValue('CLUSTER_DYNAMIC_IPS') || 'yes');
+    const tableDirectives = Object.entries(this.#table).flatMap(([directive, variables]) => {
       const name = variables[0]?.[0] ?? '';
-      const variable = variableName(this.image, name);
-      const values = variables.flatMap(([own, fallback]) => this.#word(own, fallback) ?? []);
+      const variable = bitnamiVariableName(this.image, name);
+      const values = variables.flatMap(
+        ([valueName, fallback]) => this.#valueAsWord(valueName, fallback) ?? [],
+      );
       if (directive === 'cluster-announce-ip' && isDynamic)
         return this.#directive(variable, directive, wordOf(unknownValue()));
       return values.length > 0
         ? this.#directive(variable, directive, ...values)
-        : this.#fallback(directive, variable);
+        : this.#defaultDirectives(directive, variable);
     });
-    return [...listed, ...(this.image.kind === 'sentinel' ? [] : this.#ofDataNode()), ...this.#ofTls()];
-  }
-
-  /** Without these variables, a node announces its own address, and the port of its master. */
-  #fallback(directive: string, variable: string): Directive[] {
-    if (directive === 'replica-announce-ip')
-      return [this.#directive(variable, directive, wordOf(unknownValue()))];
-    if (directive !== 'replica-announce-port') return [];
-    const port = this.#word('MASTER_PORT_NUMBER', DEFAULTS.masterPort);
-    // The port on which it listens is what it would announce anyway.
-    const isOwn = port?.value === (this.#certain('PORT_NUMBER') || '6379');
-    return port && !isOwn ? [this.#directive(variable, directive, port)] : [];
-  }
-
-  #ofDataNode(): Directive[] {
-    const named = (name: string) => variableName(this.image, name);
-    const policies = splitFields([{ chars: this.chars('RDB_POLICY'), kind: 'split' }]);
-    const isSnapshotOff =
-      this.#certain('RDB_POLICY').trim() === '' && isYes(this.#certain('RDB_POLICY_DISABLED'));
-    const disabled = this.#certain('DISABLE_COMMANDS').split(/[\s,]/).filter(Boolean);
-    const isRemote = isYes(this.#certain('ALLOW_REMOTE_CONNECTIONS') || 'yes');
     return [
-      // With neither, the image does not start.
-      ...(this.allowsEmptyPassword || textOf(this.chars('PASSWORD')) !== ''
-        ? [this.#directive('ALLOW_EMPTY_PASSWORD', 'protected-mode', this.allowsEmptyPassword ? 'no' : 'yes')]
-        : []),
-      this.#directive(named('ALLOW_REMOTE_CONNECTIONS'), 'bind', isRemote ? '0.0.0.0 ::' : '127.0.0.1 -::1'),
-      ...(isSnapshotOff ? [this.#directive(named('RDB_POLICY_DISABLED'), 'save', '')] : []),
-      ...policies.map((policy) =>
-        this.#directive(named('RDB_POLICY'), 'save', textOf(policy).replaceAll('#', ' ')),
-      ),
-      ...disabled.map((command) => this.#directive(named('DISABLE_COMMANDS'), 'rename-command', command, '')),
+      ...tableDirectives,
+      ...(this.image.kind === 'sentinel' ? [] : this.#dataNodeDirectives()),
+      ...this.#tlsDirectives(),
     ];
   }
 
-  #ofTls(): Directive[] {
+  /** Without these variables, a node announces its own address, and the port of its master. */
+  #defaultDirectives(directive: string, variable: string): TracedDirective[] {
+    if (directive === 'replica-announce-ip')
+      return [this.#directive(variable, directive, wordOf(unknownValue()))];
+    if (directive !== 'replica-announce-port') return [];
+    const port = this.#valueAsWord('MASTER_PORT_NUMBER', DEFAULTS.masterPort);
+    // The port on which it listens is what it would announce anyway.
+    const isListeningPort = port?.value === (this.#knownValue('PORT_NUMBER') || '6379');
+    return port && !isListeningPort ? [this.#directive(variable, directive, port)] : [];
+  }
+
+  #dataNodeDirectives(): TracedDirective[] {
+    const fullName = (name: string) => bitnamiVariableName(this.image, name);
+    const policies = splitFields([{ chars: this.tracedValue('RDB_POLICY'), kind: 'split' }]);
+    const isSnapshotOff =
+      this.#knownValue('RDB_POLICY').trim() === '' && isYes(this.#knownValue('RDB_POLICY_DISABLED'));
+    const disabled = this.#knownValue('DISABLE_COMMANDS').split(/[\s,]/).filter(Boolean);
+    const allowsRemote = isYes(this.#knownValue('ALLOW_REMOTE_CONNECTIONS') || 'yes');
+    return [
+      // With neither, the image does not start.
+      ...(this.allowsEmptyPassword || textOf(this.tracedValue('PASSWORD')) !== ''
+        ? [this.#directive('ALLOW_EMPTY_PASSWORD', 'protected-mode', this.allowsEmptyPassword ? 'no' : 'yes')]
+        : []),
+      this.#directive(
+        fullName('ALLOW_REMOTE_CONNECTIONS'),
+        'bind',
+        allowsRemote ? '0.0.0.0 ::' : '127.0.0.1 -::1',
+      ),
+      ...(isSnapshotOff ? [this.#directive(fullName('RDB_POLICY_DISABLED'), 'save', '')] : []),
+      ...policies.map((policy) =>
+        this.#directive(fullName('RDB_POLICY'), 'save', textOf(policy).replaceAll('#', ' ')),
+      ),
+      ...disabled.map((command) =>
+        this.#directive(fullName('DISABLE_COMMANDS'), 'rename-command', command, ''),
+      ),
+    ];
+  }
+
+  #tlsDirectives(): TracedDirective[] {
     const { kind } = this.image;
     const prefix = kind === 'sentinel' ? 'SENTINEL_' : '';
-    if (!isYes(this.#certain(`${prefix}TLS_ENABLED`))) return [];
-    const variable = variableName(this.image, `${prefix}TLS_ENABLED`);
-    const usual = kind === 'sentinel' ? '26379' : '6379';
-    const port = this.#certain(`${prefix}TLS_PORT_NUMBER`) || this.#certain(`${prefix}TLS_PORT`) || usual;
-    const isAlone = port === usual && (this.#certain(`${prefix}PORT_NUMBER`) || usual) === usual;
-    const hasPeers = kind !== 'data' || this.#certain('REPLICATION_MODE') !== '';
+    if (!isYes(this.#knownValue(`${prefix}TLS_ENABLED`))) return [];
+    const variable = bitnamiVariableName(this.image, `${prefix}TLS_ENABLED`);
+    const defaultPort = kind === 'sentinel' ? '26379' : '6379';
+    const port =
+      this.#knownValue(`${prefix}TLS_PORT_NUMBER`) || this.#knownValue(`${prefix}TLS_PORT`) || defaultPort;
+    const isTlsOnly =
+      port === defaultPort && (this.#knownValue(`${prefix}PORT_NUMBER`) || defaultPort) === defaultPort;
+    const hasPeers = kind !== 'data' || this.#knownValue('REPLICATION_MODE') !== '';
     return [
       this.#directive(variable, 'tls-port', port),
-      ...(isAlone ? [this.#directive(variable, 'port', '0')] : []),
+      ...(isTlsOnly ? [this.#directive(variable, 'port', '0')] : []),
       ...(hasPeers ? [this.#directive(variable, 'tls-replication', 'yes')] : []),
       ...(kind === 'cluster' ? [this.#directive(variable, 'tls-cluster', 'yes')] : []),
     ];
   }
 
-  #word(name: string, fallback: string | undefined): Word | undefined {
-    const chars = this.chars(name);
+  #valueAsWord(name: string, fallback: string | undefined): Word | undefined {
+    const chars = this.tracedValue(name);
     if (textOf(chars) === '') return fallback === undefined ? undefined : plainWord(fallback);
     // Only recent versions of the scripts put quotes around a value.
     return wordOf(/[\s"'\\]/.test(textOf(chars)) ? unknownValue(chars) : chars);
@@ -223,16 +251,16 @@ export class BitnamiVariables {
    * The variables to set, or to remove, so that a directive has these values or none.
    * @returns undefined if no variable stands for it
    */
-  toSet<Value>(
+  variableChangesFor<Value>(
     directive: string,
     values: readonly Value[] | undefined,
   ): (readonly [string, Value | string | undefined])[] | undefined {
     const isRole = directive === 'replicaof' && this.image.kind === 'data';
-    const variables = isRole ? MASTER_ADDRESS : this.#table[directive];
+    const variables = isRole ? MASTER_ADDRESS_VARIABLES : this.#table[directive];
     if (!variables || (directive === 'masterauth' && variables[0]?.[0] === 'PASSWORD')) return undefined;
     const [master, replica] = this.image.product === 'redis' ? ['master', 'slave'] : ['primary', 'replica'];
     const isReplica = this.#table.replicaof !== undefined;
-    const wanted = [
+    const changes = [
       ...(isRole && isReplica !== Boolean(values)
         ? [['REPLICATION_MODE', values ? replica : master] as const]
         : []),
@@ -242,13 +270,13 @@ export class BitnamiVariables {
         : []),
       ...variables.map(([name], i) => [name, values?.[i]] as const),
     ];
-    const fallbackOf = (name: string) => variables.find(([own]) => own === name)?.[1];
-    return wanted
+    const fallbackOf = (name: string) => variables.find(([candidate]) => candidate === name)?.[1];
+    return changes
       .filter(([name, value]) => value !== (this.value(name) || fallbackOf(name)))
       .filter(([name, value]) => value !== undefined || this.value(name) !== '')
-      .map(([name, value]) => [variableName(this.image, name), value]);
+      .map(([name, value]) => [bitnamiVariableName(this.image, name), value]);
   }
 }
 
-const dependsOnVersion = (): Unknown =>
-  new Unknown(text('what the image does with its variables depends on its version'));
+const versionDependentError = (): UnknownStart =>
+  new UnknownStart(text('what the image does with its variables depends on its version'));

@@ -1,10 +1,15 @@
-import { type Directive, directivesIn, lastOf, sentinelLines } from '../model/config/directives';
+import {
+  type ConfigDirective,
+  lastDirectiveArgs,
+  parseDirectives,
+  sentinelLines,
+} from '../model/config/directives';
 import type { Login } from '../model/secrets';
 import type { Persistence } from '../model/spec';
-import type { Monitored } from './container';
+import type { MonitoredMaster } from './container';
 
 /** The parts of a server's configuration that discovery needs. */
-export interface Configuration {
+export interface ServerConfiguration {
   readonly port: number | undefined;
   readonly login: Login | undefined;
   /** The path of its ACL file, as configured. */
@@ -24,32 +29,34 @@ export interface Configuration {
   readonly persistence: Persistence | undefined;
   readonly tls: TlsDirectives | undefined;
   /** The masters that a sentinel monitors. */
-  readonly monitors: readonly Monitored[];
+  readonly monitors: readonly MonitoredMaster[];
 }
 
 /**
  * Reads a configuration, given as the lines of a file or as options. If a setting is repeated, the last one counts.
  * `include` and `tls-ca-cert-dir` are not supported.
  */
-export function readConfiguration(content: string): Configuration {
-  const directives = directivesIn(content);
-  const last = (name: string) => lastOf(name, directives);
-  const [host = '', at] = last('replicaof') ?? [];
-  const masterPort = parsePort(at);
-  const [appendOnlyFolder = 'appendonlydir'] = last('appenddirname') ?? [];
-  const [appendOnlyName = 'appendonly.aof'] = last('appendfilename') ?? [];
-  const inCluster = last('cluster-enabled')?.[0]?.toLowerCase() === 'yes';
+export function readConfiguration(content: string): ServerConfiguration {
+  const directives = parseDirectives(content);
+  const lastValues = (name: string) => lastDirectiveArgs(name, directives);
+  const [host = '', masterPortText] = lastValues('replicaof') ?? [];
+  const masterPort = parsePort(masterPortText);
+  const [appendOnlyFolder = 'appendonlydir'] = lastValues('appenddirname') ?? [];
+  const [appendOnlyName = 'appendonly.aof'] = lastValues('appendfilename') ?? [];
+  const inCluster = lastValues('cluster-enabled')?.[0]?.toLowerCase() === 'yes';
   return {
-    port: parsePort(last('port')?.[0]),
-    login: loginOf(directives),
-    aclFile: last('aclfile')?.[0] || undefined,
+    port: parsePort(lastValues('port')?.[0]),
+    login: findLogin(directives),
+    aclFile: lastValues('aclfile')?.[0] || undefined,
     follows: masterPort === undefined ? undefined : { ip: host, port: masterPort },
-    clusterFile: inCluster ? (last('cluster-config-file')?.[0] ?? 'nodes.conf') : undefined,
-    snapshotFile: last('dbfilename')?.[0] ?? 'dump.rdb',
+    clusterFile: inCluster ? (lastValues('cluster-config-file')?.[0] ?? 'nodes.conf') : undefined,
+    snapshotFile: lastValues('dbfilename')?.[0] ?? 'dump.rdb',
     appendOnlyManifest: `${appendOnlyFolder}/${appendOnlyName}.manifest`,
-    folder: last('dir')?.[0],
-    persistence: last('include') ? undefined : persistenceIn(last('appendonly')?.[0], last('save')?.[0]),
-    tls: tlsIn(directives),
+    folder: lastValues('dir')?.[0],
+    persistence: lastValues('include')
+      ? undefined
+      : persistenceIn(lastValues('appendonly')?.[0], lastValues('save')?.[0]),
+    tls: readTlsDirectives(directives),
     // With $HOST empty, `sentinel monitor m $HOST 6379 2` would read as host 6379 and port 2. So a line needs its quorum.
     monitors: sentinelLines(directives).flatMap(({ setting, name, values: [ip = '', port, quorum] }) =>
       setting === 'monitor' && quorum !== undefined ? { name, ip, port: Number(port) } : [],
@@ -63,7 +70,7 @@ function persistenceIn(appendOnly: string | undefined, save: string | undefined)
   return save === '' ? 'none' : 'rdb';
 }
 
-export { type Directive, directivesIn };
+export { type ConfigDirective, parseDirectives };
 
 /** A valid port number, or undefined. 0 is also undefined, since it disables the port. */
 export function parsePort(value: string | undefined): number | undefined {
@@ -75,50 +82,53 @@ export function parsePort(value: string | undefined): number | undefined {
  * A login from the configuration: the default user's; otherwise that of a user with all permissions; otherwise the one
  * used by replicas or other sentinels. Hashed passwords are of no use for logging in.
  */
-function loginOf(directives: readonly Directive[]): Login | undefined {
-  const users = directives.flatMap(([what, name = '', ...rules]) =>
-    what === 'user' ? [{ name, rules }] : [],
+function findLogin(directives: readonly ConfigDirective[]): Login | undefined {
+  const users = directives.flatMap(([directiveName, name = '', ...rules]) =>
+    directiveName === 'user' ? [{ name, rules }] : [],
   );
-  const value = (name: string) => lastOf(name, directives)?.[0] || undefined;
-  const standard = users.find((u) => u.name === 'default');
-  const isOff = standard?.rules.includes('off');
-  const plain = value('requirepass') ?? (standard && passwordAmong(standard.rules));
-  if (plain !== undefined && !isOff) return { password: plain };
+  const value = (name: string) => lastDirectiveArgs(name, directives)?.[0] || undefined;
+  const defaultUser = users.find((u) => u.name === 'default');
+  const isDefaultUserOff = defaultUser?.rules.includes('off');
+  const defaultPassword = value('requirepass') ?? (defaultUser && passwordAmong(defaultUser.rules));
+  if (defaultPassword !== undefined && !isDefaultUserOff) return { password: defaultPassword };
   // The users with which servers log in to each other may have fewer permissions than an open default user.
-  if (['on', 'nopass', '+@all'].every((rule) => standard?.rules.includes(rule))) return undefined;
+  if (['on', 'nopass', '+@all'].every((rule) => defaultUser?.rules.includes(rule))) return undefined;
   for (const { name, rules } of users) {
     const password = passwordAmong(rules);
-    const mayAll = rules.some((rule) => rule === '+@all' || rule === 'allcommands');
-    if (name !== 'default' && password !== undefined && mayAll && rules.includes('on'))
+    const hasAllCommands = rules.some((rule) => rule === '+@all' || rule === 'allcommands');
+    if (name !== 'default' && password !== undefined && hasAllCommands && rules.includes('on'))
       return { user: name, password };
   }
   // `masteruser` is a user on the master. It can be a login for this replica only if the replica defines users too.
   const mayHaveUsers = directives.some(([name]) => ['user', 'aclfile', 'include'].includes(name));
   return (
-    (mayHaveUsers ? pair(value('masteruser'), value('masterauth')) : undefined) ??
-    pair(sentinelOwn(directives, 'sentinel-user'), sentinelOwn(directives, 'sentinel-pass'))
+    (mayHaveUsers ? toLogin(value('masteruser'), value('masterauth')) : undefined) ??
+    toLogin(
+      sentinelGlobalSetting(directives, 'sentinel-user'),
+      sentinelGlobalSetting(directives, 'sentinel-pass'),
+    )
   );
 }
 
 /** The plain password among the rules of a `user` line (`>password`). */
 const passwordAmong = (rules: readonly string[]) => rules.find((rule) => rule.startsWith('>'))?.slice(1);
 
-const sentinelOwn = (directives: readonly Directive[], name: string) =>
+const sentinelGlobalSetting = (directives: readonly ConfigDirective[], name: string) =>
   sentinelLines(directives).findLast(({ setting }) => setting === name)?.name;
 
-const pair = (user: string | undefined, password: string | undefined): Login | undefined =>
+const toLogin = (user: string | undefined, password: string | undefined): Login | undefined =>
   user === undefined || password === undefined ? undefined : { user, password };
 
 /** A server's TLS configuration. Paths are as configured. */
 export interface TlsDirectives {
   readonly port: number | undefined;
   /** Whether it accepts only TLS connections. */
-  readonly alone: boolean;
+  readonly isTlsOnly: boolean;
   /**
    * Whether to connect with TLS: if it accepts nothing else, or if its peers use TLS. In the latter case, all of them
    * refer to the same port.
    */
-  readonly wanted: boolean;
+  readonly shouldUseTls: boolean;
   readonly files: TlsFilePaths;
 }
 
@@ -129,12 +139,12 @@ export interface TlsFilePaths {
    * The certificate that the server presents as a client, which we can present to it in turn. Undefined if it does not
    * require client certificates.
    */
-  readonly own: OwnFiles | undefined;
+  readonly own: ClientCertificateFiles | undefined;
   /** Whether it requires client certificates. */
   readonly mutual: boolean;
 }
 
-interface OwnFiles {
+interface ClientCertificateFiles {
   readonly certificate: string;
   readonly key: string;
   /** The passphrase that encrypts the key. */
@@ -142,36 +152,42 @@ interface OwnFiles {
 }
 
 /** Reads the TLS settings (redis.conf, "TLS/SSL"), or returns undefined if there are none. */
-export function tlsIn(directives: readonly Directive[]): TlsDirectives | undefined {
-  const last = (name: string) => lastOf(name, directives)?.[0] || undefined;
-  const at = last('tls-port');
-  if (at === undefined && last('tls-cert-file') === undefined) return undefined;
-  const isOpen = at !== undefined && at !== '0';
-  const peersCome = ['tls-replication', 'tls-cluster'].some((name) => last(name)?.toLowerCase() === 'yes');
-  const alone = isOpen && last('port') === '0';
-  const mutual = !['no', 'optional'].includes(last('tls-auth-clients') ?? 'yes');
+export function readTlsDirectives(directives: readonly ConfigDirective[]): TlsDirectives | undefined {
+  const lastValue = (name: string) => lastDirectiveArgs(name, directives)?.[0] || undefined;
+  const tlsPort = lastValue('tls-port');
+  if (tlsPort === undefined && lastValue('tls-cert-file') === undefined) return undefined;
+  const isEnabled = tlsPort !== undefined && tlsPort !== '0';
+  const peersUseTls = ['tls-replication', 'tls-cluster'].some(
+    (name) => lastValue(name)?.toLowerCase() === 'yes',
+  );
+  const isTlsOnly = isEnabled && lastValue('port') === '0';
+  const isMutual = !['no', 'optional'].includes(lastValue('tls-auth-clients') ?? 'yes');
   return {
-    port: parsePort(at),
-    alone,
-    wanted: alone || (isOpen && peersCome),
+    port: parsePort(tlsPort),
+    isTlsOnly,
+    shouldUseTls: isTlsOnly || (isEnabled && peersUseTls),
     files: {
-      authority: last('tls-ca-cert-file') ?? last('tls-cert-file'),
-      own: mutual ? ownFiles(last) : undefined,
-      mutual,
+      authority: lastValue('tls-ca-cert-file') ?? lastValue('tls-cert-file'),
+      own: isMutual ? clientCertificateFiles(lastValue) : undefined,
+      mutual: isMutual,
     },
   };
 }
 
 /** As a client, a server presents its client certificate if configured, and otherwise its server certificate. */
-function ownFiles(last: (name: string) => string | undefined): OwnFiles | undefined {
-  const as = last('tls-client-cert-file') && last('tls-client-key-file') ? 'tls-client' : 'tls';
-  const certificate = last(`${as}-cert-file`);
-  const key = last(`${as}-key-file`);
-  return certificate && key ? { certificate, key, passphrase: last(`${as}-key-file-pass`) } : undefined;
+function clientCertificateFiles(
+  lastValue: (name: string) => string | undefined,
+): ClientCertificateFiles | undefined {
+  const prefix = lastValue('tls-client-cert-file') && lastValue('tls-client-key-file') ? 'tls-client' : 'tls';
+  const certificate = lastValue(`${prefix}-cert-file`);
+  const key = lastValue(`${prefix}-key-file`);
+  return certificate && key
+    ? { certificate, key, passphrase: lastValue(`${prefix}-key-file-pass`) }
+    : undefined;
 }
 
 /** The options with which redis-cli, in a server's container, connects to it. */
-export const tlsWords = ({ authority, own }: Pick<TlsFilePaths, 'authority' | 'own'>): string[] => [
+export const tlsCliArgs = ({ authority, own }: Pick<TlsFilePaths, 'authority' | 'own'>): string[] => [
   '--tls',
   ...(authority === undefined ? [] : ['--cacert', authority]),
   ...(own ? ['--cert', own.certificate, '--key', own.key] : []),

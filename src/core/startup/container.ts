@@ -1,21 +1,22 @@
 /** What the reader is told about a container, whether it exists or is only defined. */
-import type { Content } from './content';
-import type { Image } from './images';
-import { type Traced, untraced, type Word } from './traced';
+import type { FileContent } from './content';
+import type { KnownImage } from './images';
+import { type TracedText, untraced, type Word } from './traced';
 
 /** `unseen`: it may be a file, a folder or nothing. A file that cannot be read is never taken for absent. */
 export type FileState =
-  { readonly kind: 'text'; readonly content: Content } | { readonly kind: 'absent' | 'folder' | 'unseen' };
+  | { readonly kind: 'text'; readonly content: FileContent }
+  | { readonly kind: 'absent' | 'folder' | 'unseen' };
 
-export type Environment = ReadonlyMap<string, Traced>;
+export type Environment = ReadonlyMap<string, TracedText>;
 
-export interface Container {
+export interface ContainerDefinition {
   /** Its entry point, and then its command. */
   readonly command: readonly Word[];
   readonly environment: Environment;
   readonly folder: string;
   /** Undefined if the table of images does not know it. */
-  readonly image: Image | undefined;
+  readonly image: KnownImage | undefined;
   /** Whether it has run before, so that its files are as that run has left them. */
   readonly isRestart: boolean;
   /** What its running sentinel calls its master. That tells the default of its image, which depends on the version. */
@@ -29,7 +30,7 @@ export interface Container {
   readonly isReplaced: (path: string) => boolean;
 }
 
-export function containerPath(folder: string, path: string): string {
+export function resolveContainerPath(folder: string, path: string): string {
   const parts: string[] = [];
   for (const part of (path.startsWith('/') ? path : `${folder}/${path}`).split('/'))
     if (part === '..') parts.pop();
@@ -37,16 +38,16 @@ export function containerPath(folder: string, path: string): string {
   return `/${parts.join('/')}`;
 }
 
-export const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+export const containerBaseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** Reads `NAME=value`. */
-export const assignmentIn = (line: string): [string, Traced] => [
+export const parseAssignment = (line: string): [string, TracedText] => [
   line.slice(0, line.indexOf('=')),
   untraced(line.slice(line.indexOf('=') + 1)),
 ];
 
 /** A master named in a sentinel's file. */
-export interface Monitored {
+export interface MonitoredMaster {
   readonly name: string;
   readonly ip: string;
   readonly port: number;

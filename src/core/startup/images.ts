@@ -1,6 +1,6 @@
 /** What the usual images do before their server starts. test/engine/core/startup compares this with their real scripts. */
 
-export type Product = 'redis' | 'valkey';
+export type ServerProduct = 'redis' | 'valkey';
 
 /** What an image does by itself. */
 export interface ImageDefaults {
@@ -11,36 +11,36 @@ export interface ImageDefaults {
   readonly workingDir: string;
 }
 
-interface Conventions {
-  readonly product: Product;
+interface ImageConventions {
+  readonly product: ServerProduct;
   /** Its names, without a registry and a tag. */
   readonly names: readonly string[];
   /** The beginnings of entries in its environment, which the images that are built on it have too. */
-  readonly marks: readonly string[];
+  readonly envPrefixes: readonly string[];
   readonly defaults: ImageDefaults;
   /** The variable whose words it appends to the server's arguments. */
-  readonly extraFlags: string | undefined;
+  readonly extraFlagsVariable: string | undefined;
 }
 
 /** Its entry point puts the server before a command that begins with an option or a `.conf` file. */
-export interface Official extends Conventions {
+export interface OfficialImage extends ImageConventions {
   readonly family: 'official';
 }
 
 /** Its command starts the server, with /redis-stack.conf if there is one. */
-export interface Stack extends Conventions {
+export interface StackImage extends ImageConventions {
   readonly family: 'stack';
 }
 
 /** Its entry point writes the configuration from variables, and its command starts the server. */
-export interface Bitnami extends Conventions {
+export interface BitnamiImage extends ImageConventions {
   readonly family: 'bitnami';
   readonly kind: 'data' | 'sentinel' | 'cluster';
   /** The file that its server reads. */
   readonly configFile: string;
 }
 
-export type Image = Official | Stack | Bitnami;
+export type KnownImage = OfficialImage | StackImage | BitnamiImage;
 
 export const OFFICIAL_ENTRY_POINT = '/usr/local/bin/docker-entrypoint.sh';
 
@@ -55,37 +55,37 @@ export const BITNAMI_SCRIPT = /^(?:\/opt\/bitnami\/.*)?\/(entrypoint|run)\.sh$/;
 
 export const STACK_COMMAND = '/entrypoint.sh';
 
-const official = (product: Product, names: string[], extraFlags?: string): Official => ({
+const officialImage = (product: ServerProduct, names: string[], extraFlags?: string): OfficialImage => ({
   family: 'official',
   product,
   names,
-  marks: ['VERSION', 'DOWNLOAD_URL'].map((name) => `${product.toUpperCase()}_${name}=`),
+  envPrefixes: ['VERSION', 'DOWNLOAD_URL'].map((name) => `${product.toUpperCase()}_${name}=`),
   defaults: {
     entrypoint: ['docker-entrypoint.sh'],
     cmd: [`${product}-server`],
     env: [],
     workingDir: '/data',
   },
-  extraFlags,
+  extraFlagsVariable: extraFlags,
 });
 
-function bitnami(product: Product, kind: Bitnami['kind']): Bitnami {
+function bitnamiImage(product: ServerProduct, kind: BitnamiImage['kind']): BitnamiImage {
   const app = kind === 'data' ? product : `${product}-${kind}`;
   const scripts = `/opt/bitnami/scripts/${app}`;
-  const mark = `BITNAMI_APP_NAME=${app}`;
+  const appNameEntry = `BITNAMI_APP_NAME=${app}`;
   return {
     family: 'bitnami',
     product,
     kind,
     names: ['bitnami', 'bitnamilegacy', 'bitnamisecure'].map((owner) => `${owner}/${app}`),
-    marks: [`${mark}\n`],
+    envPrefixes: [`${appNameEntry}\n`],
     defaults: {
       entrypoint: [`${scripts}/entrypoint.sh`],
       cmd: [`${scripts}/run.sh`],
-      env: [mark],
+      env: [appNameEntry],
       workingDir: '/',
     },
-    extraFlags: kind === 'data' ? `${product.toUpperCase()}_EXTRA_FLAGS` : undefined,
+    extraFlagsVariable: kind === 'data' ? `${product.toUpperCase()}_EXTRA_FLAGS` : undefined,
     configFile:
       kind === 'sentinel'
         ? `/opt/bitnami/${app}/etc/sentinel.conf`
@@ -94,82 +94,84 @@ function bitnami(product: Product, kind: Bitnami['kind']): Bitnami {
 }
 
 /** The more specific come first, since users also set variables such as REDIS_VERSION themselves. */
-export const IMAGES: readonly Image[] = [
-  bitnami('redis', 'data'),
-  bitnami('redis', 'sentinel'),
-  bitnami('redis', 'cluster'),
-  bitnami('valkey', 'data'),
-  bitnami('valkey', 'sentinel'),
-  bitnami('valkey', 'cluster'),
+export const KNOWN_IMAGES: readonly KnownImage[] = [
+  bitnamiImage('redis', 'data'),
+  bitnamiImage('redis', 'sentinel'),
+  bitnamiImage('redis', 'cluster'),
+  bitnamiImage('valkey', 'data'),
+  bitnamiImage('valkey', 'sentinel'),
+  bitnamiImage('valkey', 'cluster'),
   {
     family: 'stack',
     product: 'redis',
     names: ['redis/redis-stack', 'redis/redis-stack-server'],
-    marks: ['REDISBLOOM_ARGS='],
+    envPrefixes: ['REDISBLOOM_ARGS='],
     defaults: { entrypoint: [], cmd: [STACK_COMMAND], env: [], workingDir: '/' },
-    extraFlags: 'REDIS_ARGS',
+    extraFlagsVariable: 'REDIS_ARGS',
   },
-  official('valkey', ['valkey/valkey'], 'VALKEY_EXTRA_FLAGS'),
-  official('redis', ['redis', 'library/redis']),
+  officialImage('valkey', ['valkey/valkey'], 'VALKEY_EXTRA_FLAGS'),
+  officialImage('redis', ['redis', 'library/redis']),
 ];
 
 /** The full name of a variable of Bitnami. Its Valkey images call the master the primary. */
-export const variableName = ({ product }: Pick<Bitnami, 'product'>, name: string): string =>
+export const bitnamiVariableName = ({ product }: Pick<BitnamiImage, 'product'>, name: string): string =>
   product === 'redis' ? `REDIS_${name}` : `VALKEY_${name.replace('MASTER', 'PRIMARY')}`;
 
 export const BITNAMI_DEFAULTS = { masterPort: '6379', quorum: '2' } as const;
 
 /** What Bitnami's sentinels call their master by default. */
-export const defaultMasterName = (product: Product): string =>
+export const defaultMasterName = (product: ServerProduct): string =>
   product === 'redis' ? 'mymaster' : 'myprimary';
 
 export const isReplicaMode = (mode: string): boolean => mode === 'slave' || mode === 'replica';
 
 /** The image that has this name, also on a mirror. */
-export function imageNamed(reference: string): Image | undefined {
+export function imageNamed(reference: string): KnownImage | undefined {
   const parts = (reference.split('@', 1)[0] ?? '').split('/');
   const last = parts.pop()?.split(':', 1)[0] ?? '';
   const owner = parts.at(-1);
   // Directly below a registry, `redis` may be anybody's image, unless that registry is Docker Hub.
   const name = owner === undefined || owner === 'docker.io' ? last : `${owner}/${last}`;
-  return IMAGES.find(({ names }) => names.includes(name));
+  return KNOWN_IMAGES.find(({ names }) => names.includes(name));
 }
 
 /** The image whose conventions another one follows, by what the engine says about it or by its name. */
-export function imageOf(
+export function findKnownImage(
   reference: string,
   { entrypoint, cmd, env }: Omit<ImageDefaults, 'workingDir'>,
-): Image | undefined {
-  const isMarked = ({ marks }: Image) => marks.some((mark) => env.some((one) => `${one}\n`.startsWith(mark)));
+): KnownImage | undefined {
+  const matchesEnv = ({ envPrefixes }: KnownImage) =>
+    envPrefixes.some((mark) => env.some((one) => `${one}\n`.startsWith(mark)));
   // Recent official images of Redis have no variable of their own.
-  const startsAlike = ({ family, product }: Image) =>
+  const matchesCommand = ({ family, product }: KnownImage) =>
     family === 'official' &&
     entrypoint.at(-1) === 'docker-entrypoint.sh' &&
     (cmd[0] === `${product}-server` || cmd[0] === `${product}-sentinel`);
-  const named = imageNamed(reference);
-  const marked = IMAGES.find(isMarked);
-  return marked?.family === 'bitnami' ? marked : (named ?? marked ?? IMAGES.find(startsAlike));
+  const byName = imageNamed(reference);
+  const byEnv = KNOWN_IMAGES.find(matchesEnv);
+  return byEnv?.family === 'bitnami' ? byEnv : (byName ?? byEnv ?? KNOWN_IMAGES.find(matchesCommand));
 }
 
 /** Folders that every image has. */
-const FOLDERS =
+const STANDARD_FOLDERS =
   /^\/(?:etc|home|mnt|opt|root|run|srv|tmp|usr|usr\/local|usr\/local\/(?:bin|etc)|var|var\/tmp)?$/;
 
 /** Folders in which none of these images has a file. */
-const EMPTY = /^\/(?:data|run\/secrets|tmp|usr\/local\/etc|var\/tmp)\//;
+const EMPTY_FOLDERS = /^\/(?:data|run\/secrets|tmp|usr\/local\/etc|var\/tmp)\//;
 
 /** Where the packages of Linux distributions keep a server's files. Configurations that are copied from there name them. */
 const PACKAGE_FOLDERS = /^\/(?:etc|var|var\/(?:lib|log))\/(?:redis|valkey)(?:\/|$)/;
 
-const SYSTEM = /^\/(?:etc|lib\w*|opt|proc|run|sys|usr|var)\//;
+const SYSTEM_FOLDERS = /^\/(?:etc|lib\w*|opt|proc|run|sys|usr|var)\//;
 
 /** What is at a path in one of these images itself, as opposed to an image that is built on it. */
-export function inStockImage(image: Image, path: string): 'absent' | 'folder' | 'unseen' {
-  if (FOLDERS.test(path) || path === image.defaults.workingDir) return 'folder';
-  if (EMPTY.test(path)) return 'absent';
+export function stockImageEntryKind(image: KnownImage, path: string): 'absent' | 'folder' | 'unseen' {
+  if (STANDARD_FOLDERS.test(path) || path === image.defaults.workingDir) return 'folder';
+  if (EMPTY_FOLDERS.test(path)) return 'absent';
   if (image.family !== 'official') return 'unseen';
   // The official images have no configuration for their server.
-  const isConfig = path.endsWith('.conf') && (!SYSTEM.test(path) || /redis|valkey|sentinel/.test(path));
+  const isConfig =
+    path.endsWith('.conf') && (!SYSTEM_FOLDERS.test(path) || /redis|valkey|sentinel/.test(path));
   return isConfig || PACKAGE_FOLDERS.test(path) || path === '/usr/bin/envsubst' ? 'absent' : 'unseen';
 }
 

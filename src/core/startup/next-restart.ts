@@ -3,30 +3,30 @@ import { posix } from 'node:path';
 import type { inspectContainer } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import { readPlainFile } from '../docker/files/files';
-import { readUnlessUnchanged } from '../docker/files/unchanged-file';
+import { readFileCached } from '../docker/files/unchanged-file';
 import { LABEL } from '../docker/labels';
-import { directivesIn } from '../model/config/directives';
-import { isBelow } from '../model/observed/evidence';
+import { parseDirectives } from '../model/config/directives';
+import { isWithinPath } from '../model/observed/evidence';
 import { getOrCreate } from '../model/util/collections';
-import { assignmentIn, baseName, type Container } from './container';
-import { fileContent } from './content';
-import { type Guess, guessFromCommand, guessFromScript } from './guess';
-import { imageOf, isExportedScript, isServerProgram } from './images';
+import { type ContainerDefinition, containerBaseName, parseAssignment } from './container';
+import { cachedFileContent } from './content';
+import { guessFromCommand, guessFromScript, type ServerGuess } from './guess';
+import { findKnownImage, isExportedScript, isServerProgram } from './images';
 import { type KnownServer, readStart } from './read-start';
-import { fileOfCommand, isSentinelCommand, type ServerCommand } from './server-command';
+import { configFileArgOf, isSentinelCommand, type ServerCommand } from './server-command';
 import { plainWord } from './traced';
-import { isKnown } from './unknown-text';
+import { isKnownWord } from './unknown-text';
 
 /** No start script needs more files, and each one costs a request to the engine. */
 const MAX_FILES = 12;
 
 /** Reads each file of a container at most once. */
-export class Restart {
-  readonly container: Container;
+export class RestartReader {
+  readonly container: ContainerDefinition;
   readonly #requests = new Map<string, Promise<string | undefined>>();
   readonly #texts = new Map<string, string | undefined>();
   /** The first file for which the reader has asked in vain. */
-  #wanted: string | undefined;
+  #missingPath: string | undefined;
 
   constructor(
     readonly engine: Engine,
@@ -37,19 +37,21 @@ export class Restart {
     const mounts = (Mounts ?? [])
       .map(({ Destination, RW }) => ({ target: Destination, isReadOnly: !RW }))
       .sort((a, b) => b.target.length - a.target.length);
-    const mountAt = (path: string) => mounts.find(({ target }) => isBelow(path, target));
+    const mountAt = (path: string) => mounts.find(({ target }) => isWithinPath(path, target));
     const entrypoint = [Config.Entrypoint ?? []].flat();
     this.container = {
       command: [Path, ...Args].map(plainWord),
-      environment: new Map(env.map(assignmentIn)),
+      environment: new Map(env.map(parseAssignment)),
       folder: Config.WorkingDir || '/',
-      image: imageOf(Config.Image ?? '', { entrypoint, cmd: Config.Cmd ?? [], env }),
+      image: findKnownImage(Config.Image ?? '', { entrypoint, cmd: Config.Cmd ?? [], env }),
       isRestart: true,
       file: (path) => {
-        if (!this.#texts.has(path)) this.#wanted ??= path;
+        if (!this.#texts.has(path)) this.#missingPath ??= path;
         const text = this.#texts.get(path);
         // Links and folders have no text either.
-        return text === undefined ? { kind: 'unseen' } : { kind: 'text', content: fileContent(path, text) };
+        return text === undefined
+          ? { kind: 'unseen' }
+          : { kind: 'text', content: cachedFileContent(path, text) };
       },
       kindOf: () => 'unseen',
       mountAt,
@@ -58,13 +60,13 @@ export class Restart {
   }
 
   /** Undefined also for a folder, which the engine creates in place of a mounted file that does not exist. */
-  readonly read = (name: string): Promise<string | undefined> => {
+  readonly readFile = (name: string): Promise<string | undefined> => {
     const path = posix.resolve(this.container.folder, name);
     return getOrCreate(this.#requests, path, async () => {
       const { Id, Config } = this.inspected;
       // The user's tools may replace a file and keep its time.
       const text = Config.Labels?.[LABEL.topology]
-        ? await readUnlessUnchanged(this.engine, Id, path)
+        ? await readFileCached(this.engine, Id, path)
         : (await readPlainFile(this.engine, Id, path))?.content.toString('utf8');
       this.#texts.set(path, text);
       return text;
@@ -72,50 +74,54 @@ export class Restart {
   };
 
   /** Undefined unless it is certain. @throws Failure, Cancelled */
-  async server(): Promise<KnownServer | undefined> {
+  async readServer(): Promise<KnownServer | undefined> {
     const container = { ...this.container, command: await this.#command() };
-    for (let files = 0; files <= MAX_FILES; files++) {
-      this.#wanted = undefined;
+    for (let fileCount = 0; fileCount <= MAX_FILES; fileCount++) {
+      this.#missingPath = undefined;
       const start = readStart(container);
-      if (this.#wanted === undefined) return start.kind === 'server' ? start : undefined;
-      await this.read(this.#wanted);
+      if (this.#missingPath === undefined) return start.kind === 'server' ? start : undefined;
+      await this.readFile(this.#missingPath);
     }
     return undefined;
   }
 
   /** Without what we put before a server ourselves, which leaves its settings as they are. */
-  async #command(): Promise<Container['command']> {
+  async #command(): Promise<ContainerDefinition['command']> {
     const { command } = this.container;
-    const at = command.findIndex(({ value }) => isServerProgram(baseName(value)));
-    if (at <= 0) return command;
+    const serverIndex = command.findIndex(({ value }) => isServerProgram(containerBaseName(value)));
+    if (serverIndex <= 0) return command;
     const isExported =
-      at === 2 && command[1]?.value === '/start.sh' && isExportedScript((await this.read('/start.sh')) ?? '');
-    return isExported || this.inspected.Config.Labels?.[LABEL.topology] ? command.slice(at) : command;
+      serverIndex === 2 &&
+      command[1]?.value === '/start.sh' &&
+      isExportedScript((await this.readFile('/start.sh')) ?? '');
+    return isExported || this.inspected.Config.Labels?.[LABEL.topology]
+      ? command.slice(serverIndex)
+      : command;
   }
 
   /** The server that its command names, or else the last script in that. @throws Failure, Cancelled */
-  async guess(): Promise<Guess | undefined> {
+  async guessServer(): Promise<ServerGuess | undefined> {
     const { container } = this;
-    const direct = guessFromCommand(container);
-    if (direct || container.image?.family === 'bitnami') return direct;
+    const fromCommand = guessFromCommand(container);
+    if (fromCommand || container.image?.family === 'bitnami') return fromCommand;
     const name = container.command.findLast(({ value }) => /^\S+\.sh$/.test(value))?.value;
     const script =
-      name && ((await this.read(name)) ?? (await this.read(posix.resolve('/usr/local/bin', name))));
-    const all = guessFromScript(script ?? '', container);
-    const fitting: ServerCommand[] = [];
-    for (const command of all)
-      if (all.length === 1 || (await this.#mayHaveRun(command))) fitting.push(command);
-    const [command] = fitting;
+      name && ((await this.readFile(name)) ?? (await this.readFile(posix.resolve('/usr/local/bin', name))));
+    const commands = guessFromScript(script ?? '', container);
+    const candidates: ServerCommand[] = [];
+    for (const command of commands)
+      if (commands.length === 1 || (await this.#mayHaveRun(command))) candidates.push(command);
+    const [command] = candidates;
     // The command may be part of a loop.
-    return command && fitting.length === 1 ? { command, several: true } : undefined;
+    return command && candidates.length === 1 ? { command, mayStartSeveral: true } : undefined;
   }
 
   /** A script for several roles has a command for each. The file that it has left shows which one it ran. */
   async #mayHaveRun(command: ServerCommand): Promise<boolean> {
-    const name = fileOfCommand(command);
-    if (!name || !isKnown(name)) return true;
-    const file = await this.read(name.value);
-    const isForSentinel = directivesIn(file ?? '').some(([directive]) => directive === 'sentinel');
+    const name = configFileArgOf(command);
+    if (!name || !isKnownWord(name)) return true;
+    const file = await this.readFile(name.value);
+    const isForSentinel = parseDirectives(file ?? '').some(([directive]) => directive === 'sentinel');
     return file !== undefined && isForSentinel === isSentinelCommand(command);
   }
 }

@@ -3,28 +3,28 @@ import { inspectContainer } from '../docker/containers/containers';
 import type { Engine } from '../docker/engine';
 import { readPlainFile } from '../docker/files/files';
 import { rememberPasswords } from '../known-passwords';
-import { serviceOf } from '../model/compose-labels';
-import { usualName } from '../model/config/directives';
+import { composeServiceOf } from '../model/compose-labels';
+import { canonicalDirectiveName } from '../model/config/directives';
 import { isSecretName } from '../model/mask';
 import { configString } from '../model/quoting';
 import type { Login } from '../model/secrets';
 import type { Persistence } from '../model/spec';
 import {
-  type Configuration,
-  type Directive,
-  directivesIn,
+  type ConfigDirective,
+  parseDirectives,
   parsePort,
   readConfiguration,
+  type ServerConfiguration,
   type TlsDirectives,
   type TlsFilePaths,
 } from './configuration';
-import type { ConfigSource, ContainerAlias, Monitored } from './container';
-import { IMAGES } from './images';
-import type { Restart } from './next-restart';
+import type { ConfigSource, ContainerAlias, MonitoredMaster } from './container';
+import { KNOWN_IMAGES } from './images';
+import type { RestartReader } from './next-restart';
 import type { KnownServer } from './read-start';
-import { fileOfCommand, isSentinelCommand, optionLines } from './server-command';
+import { configFileArgOf, isSentinelCommand, optionLines } from './server-command';
 import { plainWord } from './traced';
-import { isKnown } from './unknown-text';
+import { isKnownWord } from './unknown-text';
 
 /**
  * How a container's server was started, according to its command, environment, and configuration file. Where a script is
@@ -34,15 +34,15 @@ export interface Startup {
   /** Whether its command starts a server, rather than something merely related to one. */
   readonly isServer: boolean;
   /** Whether it may start several servers. */
-  readonly several: boolean;
-  readonly sentinel: boolean;
+  readonly mayStartSeveral: boolean;
+  readonly isSentinel: boolean;
   /** Whether the container was started just now, and not because it had crashed. */
   readonly isStarting: boolean;
   /** The absolute path of the server's configuration file in the container. Undefined if its command names none. */
   readonly configFile: string | undefined;
   readonly source: ConfigSource;
   /** Its file's lines, then its options. Contains secrets. */
-  readonly directives: readonly Directive[];
+  readonly directives: readonly ConfigDirective[];
   /** The configured port. If there are two, the one to connect to. */
   readonly port: number | undefined;
   /** The second port if the server accepts connections both with and without TLS. Peers may refer to it by that one. */
@@ -57,11 +57,11 @@ export interface Startup {
   /** The id of the container whose network it shares, if any. */
   readonly joins?: string | undefined;
   /** The masters in a sentinel's file. */
-  readonly monitors: readonly Monitored[];
+  readonly monitors: readonly MonitoredMaster[];
   /** The master that it certainly replicates when it starts. */
-  readonly follows: Configuration['follows'];
+  readonly follows: ServerConfiguration['follows'];
   /** The same, or else the master that a script which is not followed seems to give it. */
-  readonly mayFollow: Configuration['follows'];
+  readonly likelyReplicaOf: ServerConfiguration['follows'];
   /** Whether a script may write its configuration file, or choose its arguments, at a start. */
   readonly isScripted: boolean;
   /** Whether its command does nothing but start the server, through its image's own entry point at most. */
@@ -87,9 +87,9 @@ const PORT_VARIABLES = ['PORT_NUMBER', 'SENTINEL_PORT_NUMBER', 'PORT'];
 const PASSWORD_VARIABLES = ['PASSWORD', 'SENTINEL_PASSWORD'];
 
 /** By then a server listens, even on a busy machine. ms */
-const STARTING_MS = 10_000;
+const STARTUP_GRACE_MS = 10_000;
 
-export const SENTINEL_PORT = 26_379;
+export const DEFAULT_SENTINEL_PORT = 26_379;
 
 /** Reads how a container's server was started. @throws Failure, Cancelled */
 export async function readStartup(engine: Engine, id: string): Promise<Startup> {
@@ -99,36 +99,40 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
     (Config.Env ?? []).map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]),
   );
   // The reader of scripts is large, and an engine without containers never needs it.
-  const { Restart } = await import('./next-restart');
-  const restart = new Restart(engine, inspected);
-  const read = async (path: string | undefined) => path && (await restart.read(path));
-  const known = await restart.server();
-  const { isServer, several, sentinel, configFile, options } = await commandOf(restart, known, env);
+  const { RestartReader } = await import('./next-restart');
+  const restartReader = new RestartReader(engine, inspected);
+  const read = async (path: string | undefined) => path && (await restartReader.readFile(path));
+  const knownServer = await restartReader.readServer();
+  const { isServer, mayStartSeveral, isSentinel, configFile, options } = await readCommandFacts(
+    restartReader,
+    knownServer,
+    env,
+  );
   // Later settings override earlier ones: first the file, then the arguments.
   const file = await read(configFile);
   const content = [file ?? '', options].join('\n');
-  const told = readConfiguration(content);
-  const next = known && readConfiguration(linesOf(known));
-  const { folder, clusterFile, snapshotFile, appendOnlyManifest, follows } = next ?? told;
+  const currentConfig = readConfiguration(content);
+  const nextStartConfig = knownServer && readConfiguration(toConfigText(knownServer));
+  const { folder, clusterFile, snapshotFile, appendOnlyManifest, follows } = nextStartConfig ?? currentConfig;
   const isCertain = (...names: string[]) =>
-    known !== undefined && names.every((name) => isSettled(known, name));
-  const { tls } = told;
-  const plainPort = told.port ?? parsePort(variable(env, PORT_VARIABLES));
-  const usual = usualPort(Object.keys(Config.ExposedPorts ?? {}), sentinel);
-  const port = tls?.wanted ? tls.port : plainPort;
-  const other = tls?.wanted ? (plainPort ?? usual) : tls?.port;
+    knownServer !== undefined && names.every((name) => isDirectiveKnown(knownServer, name));
+  const { tls } = currentConfig;
+  const plainPort = currentConfig.port ?? parsePort(firstVariableValue(env, PORT_VARIABLES));
+  const fallbackPort = defaultPortOf(Object.keys(Config.ExposedPorts ?? {}), isSentinel);
+  const port = tls?.shouldUseTls ? tls.port : plainPort;
+  const secondPort = tls?.shouldUseTls ? (plainPort ?? fallbackPort) : tls?.port;
   const inFolder = (file: string) =>
-    posix.resolve(known?.folder ?? restart.container.folder, folder ?? '', file);
+    posix.resolve(knownServer?.folder ?? restartReader.container.folder, folder ?? '', file);
   const networks: readonly (EndpointNames | undefined)[] = Object.values(NetworkSettings.Networks ?? {});
-  const inMemory = [
+  const tmpfsPaths = [
     ...Object.keys(HostConfig?.Tmpfs ?? {}),
     ...(Mounts ?? []).flatMap((one) => (one.Type === 'tmpfs' ? one.Destination : [])),
   ];
-  const isTmpfs = inMemory.some((path) => posix.resolve('/', path) === inFolder('.'));
-  const directives = directivesIn(content);
+  const isTmpfs = tmpfsPaths.some((path) => posix.resolve('/', path) === inFolder('.'));
+  const directives = parseDirectives(content);
   const login =
-    readConfiguration(`${content}\n${(await read(told.aclFile)) ?? ''}`).login ??
-    (await loginElsewhere(env, read));
+    readConfiguration(`${content}\n${(await read(currentConfig.aclFile)) ?? ''}`).login ??
+    (await findLoginInEnvironment(env, read));
   const aliases = networks.flatMap((n) => [...(n?.Aliases ?? []), ...(n?.DNSNames ?? [])]);
   rememberPasswords(
     [login?.password, ...passwordsIn(env, directives)],
@@ -136,49 +140,50 @@ export async function readStartup(engine: Engine, id: string): Promise<Startup> 
       posix.basename(inspected.Name ?? ''),
       ...(Config.Image ?? '').split(/[/:]/),
       ...aliases,
-      ...told.monitors.map(({ name }) => name),
+      ...currentConfig.monitors.map(({ name }) => name),
     ],
   );
   return {
     isServer,
-    several,
-    sentinel,
+    mayStartSeveral,
+    isSentinel,
     isStarting:
       State.Running &&
       !RestartCount &&
-      Date.now() - engine.onOurClock(Date.parse(State.StartedAt)) < STARTING_MS,
+      Date.now() - engine.toLocalTime(Date.parse(State.StartedAt)) < STARTUP_GRACE_MS,
     configFile,
     directives,
     source: {
-      service: serviceOf({ rawLabels: Config.Labels ?? {} }),
+      service: composeServiceOf({ rawLabels: Config.Labels ?? {} }),
       entryPoint: [Config.Entrypoint ?? []].flat(),
       options,
       file: configFile === undefined ? undefined : { path: configFile, content: file ?? '' },
     },
     port,
-    otherPort: tls?.alone ? undefined : other,
-    expectedPort: port ?? usual,
+    otherPort: tls?.isTlsOnly ? undefined : secondPort,
+    expectedPort: port ?? fallbackPort,
     login,
     aliases,
     links: [...(HostConfig?.Links ?? []), ...networks.flatMap((n) => n?.Links ?? [])].map(parseLink),
     joins: /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '')?.[1],
-    monitors: sentinel ? told.monitors : [],
+    monitors: isSentinel ? currentConfig.monitors : [],
     follows: isCertain('replicaof') ? follows : undefined,
-    mayFollow: follows?.ip ? follows : undefined,
-    isScripted: !known?.command || known.file?.isWritten === true,
-    runsOnlyServer: known?.command !== undefined && !runsMore([inspected.Path, ...inspected.Args]),
-    getsIdAtStart: known !== undefined && setsSentinelId(known),
+    likelyReplicaOf: follows?.ip ? follows : undefined,
+    isScripted: !knownServer?.command || knownServer.file?.isWritten === true,
+    runsOnlyServer:
+      knownServer?.command !== undefined && !runsMoreThanServer([inspected.Path, ...inspected.Args]),
+    getsIdAtStart: knownServer !== undefined && setsSentinelId(knownServer),
     clusterFile: clusterFile && inFolder(clusterFile),
     snapshotFile: inFolder(snapshotFile),
     appendOnlyManifest: inFolder(appendOnlyManifest),
-    persistence: isCertain('replicaof', 'appendonly', 'save') ? next?.persistence : undefined,
+    persistence: isCertain('replicaof', 'appendonly', 'save') ? nextStartConfig?.persistence : undefined,
     dataFolder: isTmpfs ? 'tmpfs' : isCertain(...DATA_PATHS) ? undefined : 'unknown',
-    tls: tls && { ...tls, files: withPaths(tls.files, inFolder) },
+    tls: tls && { ...tls, files: withAbsolutePaths(tls.files, inFolder) },
   };
 }
 
 /** Whether a command names a script, or gives a shell more than one command. */
-const runsMore = (command: readonly string[]): boolean =>
+const runsMoreThanServer = (command: readonly string[]): boolean =>
   command.some(
     (word, i) =>
       (/\.sh\b/.test(word) && !word.endsWith('docker-entrypoint.sh')) ||
@@ -186,7 +191,7 @@ const runsMore = (command: readonly string[]): boolean =>
   );
 
 /** The passwords in a container's variables and settings. A reference to a variable is none. */
-function passwordsIn(env: ReadonlyMap<string, string>, directives: readonly Directive[]): string[] {
+function passwordsIn(env: ReadonlyMap<string, string>, directives: readonly ConfigDirective[]): string[] {
   const inSettings = directives.flatMap(([name, ...values]) => {
     if (name === 'user') return values.flatMap((rule) => (rule.startsWith('>') ? rule.slice(1) : []));
     return isSecretName(name === 'sentinel' ? (values[0] ?? '') : name) ? values.slice(-1) : [];
@@ -199,48 +204,54 @@ function passwordsIn(env: ReadonlyMap<string, string>, directives: readonly Dire
 
 const DATA_PATHS = ['dir', 'dbfilename', 'appenddirname', 'appendfilename'];
 
-const isSettled = ({ directives }: KnownServer, name: string): boolean =>
-  directives.every(({ words }) => usualName(words[0]?.value ?? '') !== name || words.every(isKnown));
+const isDirectiveKnown = ({ directives }: KnownServer, name: string): boolean =>
+  directives.every(
+    ({ words }) => canonicalDirectiveName(words[0]?.value ?? '') !== name || words.every(isKnownWord),
+  );
 
 const setsSentinelId = ({ directives, file }: KnownServer): boolean =>
   directives.some(
     ({ words: [name, setting, id] }) =>
       `${name?.value} ${setting?.value}`.toLowerCase() === 'sentinel myid' &&
       id !== undefined &&
-      isKnown(id) &&
+      isKnownWord(id) &&
       !id.chars[0]?.spans.some((span) => span.file === file?.path),
   );
 
 /** A value that is unknown is left empty. */
-const linesOf = ({ directives }: KnownServer): string =>
+const toConfigText = ({ directives }: KnownServer): string =>
   directives
-    .map(({ words }) => words.map((word) => configString(isKnown(word) ? word.value : '')).join(' '))
+    .map(({ words }) => words.map((word) => configString(isKnownWord(word) ? word.value : '')).join(' '))
     .join('\n');
 
-type Command = Pick<Startup, 'isServer' | 'several' | 'sentinel' | 'configFile'> & {
+type CommandFacts = Pick<Startup, 'isServer' | 'mayStartSeveral' | 'isSentinel' | 'configFile'> & {
   readonly options: string;
 };
 
-async function commandOf(
-  restart: Restart,
-  known: KnownServer | undefined,
+async function readCommandFacts(
+  restartReader: RestartReader,
+  knownServer: KnownServer | undefined,
   env: ReadonlyMap<string, string>,
-): Promise<Command> {
-  const { image, folder } = restart.container;
-  const guess = known ? undefined : await restart.guess();
-  const command = known?.command ?? guess?.command;
+): Promise<CommandFacts> {
+  const { image, folder } = restartReader.container;
+  const guess = knownServer ? undefined : await restartReader.guessServer();
+  const command = knownServer?.command ?? guess?.command;
   const bitnami = image?.family === 'bitnami' ? image : undefined;
-  const named = command && fileOfCommand(command);
-  const written = named && isKnown(named) ? posix.resolve(folder, named.value) : undefined;
+  const configFileArg = command && configFileArgOf(command);
+  const configFilePath =
+    configFileArg && isKnownWord(configFileArg) ? posix.resolve(folder, configFileArg.value) : undefined;
   // An unknown image may be built on a known one, so we try the variables of all of those, such as REDIS_EXTRA_FLAGS.
-  const variables = known ? [known.extraFlags] : IMAGES.map(({ extraFlags }) => extraFlags);
+  const variables = knownServer
+    ? [knownServer.extraFlagsVariable]
+    : KNOWN_IMAGES.map(({ extraFlagsVariable }) => extraFlagsVariable);
   const flags = variables.map((name) => env.get(name ?? '')).find(Boolean) ?? '';
-  const isServer = known !== undefined || guess !== undefined || bitnami !== undefined;
+  const isServer = knownServer !== undefined || guess !== undefined || bitnami !== undefined;
   return {
     isServer,
-    several: guess?.several ?? !isServer,
-    sentinel: known?.isSentinel ?? (isSentinelCommand(command ?? []) || bitnami?.kind === 'sentinel'),
-    configFile: bitnami && !named ? bitnami.configFile : known ? known.file?.path : written,
+    mayStartSeveral: guess?.mayStartSeveral ?? !isServer,
+    isSentinel: knownServer?.isSentinel ?? (isSentinelCommand(command ?? []) || bitnami?.kind === 'sentinel'),
+    configFile:
+      bitnami && !configFileArg ? bitnami.configFile : knownServer ? knownServer.file?.path : configFilePath,
     options: [
       optionLines(command ?? []),
       optionLines(flags.split(/\s+/).filter(Boolean).map(plainWord)),
@@ -249,10 +260,13 @@ async function commandOf(
 }
 
 /** The server changes to its `dir` before it reads these files, so relative paths start there. */
-function withPaths({ authority, own, mutual }: TlsFilePaths, from: (file: string) => string): TlsFilePaths {
+function withAbsolutePaths(
+  { authority, own, mutual }: TlsFilePaths,
+  resolvePath: (file: string) => string,
+): TlsFilePaths {
   return {
-    authority: authority && from(authority),
-    own: own && { ...own, certificate: from(own.certificate), key: from(own.key) },
+    authority: authority && resolvePath(authority),
+    own: own && { ...own, certificate: resolvePath(own.certificate), key: resolvePath(own.key) },
     mutual,
   };
 }
@@ -270,26 +284,30 @@ function parseLink(link: string): ContainerAlias {
 }
 
 /** The default port, unless the image exposes exactly one port and it is a different one. */
-function usualPort(exposed: readonly string[], sentinel: boolean): number {
-  const usual = sentinel ? SENTINEL_PORT : 6379;
-  const inside = exposed.filter((port) => port.endsWith('/tcp')).map((port) => Number.parseInt(port, 10));
-  const [only] = inside;
+function defaultPortOf(exposed: readonly string[], isSentinel: boolean): number {
+  const defaultPort = isSentinel ? DEFAULT_SENTINEL_PORT : 6379;
+  const tcpPorts = exposed.filter((port) => port.endsWith('/tcp')).map((port) => Number.parseInt(port, 10));
+  const [onlyPort] = tcpPorts;
   // The official images expose the data port, also when they run a sentinel.
-  return only === 6379 || inside.length !== 1 ? usual : (only ?? usual);
+  return onlyPort === 6379 || tcpPorts.length !== 1 ? defaultPort : (onlyPort ?? defaultPort);
 }
 
-type Read = (path: string | undefined) => Promise<string | undefined>;
+type ReadFile = (path: string | undefined) => Promise<string | undefined>;
 
 /** Finds a login in a variable, or in a file named by a variable, which is how Docker secrets are passed. */
-async function loginElsewhere(env: ReadonlyMap<string, string>, read: Read): Promise<Login | undefined> {
+async function findLoginInEnvironment(
+  env: ReadonlyMap<string, string>,
+  read: ReadFile,
+): Promise<Login | undefined> {
   const files = PASSWORD_VARIABLES.map((name) => `${name}_FILE`);
   const password =
-    variable(env, PASSWORD_VARIABLES) || ((await read(variable(env, files) || undefined)) ?? '').trim();
+    firstVariableValue(env, PASSWORD_VARIABLES) ||
+    ((await read(firstVariableValue(env, files) || undefined)) ?? '').trim();
   return password === '' ? undefined : { password };
 }
 
 /** The value of the first of these variables that is set, for Redis or Valkey. Empty if there is none. */
-function variable(env: ReadonlyMap<string, string>, names: readonly string[]): string {
+function firstVariableValue(env: ReadonlyMap<string, string>, names: readonly string[]): string {
   return names.flatMap((name) => [env.get(`REDIS_${name}`), env.get(`VALKEY_${name}`)]).find(Boolean) ?? '';
 }
 
@@ -298,15 +316,15 @@ function variable(env: ReadonlyMap<string, string>, names: readonly string[]): s
  * if there is no such file.
  * @throws Failure, Cancelled
  */
-export async function idsOnFile(
+export async function readStoredNodeIds(
   engine: Engine,
   containerId: string,
-  { clusterFile, sentinel, configFile }: Startup,
+  { clusterFile, isSentinel, configFile }: Startup,
 ): Promise<readonly string[]> {
-  const [file, line] = sentinel
+  const [file, idPattern] = isSentinel
     ? [configFile, /^sentinel myid "?([0-9a-f]{40})/m]
     : [clusterFile, /^([0-9a-f]{40}) \S+ \S*\bmyself\b/m];
-  const found = file ? await readPlainFile(engine, containerId, file) : undefined;
-  const own = line.exec(found?.content.toString('utf8') ?? '')?.[1];
-  return own ? [own] : [];
+  const storedFile = file ? await readPlainFile(engine, containerId, file) : undefined;
+  const nodeId = idPattern.exec(storedFile?.content.toString('utf8') ?? '')?.[1];
+  return nodeId ? [nodeId] : [];
 }

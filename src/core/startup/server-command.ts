@@ -1,6 +1,6 @@
 import { configString } from '../model/quoting';
 import type { Word } from './traced';
-import { isKnown } from './unknown-text';
+import { isKnownWord } from './unknown-text';
 
 /** A server's program, and its arguments. */
 export type ServerCommand = readonly Word[];
@@ -9,7 +9,7 @@ export const isSentinelCommand = (command: ServerCommand): boolean =>
   command[0]?.value.endsWith('sentinel') === true || command.some(({ value }) => value === '--sentinel');
 
 /** Its configuration file, as it is written. */
-export const fileOfCommand = ([, first]: ServerCommand): Word | undefined =>
+export const configFileArgOf = ([, first]: ServerCommand): Word | undefined =>
   first?.value.startsWith('-') ? undefined : first;
 
 /** Turns `--name value value` into the line `name value value`. A value that is unknown is left empty. */
@@ -17,7 +17,8 @@ export function optionLines(args: readonly Word[]): string {
   const lines: string[] = [];
   for (const word of args) {
     if (word.value.startsWith('--')) lines.push(word.value.slice(2));
-    else if (lines.length > 0) lines.push(`${lines.pop()} ${configString(isKnown(word) ? word.value : '')}`);
+    else if (lines.length > 0)
+      lines.push(`${lines.pop()} ${configString(isKnownWord(word) ? word.value : '')}`);
   }
   return lines.join('\n');
 }

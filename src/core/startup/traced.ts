@@ -3,28 +3,28 @@
  * before the server reads it, and can be shown and edited in the user's own file only if its place survives all of them.
  */
 
-export interface Range {
+export interface OffsetRange {
   readonly start: number;
   readonly end: number;
 }
 
 /** A YAML scalar, with its quotes. */
-export interface ScalarRange extends Range {
+export interface ScalarRange extends OffsetRange {
   readonly style: 'plain' | 'single' | 'double' | 'block';
   /** Inside brackets or braces, a plain scalar ends at any of them, and at a comma. */
   readonly isInFlow: boolean;
 }
 
-export interface Span extends Range {
+export interface SourceSpan extends OffsetRange {
   readonly file: string;
   readonly scalar?: ScalarRange | undefined;
 }
 
-export interface Char {
+export interface TracedChar {
   /** Empty if it only marks the place of an empty value. */
   readonly char: string;
   /** Where it is written. For a variable's value: the reference, and then each definition that it has come through. */
-  readonly spans: readonly Span[];
+  readonly spans: readonly SourceSpan[];
   /** The name of that variable. */
   readonly variable?: string | undefined;
   /** The name of a variable that no file defines, so that the user's shell may. */
@@ -34,37 +34,37 @@ export interface Char {
   /** Set if that text may be more than one value: further arguments, or further lines. */
   readonly isOpenEnded?: boolean;
   /** For a line break that a script prints: the command or argument that can be repeated to print another line. */
-  readonly printedBy?: { readonly span: Span; readonly isCommand: boolean } | undefined;
+  readonly printedBy?: { readonly span: SourceSpan; readonly isCommand: boolean } | undefined;
 }
 
-export type Traced = readonly Char[];
+export type TracedText = readonly TracedChar[];
 
 export interface Word {
   readonly value: string;
-  readonly chars: Traced;
+  readonly chars: TracedText;
   /** With its quotes; undefined if it is written in none of the user's files. */
-  readonly outer: Span | undefined;
+  readonly outerSpan: SourceSpan | undefined;
   /** Set if it is an item of a YAML list. */
   readonly isItem?: boolean;
 }
 
-export const textOf = (chars: Traced): string => chars.map(({ char }) => char).join('');
+export const textOf = (chars: TracedText): string => chars.map(({ char }) => char).join('');
 
-export const untraced = (text: string): Traced => text.split('').map((char) => ({ char, spans: [] }));
+export const untraced = (text: string): TracedText => text.split('').map((char) => ({ char, spans: [] }));
 
-export const traceFile = (file: string, content: string, from = 0): Traced =>
+export const traceFile = (file: string, content: string, from = 0): TracedText =>
   content.split('').map((char, i) => ({ char, spans: [{ file, start: from + i, end: from + i + 1 }] }));
 
-export const wordOf = (chars: Traced, outer = spanOf(chars)): Word => ({
+export const wordOf = (chars: TracedText, outer = spanOf(chars)): Word => ({
   value: textOf(chars),
   chars,
-  outer,
+  outerSpan: outer,
 });
 
 export const plainWord = (value: string): Word => wordOf(untraced(value));
 
 /** From the first to the last character. @param depth how many variables to follow */
-export function spanOf(chars: Traced, depth = 0): Span | undefined {
+export function spanOf(chars: TracedText, depth = 0): SourceSpan | undefined {
   const first = chars[0]?.spans[depth];
   const last = chars.at(-1)?.spans[depth];
   return first && last && first.file === last.file && first.start <= last.end
@@ -73,76 +73,81 @@ export function spanOf(chars: Traced, depth = 0): Span | undefined {
 }
 
 /** Where some text can be changed as a whole: where it is used, and then in the definitions of its variable. */
-export function spansOf(chars: Traced): Span[] {
-  const spans: Span[] = [];
+export function spansOf(chars: TracedText): SourceSpan[] {
+  const spans: SourceSpan[] = [];
   for (let depth = 0; ; depth++) {
     const span = spanOf(chars, depth);
     if (!span) return spans;
     spans.push(span);
-    if (chars.some((one) => one.spans[depth]?.start !== span.start)) return spans;
+    if (chars.some((char) => char.spans[depth]?.start !== span.start)) return spans;
   }
 }
 
 /** The value of a variable, in the place of a reference to it. */
-export function substituted(value: Traced, reference: Traced, variable: string, unset?: string): Traced {
-  const at = spanOf(reference);
-  const chars: Traced = value.length > 0 ? value : [{ char: '', spans: [] }];
-  return chars.map((one) => ({
-    ...one,
+export function substituteVariable(
+  value: TracedText,
+  reference: TracedText,
+  variable: string,
+  unset?: string,
+): TracedText {
+  const referenceSpan = spanOf(reference);
+  const chars: TracedText = value.length > 0 ? value : [{ char: '', spans: [] }];
+  return chars.map((tracedChar) => ({
+    ...tracedChar,
     variable,
-    unset: unset ?? one.unset,
-    spans: at ? [at, ...one.spans] : one.spans,
+    unset: unset ?? tracedChar.unset,
+    spans: referenceSpan ? [referenceSpan, ...tracedChar.spans] : tracedChar.spans,
   }));
 }
 
 /** The character for which an escape sequence stands, in the place of the whole sequence. */
-export function standingFor(char: string, sequence: Traced): Char {
+export function unescapedChar(char: string, sequence: TracedText): TracedChar {
   const span = spanOf(sequence);
   return { ...sequence.at(-1), char, spans: span ? [span] : [] };
 }
 
 /** Marks the place of an empty value, right after its opening quote. */
-export const emptyAfter = (quote: Char | undefined): Char => ({
+export const emptyMarkAfter = (quote: TracedChar | undefined): TracedChar => ({
   char: '',
   spans: (quote?.spans ?? []).slice(0, 1).map((span) => ({ ...span, start: span.end })),
 });
 
 /** Each line with its line break. */
-export function linesOf(chars: Traced): Traced[] {
-  const lines: Char[][] = [[]];
-  for (const one of chars) {
-    lines.at(-1)?.push(one);
-    if (one.char === '\n') lines.push([]);
+export function splitTracedLines(chars: TracedText): TracedText[] {
+  const lines: TracedChar[][] = [[]];
+  for (const tracedChar of chars) {
+    lines.at(-1)?.push(tracedChar);
+    if (tracedChar.char === '\n') lines.push([]);
   }
   return lines.filter((line) => line.length > 0);
 }
 
 /** Without the marks of empty values, so that positions in it are those in its text. */
-export const withoutEmptyMarks = (chars: Traced): Traced => chars.filter(({ char }) => char !== '');
+export const withoutEmptyMarks = (chars: TracedText): TracedText => chars.filter(({ char }) => char !== '');
 
 /** Where the lines of the last file begin. A file may have thousands of problems, each with a place. */
-let lastLines = { written: '', starts: [0] };
+let lineStartCache = { written: '', starts: [0] };
 
 /** A place as people name it. Lines and columns count from 1. */
-export interface Place {
+export interface FilePosition {
   readonly file: string;
   readonly line: number;
   readonly column: number;
   readonly endColumn: number;
 }
 
-export function placeOf({ file, start, end }: Span, written: string): Place {
+export function filePositionOf({ file, start, end }: SourceSpan, fileText: string): FilePosition {
   // Editors and Compose end a line at a lone carriage return too.
-  if (lastLines.written !== written)
-    lastLines = {
-      written,
-      starts: [0, ...Array.from(written.matchAll(/\n|\r(?!\n)/g), ({ index }) => index + 1)],
+  if (lineStartCache.written !== fileText)
+    lineStartCache = {
+      written: fileText,
+      starts: [0, ...Array.from(fileText.matchAll(/\n|\r(?!\n)/g), ({ index }) => index + 1)],
     };
-  const { starts } = lastLines;
+  const { starts } = lineStartCache;
   let line = 1;
   for (let step = 2 ** Math.floor(Math.log2(starts.length)); step >= 1; step /= 2)
     if ((starts[line - 1 + step] ?? Number.POSITIVE_INFINITY) <= start) line += step;
-  const [rest = ''] = written.slice(start, end).split(/[\r\n]/, 1);
+  const [rest = ''] = fileText.slice(start, end).split(/[\r\n]/, 1);
   const column = start - (starts[line - 1] ?? 0) + 1;
   return { file, line, column, endColumn: column + rest.length };
 }

@@ -1,6 +1,6 @@
 /** How the reader gives up. Whatever it does not follow exactly makes the whole start unknown. */
 import { type Text, text } from '../model/text';
-import type { Span } from './traced';
+import type { SourceSpan } from './traced';
 
 /** Why a start is not only unknown, but wrong. `lineBreak`: what was meant as further arguments is run as a command. */
 export type StartFault =
@@ -8,35 +8,35 @@ export type StartFault =
   | { readonly kind: 'noValue'; readonly option: string; readonly isLast: boolean }
   | { readonly kind: 'unreadFile' | 'replacedMount'; readonly path: string };
 
-export class Unknown extends Error {
+export class UnknownStart extends Error {
   override readonly name = 'Unknown';
 
   /** @param why contains no values, since any of them may be a password */
   constructor(
     readonly why: Text,
-    readonly span?: Span | undefined,
+    readonly span?: SourceSpan | undefined,
     readonly fault?: StartFault | undefined,
   ) {
     super(why.key);
   }
 }
 
-export const unlistedSyntax = (form: string, span: Span | undefined): Unknown =>
-  new Unknown(text('the script uses “{0}” in a way that is not followed', form), span);
+export const unsupportedSyntaxError = (form: string, span: SourceSpan | undefined): UnknownStart =>
+  new UnknownStart(text('the script uses “{0}” in a way that is not followed', form), span);
 
-export const invalidSyntax = (span: Span | undefined): Unknown =>
-  new Unknown(text('the script has a syntax error, or syntax that is not followed'), span);
+export const invalidSyntaxError = (span: SourceSpan | undefined): UnknownStart =>
+  new UnknownStart(text('the script has a syntax error, or syntax that is not followed'), span);
 
-export const unlistedCommand = (span: Span | undefined): Unknown =>
-  new Unknown(text('it runs a program whose effects are not known'), span);
+export const unsupportedCommandError = (span: SourceSpan | undefined): UnknownStart =>
+  new UnknownStart(text('it runs a program whose effects are not known'), span);
 
-export const wouldFail = (span: Span | undefined, fault?: StartFault): Unknown =>
-  new Unknown(text('a command of the script would fail'), span, fault);
+export const wouldFailError = (span: SourceSpan | undefined, fault?: StartFault): UnknownStart =>
+  new UnknownStart(text('a command of the script would fail'), span, fault);
 
-export const tooComplex = (span?: Span): Unknown =>
-  new Unknown(text('its scripts or files are too large, or nested too deeply'), span);
+export const tooComplexError = (span?: SourceSpan): UnknownStart =>
+  new UnknownStart(text('its scripts or files are too large, or nested too deeply'), span);
 
-export const LIMITS = {
+export const SCRIPT_LIMITS = {
   /** Characters in one script. */
   script: 65_536,
   /** Blocks, quotes and substitutions inside each other. */
@@ -48,12 +48,12 @@ export const LIMITS = {
 } as const;
 
 /** Counts the work, since a short script can loop, call itself, or double a variable again and again. */
-export class Budget {
+export class StepBudget {
   steps = 0;
 
   /** @throws Unknown */
   spend(steps: number): void {
     this.steps += steps;
-    if (this.steps > LIMITS.steps) throw tooComplex();
+    if (this.steps > SCRIPT_LIMITS.steps) throw tooComplexError();
   }
 }

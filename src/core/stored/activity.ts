@@ -1,5 +1,5 @@
-import { SEVERITIES, TIMELINE_KINDS, type TimelineEntry } from '../activity/entry';
-import { type KeptEntry, lossRevision } from '../activity/kept-entry';
+import { ACTIVITY_KINDS, ACTIVITY_SEVERITIES, type ActivityEntry } from '../activity/entry';
+import { lossRevision, type SharedEntry } from '../activity/kept-entry';
 import type { DataLoss } from '../model/losses/data-loss';
 import {
   type ClientImpact,
@@ -9,12 +9,12 @@ import {
   type ScriptRun,
   STORED_FAULTS,
 } from '../model/observed/drill-report';
-import { OUTCOMES, type ProgramImpact, type ProgramsReport } from '../model/observed/program-impact';
-import { areMoves } from '../model/slots/migration-progress';
+import { PROGRAM_OUTCOMES, type ProgramImpact, type ProgramsReport } from '../model/observed/program-impact';
+import { isSlotMoveList } from '../model/slots/migration-progress';
 import { isText } from '../model/text';
 import {
-  each,
   type Guard,
+  guardForFields,
   isBoolean,
   isCount,
   isNumber,
@@ -23,11 +23,11 @@ import {
   objectWith,
   oneOf,
   optional,
-  recordOf,
+  recordWithValues,
 } from '../model/util/guards';
 import { isRecord } from '../model/util/json';
 
-export const IDENTITY_GUARDS = each(isString, 'name', 'library', 'user', 'host');
+export const IDENTITY_GUARDS = guardForFields(isString, 'name', 'library', 'user', 'host');
 
 /** JSON turns an endless time into null. */
 const isOptionalTime: Guard = (value) => isNumber(value ?? 0);
@@ -45,21 +45,21 @@ const isClientWork = objectWith({
   library: isString,
   work: listOf(isString),
   endlessWork: optional(listOf(isString)),
-  ...each(isOptionalTime, 'longestWaitMs', 'closesAfterMs'),
+  ...guardForFields(isOptionalTime, 'longestWaitMs', 'closesAfterMs'),
 });
 
 /** Whether a value read from storage or a message is the impact on a program. */
 export const isProgramImpact = objectWith<ProgramImpact>({
   ...IDENTITY_GUARDS,
-  ...each(isNumber, 'connections', 'silentMs', 'fromMs'),
-  ...each(optional(isNumber), 'perSecond', 'pauseMs', 'missingConnections', 'missingConsumers'),
-  ...each(optional(isNumber), 'lostWrites', 'possiblyLostWrites', 'abandonedWrites'),
-  ...each(optional(isBoolean), 'hung', 'cutShort', 'isAmbiguous', 'hasExited', 'unreadable'),
-  ...each(optional(isString), 'stillRunning', 'suspectedError', 'stuckSubscriptions', 'builtWith'),
-  ...each(optional(isString), 'via', 'command', 'node', 'ending'),
-  ...each(optional(listOf(isString)), 'work', 'missingWork', 'unjudgedWork', 'limitedWork'),
-  ...each(optional(listOf(isNamedWork)), 'stoppedWork', 'changedWork'),
-  outcome: oneOf(OUTCOMES),
+  ...guardForFields(isNumber, 'connections', 'silentMs', 'fromMs'),
+  ...guardForFields(optional(isNumber), 'perSecond', 'pauseMs', 'missingConnections', 'missingConsumers'),
+  ...guardForFields(optional(isNumber), 'lostWrites', 'possiblyLostWrites', 'abandonedWrites'),
+  ...guardForFields(optional(isBoolean), 'hung', 'cutShort', 'isAmbiguous', 'hasExited', 'unreadable'),
+  ...guardForFields(optional(isString), 'stillRunning', 'suspectedError', 'stuckSubscriptions', 'builtWith'),
+  ...guardForFields(optional(isString), 'via', 'command', 'node', 'ending'),
+  ...guardForFields(optional(listOf(isString)), 'work', 'missingWork', 'unjudgedWork', 'limitedWork'),
+  ...guardForFields(optional(listOf(isNamedWork)), 'stoppedWork', 'changedWork'),
+  outcome: oneOf(PROGRAM_OUTCOMES),
   waited: optional(listOf(objectWith({ kind: isString, on: isString }))),
   stuckLocks: optional(listOf(isStuckLock)),
   clients: optional(listOf(isClientWork)),
@@ -85,7 +85,7 @@ const isClientImpact = objectWith<ClientImpact>({
 });
 
 const isRequestSummary = objectWith({
-  ...each(isNumber, 'sent', 'failed', 'slow', 'longestOutageMs'),
+  ...guardForFields(isNumber, 'sent', 'failed', 'slow', 'longestOutageMs'),
   recovered: isBoolean,
 });
 
@@ -97,7 +97,7 @@ const isProgramRun = objectWith<ProgramRun>({
 
 const isScriptRun = objectWith<ScriptRun>({
   name: isString,
-  ...each(isNumber, 'fromMs', 'tookMs'),
+  ...guardForFields(isNumber, 'fromMs', 'tookMs'),
   ending: oneOf(SCRIPT_ENDINGS),
   exitCode: optional(isNumber),
 });
@@ -117,23 +117,23 @@ export const isDrillReport = objectWith<DrillReport>({
   run: optional(isProgramRun),
   script: optional(isScriptRun),
   health: optional(isText),
-  settings: optional(recordOf(isString)),
+  settings: optional(recordWithValues(isString)),
   remarks: optional(listOf(isText)),
   events: listOf(objectWith({ afterMs: isNumber, what: isText })),
 });
 
 const isWriteCount = objectWith({ least: isCount, most: optional(isCount) });
 
-const TAKEOVER = {
+const TAKEOVER_GUARDS = {
   heir: isString,
   writes: isWriteCount,
   bytes: optional(isCount),
   backup: optional(isString),
 };
 
-const LOSS_KINDS: Readonly<Record<DataLoss['kind'], Guard>> = {
-  discarded: objectWith({ ...TAKEOVER, listedAfter: optional(isNumber) }),
-  crashed: objectWith(TAKEOVER),
+const GUARD_BY_LOSS_KIND: Readonly<Record<DataLoss['kind'], Guard>> = {
+  discarded: objectWith({ ...TAKEOVER_GUARDS, listedAfter: optional(isNumber) }),
+  crashed: objectWith(TAKEOVER_GUARDS),
   restartedStale: objectWith({ writes: isWriteCount }),
   restartedEmpty: objectWith({ keys: optional(isCount) }),
 };
@@ -142,43 +142,43 @@ const hasLossFields = objectWith<DataLoss>({
   node: isString,
   stream: isString,
   at: isNumber,
-  kind: oneOf(Object.keys(LOSS_KINDS)),
+  kind: oneOf(Object.keys(GUARD_BY_LOSS_KIND)),
 });
 
-const isDataLoss: Guard = (value) => hasLossFields(value) && LOSS_KINDS[value.kind](value);
+const isDataLoss: Guard = (value) => hasLossFields(value) && GUARD_BY_LOSS_KIND[value.kind](value);
 
-const EVENT = {
+const EVENT_GUARDS = {
   id: isString,
-  kind: oneOf(TIMELINE_KINDS),
-  severity: oneOf(SEVERITIES),
+  kind: oneOf(ACTIVITY_KINDS),
+  severity: oneOf(ACTIVITY_SEVERITIES),
   what: isText,
   details: optional(listOf((one) => isText(one))),
   nodes: listOf(isString),
 };
 
 /** Whether a value read from storage or a message is a timeline entry. */
-export const isTimelineEntry = objectWith<TimelineEntry>({
-  ...EVENT,
+export const isActivityEntry = objectWith<ActivityEntry>({
+  ...EVENT_GUARDS,
   at: isNumber,
   resultAt: optional(isNumber),
   loss: optional(oneOf(['new', 'seen'])),
   lostData: optional(isDataLoss),
   drill: optional(isDrillReport),
   programs: optional(isProgramsReport),
-  moves: optional(areMoves),
-  steps: optional(listOf(objectWith({ ...EVENT, offsetMs: isNumber }))),
+  moves: optional(isSlotMoveList),
+  steps: optional(listOf(objectWith({ ...EVENT_GUARDS, offsetMs: isNumber }))),
 });
 
 /** Whether a value read from an engine is a kept entry. */
-export const isKeptEntry = objectWith<KeptEntry>({
-  entry: isTimelineEntry,
+export const isSharedEntry = objectWith<SharedEntry>({
+  entry: isActivityEntry,
   revision: isNumber,
   unique: isBoolean,
   observed: listOf((one) => Array.isArray(one) && isString(one[0]) && isNumber(one[1])),
 });
 
 /** An entry of which nothing else is known, as the workspace stores it. */
-export const entryAlone = (entry: TimelineEntry): KeptEntry => ({
+export const toSharedEntry = (entry: ActivityEntry): SharedEntry => ({
   entry,
   revision: lossRevision(entry),
   observed: [],

@@ -1,6 +1,14 @@
 import type { AppliedRecord } from '../model/observed/applied-record';
 import type { UnfinishedChange } from '../model/observed/unfinished-change';
-import { each, isBoolean, isString, listOf, matching, objectWith, optional } from '../model/util/guards';
+import {
+  guardForFields,
+  isBoolean,
+  isString,
+  listOf,
+  matching,
+  objectWith,
+  optional,
+} from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 import { imageProblem } from '../model/validate-spec';
 import { isShape, readSpec } from './spec';
@@ -11,15 +19,15 @@ export function readAppliedRecord(json: string): AppliedRecord | undefined {
   if (!isRecord(value) || !isRecord(value.spec) || !isShape(value.spec.shape)) return undefined;
   const spec = readSpec(JSON.stringify(value.spec), value.spec.shape);
   const { nodes, unfinished } = value;
-  if (!spec || !areWords(nodes)) return undefined;
-  return unfinished === undefined || isUnfinished(unfinished) ? { spec, nodes, unfinished } : undefined;
+  if (!spec || !areIdentifiers(nodes)) return undefined;
+  return unfinished === undefined || isUnfinishedChange(unfinished) ? { spec, nodes, unfinished } : undefined;
 }
 
-const areWords = (value: unknown): value is string[] => listOf(matching(/^[\w.-]+$/))(value);
+const areIdentifiers = (value: unknown): value is string[] => listOf(matching(/^[\w.-]+$/))(value);
 
-const isUnfinished = objectWith<UnfinishedChange>({
-  ...each(areWords, 'fields', 'directives', 'leaving'),
-  ...each(isBoolean, 'restarting', 'rebalance'),
+const isUnfinishedChange = objectWith<UnfinishedChange>({
+  ...guardForFields(areIdentifiers, 'fields', 'directives', 'leaving'),
+  ...guardForFields(isBoolean, 'restarting', 'rebalance'),
   creator: optional(isString),
   request: optional(objectWith({ fields: isRecord })),
   image: optional((image) => isString(image) && !imageProblem(image)),

@@ -1,5 +1,5 @@
 import { LABEL } from '../docker/labels';
-import type { Backup, BackupShard, OwnWritesSummary } from '../model/backup';
+import type { Backup, BackupShard, UnreplicatedWritesSummary } from '../model/backup';
 import { isNumber, isString, listOf, matching, objectWith, optional } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 import { isShape, readSpec } from './spec';
@@ -10,15 +10,15 @@ const BACKUP_VERSION = 1;
  * The labels of the volume that holds a backup's files. Without a record volume, they mean that the backup is
  * unfinished.
  */
-export function filesLabels(id: string, name: string, topology: string): Record<string, string> {
+export function backupFilesLabels(id: string, name: string, topology: string): Record<string, string> {
   return { [LABEL.saved]: id, [LABEL.savedName]: name, [LABEL.savedFrom]: topology };
 }
 
 /** The labels of the record volume, which is created last: it marks the backup as complete and describes it. */
-export function recordLabels(backup: Backup): Record<string, string> {
+export function backupRecordLabels(backup: Backup): Record<string, string> {
   const { id, name, topology } = backup;
   return {
-    ...filesLabels(id, name, topology.name),
+    ...backupFilesLabels(id, name, topology.name),
     [LABEL.savedRecord]: JSON.stringify({ version: BACKUP_VERSION, ...backup }),
   };
 }
@@ -31,7 +31,7 @@ export function readBackupLabel(labels: Readonly<Record<string, string>>): Backu
     return undefined;
   const { name, topology, shape, server, at, shards } = record;
   if (typeof name !== 'string' || typeof server !== 'string' || !isNumber(at)) return undefined;
-  if (!isOrigin(topology) || !isShape(shape)) return undefined;
+  if (!isSourceTopology(topology) || !isShape(shape)) return undefined;
   if (!Array.isArray(shards) || shards.length === 0 || !shards.every(isShard)) return undefined;
   const spec = readSpec(JSON.stringify(record.spec), shape);
   const clusterShards = isNumber(record.clusterShards) ? record.clusterShards : undefined;
@@ -39,13 +39,13 @@ export function readBackupLabel(labels: Readonly<Record<string, string>>): Backu
   return { id, name, topology, shape, spec, server, at, shards, clusterShards, ownWrites };
 }
 
-const isOwnWritesSummary = objectWith<OwnWritesSummary>({
+const isOwnWritesSummary = objectWith<UnreplicatedWritesSummary>({
   end: objectWith({ replicationId: isString, offset: isNumber }),
   after: listOf(objectWith({ offset: isNumber, node: isString, count: optional(isNumber) })),
   overflowedBacklog: optional(isNumber),
 });
 
-const isOrigin = objectWith<Backup['topology']>({ id: isString, name: isString });
+const isSourceTopology = objectWith<Backup['topology']>({ id: isString, name: isString });
 
 const areSlotRanges = listOf((range) => Array.isArray(range) && range.length === 2 && range.every(isNumber));
 

@@ -6,8 +6,8 @@ import {
   type TemporaryChange,
 } from '../model/observed/change-note';
 import {
-  each,
   type Guard,
+  guardForFields,
   isNumber,
   isString,
   listOf,
@@ -15,17 +15,17 @@ import {
   objectWith,
   oneOf,
   optional,
-  recordOf,
+  recordWithValues,
 } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 
 export type StoredChangeNote = Omit<ChangeNote, 'volume' | 'labels'>;
 
-const OF_KIND: readonly Guard[] = [
+const CHANGE_KIND_GUARDS: readonly Guard[] = [
   objectWith({
     kind: oneOf(['setting']),
     name: oneOf(TEMPORARY_SETTINGS),
-    ...each(matching(/^[\w -]*$/), 'before', 'during'),
+    ...guardForFields(matching(/^[\w -]*$/), 'before', 'during'),
   }),
   objectWith({
     kind: oneOf(['lockout']),
@@ -36,10 +36,10 @@ const OF_KIND: readonly Guard[] = [
   objectWith({ kind: oneOf(['restart']), runId: optional(isString) }),
 ];
 
-const isAboutNode = objectWith({ node: isString, container: optional(isString), port: optional(isNumber) });
+const hasNodeFields = objectWith({ node: isString, container: optional(isString), port: optional(isNumber) });
 
 export const isTemporaryChange = (value: unknown): value is TemporaryChange =>
-  isAboutNode(value) && OF_KIND.some((is) => is(value));
+  hasNodeFields(value) && CHANGE_KIND_GUARDS.some((guard) => guard(value));
 
 const isNote = objectWith<StoredChangeNote>({
   topology: isString,
@@ -72,9 +72,9 @@ export function readLockoutRecord(json: string | undefined): StoredChangeNote | 
 }
 
 const isSavedSettings = objectWith<SavedSettings>({
-  config: optional(recordOf(isString)),
-  users: optional(recordOf(listOf(isString))),
-  configured: optional(recordOf(isString)),
+  config: optional(recordWithValues(isString)),
+  users: optional(recordWithValues(listOf(isString))),
+  configured: optional(recordWithValues(isString)),
 });
 
 export function readSavedSettings(json: string | undefined): SavedSettings | undefined {

@@ -1,9 +1,9 @@
 import type { TemporaryChange } from '../model/observed/change-note';
 import { DRILL_SETTINGS, type DrillSettings, STORED_FAULTS } from '../model/observed/drill-report';
 import {
-  DRILL_KEY,
+  DRILL_KEY_MARKER,
   type DrillRecord,
-  NEVER_DUE,
+  NEVER_DUE_SAVE_POINTS,
   type StoredDrill,
 } from '../model/observed/interrupted-drill';
 import { type Guard, isString, listOf, matching, objectWith, oneOf, optional } from '../model/util/guards';
@@ -27,7 +27,7 @@ const isDrillRecord = objectWith<RecordWithSettings>({
   fault: oneOf(STORED_FAULTS),
   persistence: optional(oneOf(['none', 'aof', 'rdb'])),
   networks: listOf(objectWith({ name: isString })),
-  keys: listOf((key) => isString(key) && key.includes(DRILL_KEY)),
+  keys: listOf((key) => isString(key) && key.includes(DRILL_KEY_MARKER)),
   processLimit: optional(Number.isSafeInteger),
   memory: optional(objectWith({ limit: matching(/^\d+$/), policy: matching(/^[\w-]+$/) })),
   saving: optional(objectWith({ points: matching(/^[\d ]*$/), processes: Number.isSafeInteger })),
@@ -41,16 +41,28 @@ export function readDrillRecord(json: string | undefined): StoredDrill | undefin
   const { memory, saving, settings, ...record } = value;
   const processLimit = record.processLimit ?? saving?.processes;
   if (record.fault === 'cannotSave' && processLimit === undefined) return undefined;
-  const of = { node: record.node, container: record.container };
+  const nodeFields = { node: record.node, container: record.container };
   const changes: TemporaryChange[] = [];
   if (memory)
     changes.push(
-      { ...of, kind: 'setting', name: 'maxmemory-policy', before: memory.policy, during: 'noeviction' },
-      { ...of, kind: 'setting', name: 'maxmemory', before: memory.limit, during: '1' },
+      {
+        ...nodeFields,
+        kind: 'setting',
+        name: 'maxmemory-policy',
+        before: memory.policy,
+        during: 'noeviction',
+      },
+      { ...nodeFields, kind: 'setting', name: 'maxmemory', before: memory.limit, during: '1' },
     );
   if (saving)
-    changes.push({ ...of, kind: 'setting', name: 'save', before: saving.points, during: NEVER_DUE });
-  if (settings) changes.push({ ...of, kind: 'restart' });
+    changes.push({
+      ...nodeFields,
+      kind: 'setting',
+      name: 'save',
+      before: saving.points,
+      during: NEVER_DUE_SAVE_POINTS,
+    });
+  if (settings) changes.push({ ...nodeFields, kind: 'restart' });
   const unnoted = { changes, ...(settings && { saved: { config: settings } }) };
   return { ...record, processLimit, unnoted };
 }

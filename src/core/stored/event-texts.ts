@@ -219,15 +219,15 @@ export type EventId = keyof typeof EVENT_TEXTS;
 export const isEventId = (id: unknown): id is EventId =>
   typeof id === 'string' && Object.hasOwn(EVENT_TEXTS, id);
 
-export const eventWords = (id: EventId, ...args: TextArg[]): Text => ({ ...EVENT_TEXTS[id], args });
+export const storedEventText = (id: EventId, ...args: TextArg[]): Text => ({ ...EVENT_TEXTS[id], args });
 
-const IDS = new Map(Object.entries(EVENT_TEXTS).map(([id, { key }]) => [key, id as EventId]));
+const EVENT_ID_BY_KEY = new Map(Object.entries(EVENT_TEXTS).map(([id, { key }]) => [key, id as EventId]));
 
 /** Undefined unless these are today's words for an event. */
-export const idOfWords = ({ key }: Text): EventId | undefined => IDS.get(key);
+export const eventIdOf = ({ key }: Text): EventId | undefined => EVENT_ID_BY_KEY.get(key);
 
 /** Releases up to 1.8 stored no ids. These are words that they had for the events that views tell apart. */
-const WITHOUT_ID: Readonly<Partial<Record<EventId, readonly string[]>>> = {
+const LEGACY_WORDINGS: Readonly<Partial<Record<EventId, readonly string[]>>> = {
   mastersAgree: ['a majority of the masters agree that {0} is down'],
   sentinelsAgree: [
     'enough sentinels agree that {0} is down ({1}, with a quorum of {2})',
@@ -242,5 +242,5 @@ const WITHOUT_ID: Readonly<Partial<Record<EventId, readonly string[]>>> = {
 };
 
 /** Whether a text, which may have been stored, tells one of these events. */
-export const tellsEvent = ({ key }: Text, ids: readonly EventId[]): boolean =>
-  ids.some((id) => EVENT_TEXTS[id].key === key || WITHOUT_ID[id]?.includes(key));
+export const isEventText = ({ key }: Text, ids: readonly EventId[]): boolean =>
+  ids.some((id) => EVENT_TEXTS[id].key === key || LEGACY_WORDINGS[id]?.includes(key));

@@ -2,72 +2,74 @@ import { LABEL } from '../docker/labels';
 import {
   type ExerciseNote,
   type ExerciseProgress,
-  HELP,
+  HELP_KINDS,
+  mergeProgress,
   notesOf,
-  uniteProgress,
 } from '../model/exercise-progress';
-import { STEPS } from '../model/exercise-steps';
+import { BUILT_IN_STEPS } from '../model/exercise-steps';
 import type { Shape } from '../model/spec';
 import { isText, type Text } from '../model/text';
 import {
-  each,
   type Guard,
+  guardForFields,
   isNumber,
   isString,
   listOf,
   objectWith,
   oneOf,
   optional,
-  recordOf,
+  recordWithValues,
 } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 import { unpackRecords } from './records';
 
-interface Copies {
+interface CopiedKeysRecord {
   /** ms since 1970. */
   readonly at: number;
   readonly nodes: ExerciseProgress['copiedKeys'];
 }
 
-const isCopies = objectWith<Copies>({
+const isCopiedKeysRecord = objectWith<CopiedKeysRecord>({
   at: isNumber,
-  nodes: recordOf(objectWith({ count: isNumber, history: isString })),
+  nodes: recordWithValues(objectWith({ count: isNumber, history: isString })),
 });
 
 /** Releases up to 1.8 wrote none. */
-function parseCopies(json: string | undefined): Copies {
+function parseCopiedKeys(json: string | undefined): CopiedKeysRecord {
   const value = parseJson(json);
-  return isCopies(value) ? { at: value.at, nodes: value.nodes } : { at: 0, nodes: undefined };
+  return isCopiedKeysRecord(value) ? { at: value.at, nodes: value.nodes } : { at: 0, nodes: undefined };
 }
 
-const isWords: Guard = (value) =>
+const isLocalizedString: Guard = (value) =>
   isString(value) || objectWith({ en: isString, 'zh-cn': optional(isString) })(value);
 
 const isPlan = objectWith({
-  title: isWords,
-  topology: objectWith({ shape: oneOf(Object.keys(STEPS)) }),
-  steps: listOf(objectWith({ title: isWords, text: isWords, check: optional(listOf(isRecord)) })),
+  title: isLocalizedString,
+  topology: objectWith({ shape: oneOf(Object.keys(BUILT_IN_STEPS)) }),
+  steps: listOf(
+    objectWith({ title: isLocalizedString, text: isLocalizedString, check: optional(listOf(isRecord)) }),
+  ),
 });
 
-const isSeen = objectWith({
+const isObservedCommand = objectWith({
   node: isString,
   line: isString,
   reply: listOf(isString),
   what: optional(isText),
 });
 
-const NOTES: Readonly<Record<ExerciseNote['kind'], Guard>> = {
-  start: objectWith({ plan: isPlan, names: recordOf(isString) }),
+const GUARD_BY_NOTE_KIND: Readonly<Record<ExerciseNote['kind'], Guard>> = {
+  start: objectWith({ plan: isPlan, names: recordWithValues(isString) }),
   ready: isRecord,
   answer: objectWith({ step: isNumber, choice: isNumber }),
-  help: objectWith({ step: isNumber, help: oneOf(HELP) }),
-  ran: objectWith({ step: isNumber, seen: listOf(isSeen) }),
-  done: objectWith({ step: isNumber, seen: listOf(isSeen) }),
+  help: objectWith({ step: isNumber, help: oneOf(HELP_KINDS) }),
+  ran: objectWith({ step: isNumber, seen: listOf(isObservedCommand) }),
+  done: objectWith({ step: isNumber, seen: listOf(isObservedCommand) }),
 };
 
 const isExerciseNote = (value: unknown): value is ExerciseNote =>
-  objectWith<ExerciseNote>({ at: isNumber, kind: oneOf(Object.keys(NOTES)) })(value) &&
-  NOTES[value.kind](value);
+  objectWith<ExerciseNote>({ at: isNumber, kind: oneOf(Object.keys(GUARD_BY_NOTE_KIND)) })(value) &&
+  GUARD_BY_NOTE_KIND[value.kind](value);
 
 export interface StoredExercise {
   /** How far it has got, or had got when it was ended. */
@@ -77,26 +79,26 @@ export interface StoredExercise {
 
 /** Reads the labels of one topology's volumes. Anyone can write labels, so invalid ones are left out. */
 export function readStoredExercise(volumes: readonly Readonly<Record<string, string>>[]): StoredExercise {
-  const counts = volumes.flatMap((labels) => {
+  const progressRecords = volumes.flatMap((labels) => {
     const [, shape, done] = /^(replication|sentinel|cluster)-(\d+)$/.exec(labels[LABEL.exercise] ?? '') ?? [];
     return shape
-      ? { shape: shape as Shape, done: Number(done), ...parseCopies(labels[LABEL.copiedKeys]) }
+      ? { shape: shape as Shape, done: Number(done), ...parseCopiedKeys(labels[LABEL.copiedKeys]) }
       : [];
   });
-  const [count] = counts.sort((a, b) => b.done - a.done || b.at - a.at);
+  const [furthest] = progressRecords.sort((a, b) => b.done - a.done || b.at - a.at);
   const notes = volumes.flatMap(({ [LABEL.exerciseNote]: packed }) =>
     packed ? (unpackRecords(packed, isExerciseNote) ?? []) : [],
   );
-  const shape = count?.shape ?? notesOf({ notes }, 'start')[0]?.plan.topology.shape;
-  const done = shape && count ? Math.min(count.done, STEPS[shape].length) : 0;
+  const shape = furthest?.shape ?? notesOf({ notes }, 'start')[0]?.plan.topology.shape;
+  const done = shape && furthest ? Math.min(furthest.done, BUILT_IN_STEPS[shape].length) : 0;
   return {
-    progress: shape && uniteProgress({ shape, done, copiedKeys: count?.nodes }, { shape, done, notes }),
+    progress: shape && mergeProgress({ shape, done, copiedKeys: furthest?.nodes }, { shape, done, notes }),
     isEnded: volumes.some((labels) => labels[LABEL.exercise] === 'ended'),
   };
 }
 
 /** An attempt at an exercise, without its transcript. Every later release reads it, so fields can only be added. */
-export interface Attempt {
+export interface ExerciseAttempt {
   /** The id and the name of its topology. */
   readonly origin: string;
   readonly name: string;
@@ -117,15 +119,15 @@ export interface Attempt {
   readonly findings?: readonly { readonly what: Text; readonly why: Text }[] | undefined;
 }
 
-export const isAttempt = objectWith<Attempt>({
-  ...each(isString, 'origin', 'name'),
-  ...each(optional(isString), 'engine', 'image', 'network', 'subnet'),
-  ...each(listOf(isString), 'attempts', 'dockerRun'),
+export const isExerciseAttempt = objectWith<ExerciseAttempt>({
+  ...guardForFields(isString, 'origin', 'name'),
+  ...guardForFields(optional(isString), 'engine', 'image', 'network', 'subnet'),
+  ...guardForFields(listOf(isString), 'attempts', 'dockerRun'),
   at: isNumber,
   progress: objectWith({
-    shape: oneOf(Object.keys(STEPS)),
+    shape: oneOf(Object.keys(BUILT_IN_STEPS)),
     done: isNumber,
     notes: optional(listOf(isExerciseNote)),
   }),
-  findings: optional(listOf(objectWith(each(isText, 'what', 'why')))),
+  findings: optional(listOf(objectWith(guardForFields(isText, 'what', 'why')))),
 });

@@ -7,12 +7,12 @@ import type { VolumeRow } from '../docker/volumes/volumes';
 import type { MissingNode } from '../model/snapshot';
 import { isRecord, parseJson } from '../model/util/json';
 
-/** The labels for a node's volume. @param ofContainer those of its container */
+/** The labels for a node's volume. @param containerLabels those of its container */
 export const writeVolumeLabels = (
-  ofContainer: Readonly<Record<string, string>>,
+  containerLabels: Readonly<Record<string, string>>,
   { memoryMb, pidsLimit, publishOn, encryptNetwork }: ContainerSettings,
 ): Record<string, string> => ({
-  ...ofContainer,
+  ...containerLabels,
   [LABEL.containerSettings]: JSON.stringify({ memoryMb, pidsLimit, publishOn, encryptNetwork }),
 });
 
@@ -33,14 +33,14 @@ export interface NodeVolume {
 }
 
 /** Undefined if it is not the volume of a node. Every version has named them `<container>-<beginning of the id>`. */
-export function readNodeVolume({ name: volume, labels: raw }: VolumeRow): NodeVolume | undefined {
-  const owner = readTopologyLabels(raw);
+export function readNodeVolume({ name: volume, labels: rawLabels }: VolumeRow): NodeVolume | undefined {
+  const owner = readTopologyLabels(rawLabels);
   if (!owner) return undefined;
   const { topology, name } = owner;
   const [, container = '', port, sentinel] =
     new RegExp(`^(${name}-(?:(\\d{1,5})|(sentinel-\\d+)))-${topology.slice(0, 8)}$`).exec(volume) ?? [];
   if (container === '') return undefined;
-  const labels = readNodeLabels(raw);
+  const labels = readNodeLabels(rawLabels);
   return {
     volume,
     topology,
@@ -48,10 +48,10 @@ export function readNodeVolume({ name: volume, labels: raw }: VolumeRow): NodeVo
     container,
     isSentinel: sentinel !== undefined,
     port: port === undefined ? labels?.port : Number(port),
-    machine: raw[LABEL.machine] || undefined,
-    addition: raw[LABEL.addition] || undefined,
+    machine: rawLabels[LABEL.machine] || undefined,
+    addition: rawLabels[LABEL.addition] || undefined,
     labels,
-    settings: readSettings(raw[LABEL.containerSettings]),
+    settings: readSettings(rawLabels[LABEL.containerSettings]),
   };
 }
 
@@ -66,15 +66,15 @@ function readSettings(json = ''): ContainerSettings | undefined {
 }
 
 /** The volumes of earlier versions do not tell their nodes' places, so these are approximate. */
-export function missingNode(from: NodeVolume, place: number): MissingNode {
-  const { topology, node, container, volume, machine, isSentinel, labels } = from;
+export function toMissingNode(nodeVolume: NodeVolume, fallbackIndex: number): MissingNode {
+  const { topology, node, container, volume, machine, isSentinel, labels } = nodeVolume;
   return {
     id: `${topology}/${node}`,
     name: node,
     intended: labels?.role ?? (isSentinel ? 'sentinel' : 'replica'),
     shard: labels?.shard,
-    index: labels?.index ?? place,
-    port: from.port ?? 0,
+    index: labels?.index ?? fallbackIndex,
+    port: nodeVolume.port ?? 0,
     remains: { containerName: container, volumeName: volume, machine },
     answer: { kind: 'pending' },
   };

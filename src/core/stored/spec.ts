@@ -6,8 +6,8 @@ import {
   extraConfigProblem,
   imageProblem,
   masterNameProblem,
-  nameProblem,
   setsNodeTimeout,
+  topologyNameProblem,
 } from '../model/validate-spec';
 
 const SHAPES: readonly unknown[] = ['replication', 'sentinel', 'cluster'] satisfies Shape[];
@@ -30,7 +30,7 @@ export function readSpec(json: string | undefined, shape: Shape): Spec | undefin
   return isSpec(value, shape) ? value : undefined;
 }
 
-const NUMBERS: Readonly<Record<Shape, readonly string[]>> = {
+const NUMERIC_FIELDS: Readonly<Record<Shape, readonly string[]>> = {
   replication: ['replicas'],
   sentinel: [
     'replicas',
@@ -50,7 +50,7 @@ const hasNoProblem =
     isString(value) && problem(value) === undefined;
 
 const hasCommonFields = objectWith({
-  name: hasNoProblem((name) => nameProblem(name, [])),
+  name: hasNoProblem((name) => topologyNameProblem(name, [])),
   image: hasNoProblem(imageProblem),
   auth: oneOf(['none', 'password', 'users']),
   appRights: optional(oneOf(APP_RIGHTS)),
@@ -64,4 +64,6 @@ const hasCommonFields = objectWith({
 });
 
 const isSpec = (value: unknown, shape: Shape): value is Spec =>
-  hasCommonFields(value) && value.shape === shape && NUMBERS[shape].every((field) => isNumber(value[field]));
+  hasCommonFields(value) &&
+  value.shape === shape &&
+  NUMERIC_FIELDS[shape].every((field) => isNumber(value[field]));

@@ -1,5 +1,13 @@
 import type { StopRecord } from '../model/copies/stop-record';
-import { each, isNumber, isString, listOf, objectWith, oneOf, optional } from '../model/util/guards';
+import {
+  guardForFields,
+  isNumber,
+  isString,
+  listOf,
+  objectWith,
+  oneOf,
+  optional,
+} from '../model/util/guards';
 import { isRecord } from '../model/util/json';
 
 const isPosition = objectWith({ replicationId: isString, offset: isNumber });
@@ -8,7 +16,7 @@ const isPosition = objectWith({ replicationId: isString, offset: isNumber });
 export const isStopRecord = objectWith<StopRecord & { kind: string }>({
   kind: oneOf(['position']),
   node: isString,
-  ...each(listOf(isPosition), 'reaches', 'endsAt'),
+  ...guardForFields(listOf(isPosition), 'reaches', 'endsAt'),
   links: listOf(objectWith({ from: isPosition, to: isPosition })),
   parts: listOf(isRecord),
   files: optional(listOf(isRecord)),

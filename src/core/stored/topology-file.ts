@@ -6,8 +6,8 @@ import type { Spec } from '../model/spec';
  */
 export const impliedByOlderFile = (
   current: Spec,
-  given: Readonly<Record<string, unknown>>,
+  fileFields: Readonly<Record<string, unknown>>,
 ): { quorum?: number } =>
-  current.shape === 'sentinel' && current.quorum === 2 && current.sentinels === given.sentinels
+  current.shape === 'sentinel' && current.quorum === 2 && current.sentinels === fileFields.sentinels
     ? { quorum: 2 }
     : {};

@@ -9,7 +9,7 @@ import { parseJson } from '../model/util/json';
 
 export const WRITE_LIST_FILE = 'own-writes.json.gz';
 
-export async function writeListFile(writes: readonly ReplicatedWrite[]): Promise<TarFile> {
+export async function createWriteListFile(writes: readonly ReplicatedWrite[]): Promise<TarFile> {
   const content = await promisify(gzip)(JSON.stringify(writes), { level: 1 });
   return { path: WRITE_LIST_FILE, content, mode: 0o600, uid: 0, gid: 0 };
 }

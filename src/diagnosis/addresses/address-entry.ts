@@ -2,7 +2,7 @@ import type { ServerUrl } from '../../core/model/addresses/server-url';
 import type { PeerReport } from '../../core/model/answers/peer-reports';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
-import type { HeardSentinel } from '../../core/redis/sentinel-events';
+import type { SentinelHello } from '../../core/redis/sentinel-events';
 
 /** Paths of PEM files, and the name to expect in certificates if it is not that of the host. */
 export interface TlsOptions {
@@ -33,7 +33,7 @@ export interface SurveyOptions {
   readonly onAnswer: () => void;
 }
 
-export const greetingOf = ({ host, port, id }: HeardSentinel): PeerReport => ({
+export const helloToPeerReport = ({ host, port, id }: SentinelHello): PeerReport => ({
   ip: host,
   port,
   id,

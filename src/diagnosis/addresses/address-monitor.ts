@@ -1,16 +1,16 @@
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { Emitter } from '../../core/model/util/emitter';
 import type { EngineSessions } from '../../core/monitor/engine-sessions';
-import { roundMs } from '../../core/monitor/polling';
+import { pollIntervalMs } from '../../core/monitor/polling';
 import type { TopologySource } from '../../core/monitor/roles';
 import { Store } from '../../core/monitor/store';
 import { Viewers } from '../../core/monitor/viewers';
 import type { NodeConnection } from '../../core/redis/connection';
-import type { Target } from '../../core/redis/dial';
+import type { ServerTarget } from '../../core/redis/dial';
 import type { NamespaceEntry } from '../kubernetes/kubectl';
 import type { PodSurvey } from '../kubernetes/pod-survey';
 import type { AddressAccess, SurveyOptions } from './address-entry';
@@ -20,11 +20,11 @@ import type { AddressSurvey } from './address-survey';
  * Servers that are only read: those around an address, or the pods of a namespace. The ids of its topologies are its own,
  * or begin with it and an @. Its own has neither that nor a slash.
  */
-type Survey = AddressSurvey | PodSurvey;
+type ServerSurvey = AddressSurvey | PodSurvey;
 
-export interface SavedAccess extends AddressAccess {
+export interface SavedAddressAccess extends AddressAccess {
   /** Why its logins could not be read. It is then watched without them. */
-  readonly unreadable?: string;
+  readonly loginReadError?: string;
 }
 
 interface AddressMonitorOptions {
@@ -32,12 +32,12 @@ interface AddressMonitorOptions {
   /** Time between two rounds of polling, ms; default 1000. */
   readonly intervalMs?: () => number;
   /** What was watched when the last window closed. */
-  readonly saved?: () => Promise<readonly SavedAccess[]>;
-  readonly savedNamespaces?: () => readonly NamespaceEntry[];
+  readonly loadSavedAddresses?: () => Promise<readonly SavedAddressAccess[]>;
+  readonly loadSavedNamespaces?: () => readonly NamespaceEntry[];
 }
 
 /** Answers that arrive within this time are published together, ms. */
-const GATHER_MS = 50;
+const PUBLISH_DELAY_MS = 50;
 
 /** Keeps a store current for servers that are watched by address or in Kubernetes. They are only read. */
 export class AddressMonitor implements TopologySource {
@@ -46,17 +46,17 @@ export class AddressMonitor implements TopologySource {
   readonly now = Date.now;
   readonly #viewers = new Viewers();
   readonly #attentionChanged = new Emitter();
-  readonly onAttention = this.#attentionChanged.subscribe;
+  readonly onViewersChange = this.#attentionChanged.subscribe;
   readonly #options: AddressMonitorOptions;
-  readonly #surveys = new Map<string, Survey>();
+  readonly #surveys = new Map<string, ServerSurvey>();
   /** What the rows of the namespaces showed at the last change of the list. */
   #namespaceStates = '';
   #loading: Promise<void> | undefined;
   #hasLoaded = false;
   /** Why some saved logins could not be read the last time. */
-  #unreadable: string | undefined;
-  #round: NodeJS.Timeout | undefined;
-  #gathering: NodeJS.Timeout | undefined;
+  #loginReadError: string | undefined;
+  #pollTimer: NodeJS.Timeout | undefined;
+  #publishTimer: NodeJS.Timeout | undefined;
 
   constructor(options: AddressMonitorOptions) {
     this.log = options.log;
@@ -64,40 +64,40 @@ export class AddressMonitor implements TopologySource {
     this.store.setEngine({ kind: 'ready', name: '', version: '' });
   }
 
-  /** A survey that has asked nobody yet. Pass it to {@link show}, or dispose of it. */
-  async survey(access: AddressAccess): Promise<AddressSurvey> {
+  /** A survey that has asked nobody yet. Pass it to {@link watch}, or dispose of it. */
+  async createAddressSurvey(access: AddressAccess): Promise<AddressSurvey> {
     const { AddressSurvey } = await import('../evidence/diagnosis-rules');
     return new AddressSurvey(access, this.#surveyOptions());
   }
 
   /** Likewise for the pods of a namespace. @throws Failure if its selector is not valid */
-  async surveyPods(entry: NamespaceEntry): Promise<PodSurvey> {
+  async createPodSurvey(entry: NamespaceEntry): Promise<PodSurvey> {
     const { PodSurvey } = await import('../evidence/diagnosis-rules');
     return new PodSurvey(entry, this.#surveyOptions());
   }
 
-  get surveys(): readonly Survey[] {
+  get surveys(): readonly ServerSurvey[] {
     return [...this.#surveys.values()];
   }
 
-  get namespaces(): readonly PodSurvey[] {
+  get podSurveys(): readonly PodSurvey[] {
     return this.surveys.filter((survey) => 'entry' in survey);
   }
 
   /** The survey that a topology or a node belongs to, even if it has not found that yet. */
-  surveyOf(id: string): Survey | undefined {
+  surveyOf(id: string): ServerSurvey | undefined {
     return this.#surveys.get(id.replace(/[@/].*/s, ''));
   }
 
   /** Watches a survey's servers, in place of those with the same address or namespace. */
-  show(survey: Survey): void {
+  watch(survey: ServerSurvey): void {
     this.#surveys.get(survey.id)?.dispose();
     this.#surveys.set(survey.id, survey);
     this.#publish();
     this.#poll();
   }
 
-  hide(surveyId: string): void {
+  unwatch(surveyId: string): void {
     this.#surveys.get(surveyId)?.dispose();
     this.#surveys.delete(surveyId);
     this.#publish();
@@ -107,7 +107,7 @@ export class AddressMonitor implements TopologySource {
   relist(): Promise<void> {
     this.#loading ??= this.#load().finally(() => {
       // What could not be read is tried again by the next call.
-      if (!this.#hasLoaded || this.#unreadable !== undefined) this.#loading = undefined;
+      if (!this.#hasLoaded || this.#loginReadError !== undefined) this.#loading = undefined;
     });
     return this.#loading;
   }
@@ -116,44 +116,47 @@ export class AddressMonitor implements TopologySource {
   async refresh(): Promise<void> {
     await this.relist();
     await Promise.all(
-      this.surveys.map(async (before) => {
-        if ('entry' in before) return before.refresh();
-        const { entry, logins } = before.access;
-        const known = before.routes.filter(({ lastAnswer }) => lastAnswer).map(({ name }) => name);
-        const survey = await this.survey({ logins, entry: known.length > 0 ? { ...entry, known } : entry });
-        await survey.ask();
-        if (this.#surveys.get(before.id) === before && survey.routes.some(({ lastAnswer }) => lastAnswer))
-          this.show(survey);
+      this.surveys.map(async (previous) => {
+        if ('entry' in previous) return previous.refresh();
+        const { entry, logins } = previous.access;
+        const known = previous.routes.filter(({ lastAnswer }) => lastAnswer).map(({ name }) => name);
+        const survey = await this.createAddressSurvey({
+          logins,
+          entry: known.length > 0 ? { ...entry, known } : entry,
+        });
+        await survey.poll();
+        if (this.#surveys.get(previous.id) === previous && survey.routes.some(({ lastAnswer }) => lastAnswer))
+          this.watch(survey);
         else survey.dispose();
       }),
     );
-    if (this.#unreadable !== undefined)
+    if (this.#loginReadError !== undefined)
       throw new Failure(text('The saved passwords of servers watched by address could not be read'), {
-        why: this.#unreadable,
+        why: this.#loginReadError,
         next: text('Unlock the keyring of your system and refresh, or add the servers again.'),
       });
   }
 
-  async askAll(topologyId: string): Promise<TopologySnapshot | undefined> {
-    await this.surveyOf(topologyId)?.ask();
+  async queryNodes(topologyId: string): Promise<TopologySnapshot | undefined> {
+    await this.surveyOf(topologyId)?.poll();
     this.#publish();
     return this.store.get(topologyId);
   }
 
-  attention(who: string, what: string | undefined): void {
-    this.#viewers.set(who, what);
+  setViewing(viewerId: string, topologyId: string | undefined): void {
+    this.#viewers.set(viewerId, topologyId);
     this.#attentionChanged.emit();
     this.#poll();
-    if (what !== undefined)
+    if (topologyId !== undefined)
       this.relist().catch((error: unknown) => this.log.error(`saved addresses: ${errorMessage(error)}`));
   }
 
-  isLookedAt(topologyId: string): boolean {
-    return this.#viewers.see(topologyId);
+  isViewed(topologyId: string): boolean {
+    return this.#viewers.isViewing(topologyId);
   }
 
-  targetTo(nodeId: string): Target | undefined {
-    const route = this.#route(nodeId);
+  targetTo(nodeId: string): ServerTarget | undefined {
+    const route = this.#findRoute(nodeId);
     if (!(route && 'isShared' in route && route.isShared)) return route?.target;
     // A command that is sent to a shared address could reach any of its servers.
     const clientOptions =
@@ -162,17 +165,17 @@ export class AddressMonitor implements TopologySource {
   }
 
   async connectionTo(nodeId: string): Promise<NodeConnection> {
-    return existing(this.#route(nodeId)).connection;
+    return requireExisting(this.#findRoute(nodeId)).connection;
   }
 
   /** The end of the output of a node in a pod. @throws Failure */
   outputOf(nodeId: string): Promise<string> {
-    const { survey, pod } = this.inPod(nodeId);
+    const { survey, pod } = this.findPodOf(nodeId);
     return survey.outputOf(pod);
   }
 
   /** @throws Failure */
-  inPod(nodeId: string): { readonly survey: PodSurvey; readonly pod: PodFacts } {
+  findPodOf(nodeId: string): { readonly survey: PodSurvey; readonly pod: PodFacts } {
     const survey = this.surveyOf(nodeId);
     const pod = this.store.findNode(nodeId)?.node.pod;
     if (!pod || !survey || !('entry' in survey)) throw new Failure(text('This node no longer exists.'));
@@ -182,70 +185,83 @@ export class AddressMonitor implements TopologySource {
   dispose(): void {
     this.#viewers.clear();
     this.#attentionChanged.dispose();
-    clearTimeout(this.#round);
-    clearTimeout(this.#gathering);
+    clearTimeout(this.#pollTimer);
+    clearTimeout(this.#publishTimer);
     for (const survey of this.#surveys.values()) survey.dispose();
     this.#surveys.clear();
   }
 
   async #load(): Promise<void> {
     if (!this.#hasLoaded)
-      for (const entry of this.#options.savedNamespaces?.() ?? []) this.show(await this.surveyPods(entry));
-    const saved = (await this.#options.saved?.()) ?? [];
+      for (const entry of this.#options.loadSavedNamespaces?.() ?? [])
+        this.watch(await this.createPodSurvey(entry));
+    const saved = (await this.#options.loadSavedAddresses?.()) ?? [];
     for (const { entry, logins } of saved) {
-      const survey = await this.survey({ entry, logins });
-      const shown = this.#surveys.get(survey.id);
+      const survey = await this.createAddressSurvey({ entry, logins });
+      const watchedSurvey = this.#surveys.get(survey.id);
       // A later attempt only supplies missing logins: the user may have added or removed servers meanwhile.
       if (
-        shown && 'access' in shown ? shown.access.logins.length === 0 && logins.length > 0 : !this.#hasLoaded
+        watchedSurvey && 'access' in watchedSurvey
+          ? watchedSurvey.access.logins.length === 0 && logins.length > 0
+          : !this.#hasLoaded
       )
-        this.show(survey);
+        this.watch(survey);
       else survey.dispose();
     }
     this.#hasLoaded = true;
-    this.#unreadable = saved.find(({ unreadable }) => unreadable !== undefined)?.unreadable;
-    if (this.#unreadable !== undefined) this.log.warn(`saved addresses, reading logins: ${this.#unreadable}`);
+    this.#loginReadError = saved.find(({ loginReadError }) => loginReadError !== undefined)?.loginReadError;
+    if (this.#loginReadError !== undefined)
+      this.log.warn(`saved addresses, reading logins: ${this.#loginReadError}`);
     this.#publish();
   }
 
   #surveyOptions(): SurveyOptions {
     const onAnswer = (): void => {
-      this.#gathering ??= setTimeout(() => this.#publish(), GATHER_MS);
+      this.#publishTimer ??= setTimeout(() => this.#publish(), PUBLISH_DELAY_MS);
     };
     return { log: this.log, now: this.now, onAnswer };
   }
 
-  #route(nodeId: string): Survey['routes'][number] | undefined {
-    const found = this.store.findNode(nodeId);
-    return found && this.surveyOf(nodeId)?.routeTo(found.node.name);
+  #findRoute(nodeId: string): ServerSurvey['routes'][number] | undefined {
+    const listedNode = this.store.findNode(nodeId);
+    return listedNode && this.surveyOf(nodeId)?.routeTo(listedNode.node.name);
   }
 
   #poll(): void {
-    clearTimeout(this.#round);
-    const viewed = this.surveys.filter(({ id }) => this.#viewers.seeBelow(id));
-    if (viewed.length === 0) return;
-    for (const survey of viewed) void survey.ask();
-    const servers = viewed.reduce((sum, { routes }) => sum + routes.length, 0);
-    this.#round = setTimeout(() => this.#poll(), roundMs(this.#options.intervalMs?.() ?? 1000, servers));
+    clearTimeout(this.#pollTimer);
+    const viewedSurveys = this.surveys.filter(({ id }) => this.#viewers.isViewingAnyUnder(id));
+    if (viewedSurveys.length === 0) return;
+    for (const survey of viewedSurveys) void survey.poll();
+    const serverCount = viewedSurveys.reduce((sum, { routes }) => sum + routes.length, 0);
+    this.#pollTimer = setTimeout(
+      () => this.#poll(),
+      pollIntervalMs(this.#options.intervalMs?.() ?? 1000, serverCount),
+    );
   }
 
   #publish(): void {
-    clearTimeout(this.#gathering);
-    this.#gathering = undefined;
+    clearTimeout(this.#publishTimer);
+    this.#publishTimer = undefined;
     const { store } = this;
-    const all = this.surveys.flatMap((survey) => survey.topologies());
-    const before = this.#namespaceStates;
-    this.#namespaceStates = this.namespaces
-      .map(({ id, problem, podCount }) => `${id} ${problem?.message} ${podCount && 1}`)
+    const topologies = this.surveys.flatMap((survey) => survey.topologies());
+    const previousStates = this.#namespaceStates;
+    this.#namespaceStates = this.podSurveys
+      .map(({ id, listError, podCount }) => `${id} ${listError?.message} ${podCount && 1}`)
       .join();
-    if (store.listed && before === this.#namespaceStates && outline(all) === outline(store.topologies))
-      for (const { id, nodes } of all) store.setNodes(id, nodes);
+    if (
+      store.listed &&
+      previousStates === this.#namespaceStates &&
+      structureKeyOf(topologies) === structureKeyOf(store.topologies)
+    )
+      for (const { id, nodes } of topologies) store.setNodes(id, nodes);
     else
-      store.setTopologies(all.map((one) => ({ ...one, revision: (store.get(one.id)?.revision ?? 0) + 1 })));
+      store.setTopologies(
+        topologies.map((one) => ({ ...one, revision: (store.get(one.id)?.revision ?? 0) + 1 })),
+      );
   }
 }
 
-const outline = (topologies: readonly TopologySnapshot[]): string =>
+const structureKeyOf = (topologies: readonly TopologySnapshot[]): string =>
   topologies
     .map(
       ({ shape, maybeSentinels, sharedAddresses, silentAddresses, doubt, nodes }) =>
@@ -255,5 +271,5 @@ const outline = (topologies: readonly TopologySnapshot[]): string =>
     .join();
 
 /** The monitor of the servers that a window watches by address, if it has one. */
-export const addressMonitorOf = ({ addresses }: EngineSessions): AddressMonitor | undefined =>
-  addresses?.monitor instanceof AddressMonitor ? addresses.monitor : undefined;
+export const addressMonitorOf = ({ addressSession }: EngineSessions): AddressMonitor | undefined =>
+  addressSession?.monitor instanceof AddressMonitor ? addressSession.monitor : undefined;

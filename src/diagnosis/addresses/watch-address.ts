@@ -1,23 +1,23 @@
-import { type Check, failedCheck } from '../../core/model/checks';
+import { failedCheck, type ReadinessCheck } from '../../core/model/checks';
 import { Failure, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
-import { seriousIn } from '../../core/model/health/topology-health';
+import { seriousFindings } from '../../core/model/health/topology-health';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { Answer } from '../../core/model/snapshot';
+import type { NodeAnswer } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { Diagnosis } from '../findings/diagnose';
 import type { AddressAccess } from './address-entry';
 import type { AddressMonitor } from './address-monitor';
 import type { AddressSurvey } from './address-survey';
 
-type Need = 'login' | 'authority' | 'certificate' | 'serverName' | 'masterName';
+type AccessNeed = 'login' | 'authority' | 'certificate' | 'serverName' | 'masterName';
 
 /** No server answers at an address that the user named, which may be mistyped. */
-export class Unreachable extends Failure {}
+export class AddressUnreachable extends Failure {}
 
 /** A failure that one more answer from the user can end. */
 export class AccessNeeded extends Failure {
   constructor(
-    readonly need: Need,
+    readonly need: AccessNeed,
     what: Text,
     why: string,
     readonly choices: readonly string[] = [],
@@ -36,14 +36,14 @@ export async function findByAddress(
   access: AddressAccess,
   operation: OperationContext,
 ): Promise<AddressSurvey> {
-  const survey = await monitor.survey(access);
+  const survey = await monitor.createAddressSurvey(access);
   operation.step(text('Checking {0}', survey.name));
   try {
     throwIfCancelled(operation.signal);
-    await unlessCancelled(survey.ask(), operation.signal);
+    await unlessCancelled(survey.poll(), operation.signal);
     const seeds = survey.routes.filter(({ isSeed }) => isSeed);
     const failures = seeds.flatMap(({ name, answer }) =>
-      answer.kind === 'unreachable' ? seedFailure(name, answer, access) : [],
+      answer.kind === 'unreachable' ? toSeedFailure(name, answer, access) : [],
     );
     if (failures.length === seeds.length)
       throw failures.find((one) => one instanceof AccessNeeded) ?? failures[0];
@@ -55,25 +55,29 @@ export async function findByAddress(
   }
 }
 
-function assertOneMaster(sentinel: string, answer: Answer, wanted: string | undefined): void {
+function assertOneMaster(
+  sentinelName: string,
+  answer: NodeAnswer,
+  wantedMasterName: string | undefined,
+): void {
   if (answer.kind !== 'sentinel') return;
   const names = answer.views.map(({ masterName }) => masterName).sort();
-  if (wanted === undefined ? names.length < 2 : names.includes(wanted)) return;
+  if (wantedMasterName === undefined ? names.length < 2 : names.includes(wantedMasterName)) return;
   const what =
-    wanted === undefined
-      ? text('{0} monitors several masters', sentinel)
-      : text('{0} does not monitor {1}', sentinel, wanted);
+    wantedMasterName === undefined
+      ? text('{0} monitors several masters', sentinelName)
+      : text('{0} does not monitor {1}', sentinelName, wantedMasterName);
   throw new AccessNeeded(
     'masterName',
     what,
-    `${wanted === undefined ? '' : 'it monitors '}${names.join(', ') || 'none'}`,
+    `${wantedMasterName === undefined ? '' : 'it monitors '}${names.join(', ') || 'none'}`,
     names,
   );
 }
 
-function seedFailure(
+function toSeedFailure(
   name: string,
-  { reason, cause: why, failure }: Extract<Answer, { kind: 'unreachable' }>,
+  { reason, cause: why, failure }: Extract<NodeAnswer, { kind: 'unreachable' }>,
   { entry, logins }: AddressAccess,
 ): Failure {
   if (failure) return new Failure(failure.what, failure);
@@ -118,13 +122,13 @@ function seedFailure(
   if (/^[A-Z]{3,}( |$)/.test(why))
     return new Failure(text('{0} rejects the commands that Topology Lab sends', name), { why });
   if (/^(connect|getaddrinfo|no connection) /.test(why))
-    return new Unreachable(text('{0} cannot be reached from here', name), {
+    return new AddressUnreachable(text('{0} cannot be reached from here', name), {
       why,
       next: text(
         'Check the host and the port, and that the server is running. If it is in a container, its port must be published.',
       ),
     });
-  return new Unreachable(
+  return new AddressUnreachable(
     text('{0} accepts connections, but does not answer as a Redis or Valkey server', name),
     {
       why,
@@ -136,9 +140,9 @@ function seedFailure(
 }
 
 /** What can be verified without writing, and without reaching every node. */
-export function checksOf({ health, findings }: Diagnosis): Check[] {
-  const found = seriousIn(findings).map(failedCheck);
-  return found.length > 0
-    ? found
+export function checksFromDiagnosis({ health, findings }: Diagnosis): ReadinessCheck[] {
+  const failedChecks = seriousFindings(findings).map(failedCheck);
+  return failedChecks.length > 0
+    ? failedChecks
     : [{ what: health.sentence, outcome: health.level === 'ok' ? 'passed' : 'failed', evidence: [] }];
 }

@@ -1,58 +1,67 @@
 /** The settings with which clients outside the container network reach every node, and the way without any. */
 
 import {
-  HOST_NAME,
-  isAddress,
+  ANNOUNCED_LOOPBACK,
+  isIpAddress,
   isLocalhost,
   isLoopback,
-  machineOf,
   publishedAt,
+  remoteHostOf,
 } from '../../core/model/addresses/addresses';
-import { connectionInfo, hostPort, natMapOf } from '../../core/model/connection-info';
-import type { AccessCure, ClientPlace, NodeCure, Verdict } from '../../core/model/observed/client-access';
+import { connectionInfo, formatHostPort, natMapOf } from '../../core/model/connection-info';
+import type {
+  AccessVerdict,
+  ClientAccessFix,
+  ClientOrigin,
+  NodeAccessFix,
+} from '../../core/model/observed/client-access';
 import type { SettingName } from '../../core/model/observed/evidence';
-import { configWord } from '../../core/model/quoting';
-import { HOST } from '../../core/model/rules/networks';
+import { quoteConfigArg } from '../../core/model/quoting';
+import { HOST_NETWORK } from '../../core/model/rules/networks';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { observedRole, rightfulMaster } from '../../core/model/topology';
+import { authoritativeMaster, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { BUS_OFFSET, setting } from '../links/ends';
-import { type ClientWalk, foundAt } from './client-route';
-import { DEFAULT_BRIDGE, HostPorts, PORT } from './host-ports';
+import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../links/ends';
+import { type ClientWalk, findReachableAddress } from './client-route';
+import { DEFAULT_BRIDGE, HostPorts, PORT_PLACEHOLDER } from './host-ports';
 
 /** Stands for the machine's address where the user gave none. It has several, and we do not guess. */
-const HOST_IP = 'HOST_IP';
+const HOST_IP_PLACEHOLDER = 'HOST_IP';
 
-const BUS_PORT = 'BUS_PORT';
+const BUS_PORT_PLACEHOLDER = 'BUS_PORT';
 
-const MASTER_PORT = 'MASTER_PORT';
+const MASTER_PORT_PLACEHOLDER = 'MASTER_PORT';
 
-type AddressMap = AccessCure['addressMap'];
+type AddressMap = ClientAccessFix['addressMap'];
 
-type Change = Pick<NodeCure, 'publish' | 'settings'>;
+type NodeAccessChange = Pick<NodeAccessFix, 'publish' | 'settings'>;
 
-interface Recipe {
-  readonly changeOf: (node: NodeSnapshot) => Change;
+interface AccessRecipe {
+  readonly changeOf: (node: NodeSnapshot) => NodeAccessChange;
   readonly notes: readonly Text[];
 }
 
-/** @param inContainer how a client beside the servers fares now */
-export function accessCure(
+/** @param containerVerdict how a client beside the servers fares now */
+export function planAccessFix(
   walk: ClientWalk,
   topology: TopologySnapshot,
-  place: ClientPlace,
-  inContainer: Pick<Verdict, 'answer'>,
-): AccessCure {
-  const addressMap = place === 'host' ? addressMapOf(walk, topology) : {};
-  const alternative = alternativeOf(addressMap, inNetworkOf(place, inContainer.answer, topology), topology);
+  clientLocation: ClientOrigin,
+  containerVerdict: Pick<AccessVerdict, 'answer'>,
+): ClientAccessFix {
+  const addressMap = clientLocation === 'host' ? addressMapOf(walk, topology) : {};
+  const alternative = describeAlternative(
+    addressMap,
+    describeInNetworkClient(clientLocation, containerVerdict.answer, topology),
+    topology,
+  );
   // In a Swarm, no one host leads to all nodes.
   if (topology.nodes.some(({ container }) => container?.machine))
     return { nodes: [], notes: [], alternative, addressMap };
   // Our own operations rely on the addresses that we gave to the nodes.
-  if (topology.origin === 'created' && place !== 'host') {
-    const anew =
-      place === 'container'
+  if (topology.origin === 'created' && clientLocation !== 'host') {
+    const recreateNote =
+      clientLocation === 'container'
         ? text(
             'Or create it for clients in containers (--clients containers). With Docker Desktop, clients on this machine then need an address map.',
           )
@@ -60,19 +69,25 @@ export function accessCure(
             'For other machines, create it with {0} set to 0.0.0.0, and with a login. Clients of sentinels or a cluster also need an address map there.',
             userAction('publishOn'),
           );
-    return { nodes: [], notes: [anew], alternative, addressMap };
+    return { nodes: [], notes: [recreateNote], alternative, addressMap };
   }
   if (topology.origin === 'created' && topology.shape !== 'cluster') {
-    const isHelped = topology.shape === 'sentinel' && !machineOf(topology.engine);
-    const anew = text(
+    const wouldRecreateHelp = topology.shape === 'sentinel' && !remoteHostOf(topology.engine);
+    const recreateNote = text(
       'A topology that is created for clients on this machine (--clients host) needs no map.',
     );
-    return { nodes: [], notes: isHelped ? [anew] : [], alternative, addressMap };
+    return { nodes: [], notes: wouldRecreateHelp ? [recreateNote] : [], alternative, addressMap };
   }
-  const host = place === 'host' ? givenHost(walk, topology) : HOST_IP;
-  const closed = walk.redirections.filter(({ outcome }) => outcome === 'silent').map((one) => one.place);
-  if (topology.origin === 'address' && closed.length > 0 && closed.every((one) => one.host === host)) {
-    const ports = [...new Set(closed.map(({ port }) => port))].join(', ');
+  const host = clientLocation === 'host' ? publishingHostOf(walk, topology) : HOST_IP_PLACEHOLDER;
+  const unreachableAddresses = walk.redirections
+    .filter(({ outcome }) => outcome === 'silent')
+    .map((one) => one.address);
+  if (
+    topology.origin === 'address' &&
+    unreachableAddresses.length > 0 &&
+    unreachableAddresses.every((one) => one.host === host)
+  ) {
+    const ports = [...new Set(unreachableAddresses.map(({ port }) => port))].join(', ');
     const note = text(
       'Or publish or forward these ports on {0}, and open them in its firewall: {1}',
       host,
@@ -81,15 +96,15 @@ export function accessCure(
     return { nodes: [], notes: [...commonNotes([], addressMap, topology), note], alternative, addressMap };
   }
   const { changeOf, notes } =
-    (place === 'container' && byContainerName(topology)) || recipeFor(host, walk, topology);
+    (clientLocation === 'container' && containerNameRecipe(topology)) || recipeFor(host, walk, topology);
   const nodes = topology.nodes
-    .map((node): NodeCure => ({ nodeId: node.id, name: node.name, ...changeOf(node) }))
+    .map((node): NodeAccessFix => ({ nodeId: node.id, name: node.name, ...changeOf(node) }))
     .filter(({ publish, settings }) => publish.length + settings.length > 0);
   return { nodes, notes: [...notes, ...commonNotes(nodes, addressMap, topology)], alternative, addressMap };
 }
 
 /** For a server that is bound to its loopback address, or is in protected mode. */
-export const ADMIT_OTHERS: AccessCure = {
+export const ALLOW_EXTERNAL_CLIENTS_FIX: ClientAccessFix = {
   nodes: [],
   notes: [],
   alternative: text(
@@ -100,29 +115,38 @@ export const ADMIT_OTHERS: AccessCure = {
 
 /** Empty if a master has no port that could be mapped: a client needs all of them. */
 function addressMapOf(walk: ClientWalk, topology: TopologySnapshot): AddressMap {
-  const unseen = topology.origin === 'address' ? `${givenHost(walk, topology)}:${PORT}` : undefined;
+  const placeholderAddress =
+    topology.origin === 'address' ? `${publishingHostOf(walk, topology)}:${PORT_PLACEHOLDER}` : undefined;
   const pairs = walk.redirections
     .filter(({ outcome }) => outcome !== 'reached')
-    .map(({ place, node, role }) => {
-      const found = node && foundAt(walk, node);
-      return { role, from: hostPort(place), to: found ? hostPort(found) : unseen };
+    .map(({ address: clientLocation, node, role }) => {
+      const reachableAddress = node && findReachableAddress(walk, node);
+      return {
+        role,
+        from: formatHostPort(clientLocation),
+        to: reachableAddress ? formatHostPort(reachableAddress) : placeholderAddress,
+      };
     });
   if (pairs.some(({ role, to }) => role === 'master' && !to)) return {};
   return Object.fromEntries(pairs.flatMap(({ from, to }) => (to ? [[from, to]] : [])));
 }
 
-function inNetworkOf(place: ClientPlace, answer: Verdict['answer'], { nodes }: TopologySnapshot): Text {
-  const [holder, ...more] = new Set(
+function describeInNetworkClient(
+  clientLocation: ClientOrigin,
+  answer: AccessVerdict['answer'],
+  { nodes }: TopologySnapshot,
+): Text {
+  const [networkOwner, ...otherOwners] = new Set(
     nodes.map(({ container }) => container?.sharedNetwork?.holder ?? container?.name),
   );
-  if (answer === 'no' && holder && more.length === 0 && nodes.length > 1)
+  if (answer === 'no' && networkOwner && otherOwners.length === 0 && nodes.length > 1)
     return text(
       'A client in a container works without any change if it has {0}.',
-      `--network container:${holder}`,
+      `--network container:${networkOwner}`,
     );
-  if (answer === 'no' && nodes.every(({ container }) => container?.networkName === HOST))
+  if (answer === 'no' && nodes.every(({ container }) => container?.networkName === HOST_NETWORK))
     return text('A client in a container works without any change if it has {0}.', '--network host');
-  if (place === 'container') return text('The servers have to tell clients other addresses.');
+  if (clientLocation === 'container') return text('The servers have to tell clients other addresses.');
   if (answer === 'no') return text('A client in another container fails too.');
   if (answer === 'unknown')
     return text('A client in the same network as the servers may work without any change.');
@@ -130,106 +154,130 @@ function inNetworkOf(place: ClientPlace, answer: Verdict['answer'], { nodes }: T
   return text('A client in a container on the network {0} works without any change.', network ?? '');
 }
 
-function alternativeOf(addressMap: AddressMap, inNetwork: Text, topology: TopologySnapshot): Text {
+function describeAlternative(
+  addressMap: AddressMap,
+  inNetworkMessage: Text,
+  topology: TopologySnapshot,
+): Text {
   const announced = Object.keys(addressMap);
-  if (announced.length === 0) return inNetwork;
-  const generated = natMapOf(connectionInfo(topology, 'host', false));
-  return announced.every((address) => address in generated)
+  if (announced.length === 0) return inNetworkMessage;
+  const generatedNatMap = natMapOf(connectionInfo(topology, 'host', false));
+  return announced.every((address) => address in generatedNatMap)
     ? text(
         '{0} The code from {1} works here too, if its library can translate addresses, because it has this map:',
-        inNetwork,
+        inNetworkMessage,
         userAction('connectionCode'),
       )
-    : text('{0} A client here works if it has this address map, such as natMap in ioredis:', inNetwork);
+    : text(
+        '{0} A client here works if it has this address map, such as natMap in ioredis:',
+        inNetworkMessage,
+      );
 }
 
 /** The host at which the user, or their choice of an engine, says that the ports are published. */
-function givenHost({ entries }: ClientWalk, { origin, engine, nodes }: TopologySnapshot): string {
-  if (origin === 'address') return entries[0]?.place.host ?? HOST_IP;
+function publishingHostOf({ entries }: ClientWalk, { origin, engine, nodes }: TopologySnapshot): string {
+  if (origin === 'address') return entries[0]?.address.host ?? HOST_IP_PLACEHOLDER;
   const [published] = nodes.flatMap(({ container }) => publishedAt(engine, container) ?? []);
-  return published?.onlyOn ?? published?.host ?? machineOf(engine) ?? HOST_NAME;
+  return published?.onlyOn ?? published?.host ?? remoteHostOf(engine) ?? ANNOUNCED_LOOPBACK;
 }
 
-function recipeFor(host: string, walk: ClientWalk, topology: TopologySnapshot): Recipe {
+function recipeFor(host: string, walk: ClientWalk, topology: TopologySnapshot): AccessRecipe {
   const isForClientsOnly =
-    topology.shape === 'replication' || (topology.shape === 'cluster' && mayTellClientsOnly(walk, topology));
+    topology.shape === 'replication' ||
+    (topology.shape === 'cluster' && canAnnounceToClientsOnly(walk, topology));
   // The servers have to reach each other there too, and these settings take no name.
-  const usable = isForClientsOnly || (isAddress(host) && !isLocalhost(host)) ? host : HOST_IP;
-  const ports = new HostPorts(usable, walk, topology);
-  if (topology.shape === 'sentinel') return forSentinels(usable, ports, topology);
+  const announcedHost =
+    isForClientsOnly || (isIpAddress(host) && !isLocalhost(host)) ? host : HOST_IP_PLACEHOLDER;
+  const ports = new HostPorts(announcedHost, walk, topology);
+  if (topology.shape === 'sentinel') return sentinelRecipe(announcedHost, ports, topology);
   if (topology.shape === 'cluster')
-    return isForClientsOnly ? forClientsOnly(host, ports, topology) : byAddress(usable, ports);
-  const master = rightfulMaster(topology);
+    return isForClientsOnly
+      ? clientsOnlyRecipe(host, ports, topology)
+      : clusterAddressRecipe(announcedHost, ports);
+  const master = authoritativeMaster(topology);
   return {
-    changeOf: (node) => ({ publish: node === master ? ports.of(node, node.port).publish : [], settings: [] }),
+    changeOf: (node) => ({
+      publish: node === master ? ports.hostPortFor(node, node.port).publish : [],
+      settings: [],
+    }),
     notes: [],
   };
 }
 
 /** Whether all servers that say what they are, are Valkey of this major version or later. */
-const isValkey = ({ nodes }: TopologySnapshot, since: number): boolean =>
+const isAllValkeySince = ({ nodes }: TopologySnapshot, minMajorVersion: number): boolean =>
   nodes.every(
     ({ answer }) =>
       !('server' in answer) ||
-      (answer.server.product === 'valkey' && Number.parseInt(answer.server.version, 10) >= since),
+      (answer.server.product === 'valkey' && Number.parseInt(answer.server.version, 10) >= minMajorVersion),
   );
 
-const knowsHostnames = ({ answer }: NodeSnapshot): boolean =>
+const supportsHostnames = ({ answer }: NodeSnapshot): boolean =>
   !('server' in answer && Number.parseInt(answer.server.version, 10) < 7);
 
 const announcesOwnPort = (node: NodeSnapshot): boolean =>
-  Number(setting(node, 'cluster-announce-port') ?? node.port) === node.port;
+  Number(settingValueOf(node, 'cluster-announce-port') ?? node.port) === node.port;
 
 /** Whether the cluster bus can stay as it is. Replicas use the announced port too, except for that of Valkey 9. */
-function mayTellClientsOnly(walk: ClientWalk, topology: TopologySnapshot): boolean {
+function canAnnounceToClientsOnly(walk: ClientWalk, topology: TopologySnapshot): boolean {
   const { nodes, origin } = topology;
-  if (isValkey(topology, 9)) return true;
-  const outside = (node: NodeSnapshot): number | undefined =>
-    origin === 'address' ? foundAt(walk, node)?.port : node.container?.publishedPort;
+  if (isAllValkeySince(topology, 9)) return true;
+  const externalPortOf = (node: NodeSnapshot): number | undefined =>
+    origin === 'address' ? findReachableAddress(walk, node)?.port : node.container?.publishedPort;
   const isUsable = (node: NodeSnapshot): boolean =>
-    (outside(node) ?? node.port) === node.port && announcesOwnPort(node) && knowsHostnames(node);
+    (externalPortOf(node) ?? node.port) === node.port && announcesOwnPort(node) && supportsHostnames(node);
   return new Set(nodes.map(({ port }) => port)).size === nodes.length && nodes.every(isUsable);
 }
 
-const CLIENT_IP = 'cluster-announce-client-ipv4';
+const CLIENT_IP_SETTING = 'cluster-announce-client-ipv4';
 
-const clientPortOf = ({ tls }: NodeSnapshot): SettingName =>
+const clientPortSettingOf = ({ tls }: NodeSnapshot): SettingName =>
   tls ? 'cluster-announce-client-tls-port' : 'cluster-announce-client-port';
 
 /** Valkey's settings for clients override the other announcements, so those that are set have to change too. */
-const corrected = (node: NodeSnapshot, name: SettingName, value: string | number): string[] =>
-  setting(node, name) === undefined ? [] : [`${name} ${value}`];
+const overrideIfSet = (node: NodeSnapshot, name: SettingName, value: string | number): string[] =>
+  settingValueOf(node, name) === undefined ? [] : [`${name} ${value}`];
 
-const preferIp = (node: NodeSnapshot): string[] =>
-  (setting(node, 'cluster-preferred-endpoint-type') ?? 'ip') === 'ip'
+const preferIpSettings = (node: NodeSnapshot): string[] =>
+  (settingValueOf(node, 'cluster-preferred-endpoint-type') ?? 'ip') === 'ip'
     ? []
     : ['cluster-preferred-endpoint-type ip'];
 
-const byHostname = (host: string): string[] => [
+const hostnameSettings = (host: string): string[] => [
   `cluster-announce-hostname ${host}`,
   'cluster-preferred-endpoint-type hostname',
 ];
 
-const AT_ONCE = text('CONFIG SET applies these settings at once. Add them to your files or commands too.');
+const APPLIES_AT_ONCE_NOTE = text(
+  'CONFIG SET applies these settings at once. Add them to your files or commands too.',
+);
 
-function forClientsOnly(host: string, ports: HostPorts, topology: TopologySnapshot): Recipe {
+function clientsOnlyRecipe(host: string, ports: HostPorts, topology: TopologySnapshot): AccessRecipe {
   // Our own operations tell by the host name where a cluster's clients are.
-  const takesAddress =
-    isValkey(topology, 8) && topology.origin !== 'created' && (host === HOST_IP || /^[\d.]+$/.test(host));
-  const takesPort = isValkey(topology, 9);
+  const canAnnounceClientIp =
+    isAllValkeySince(topology, 8) &&
+    topology.origin !== 'created' &&
+    (host === HOST_IP_PLACEHOLDER || /^[\d.]+$/.test(host));
+  const canAnnounceClientPort = isAllValkeySince(topology, 9);
   return {
     changeOf: (node) => {
-      const { port, publish } = ports.of(node, node.port, takesPort ? undefined : node.port);
+      const { port, publish } = ports.hostPortFor(
+        node,
+        node.port,
+        canAnnounceClientPort ? undefined : node.port,
+      );
       return {
         publish,
         settings: [
-          ...(takesAddress ? [`${CLIENT_IP} ${host}`, ...preferIp(node)] : byHostname(host)),
-          ...(takesPort ? [`${clientPortOf(node)} ${port}`] : []),
+          ...(canAnnounceClientIp
+            ? [`${CLIENT_IP_SETTING} ${host}`, ...preferIpSettings(node)]
+            : hostnameSettings(host)),
+          ...(canAnnounceClientPort ? [`${clientPortSettingOf(node)} ${port}`] : []),
         ],
       };
     },
     notes: [
-      AT_ONCE,
+      APPLIES_AT_ONCE_NOTE,
       ...(isLocalhost(host)
         ? [
             text(
@@ -244,7 +292,7 @@ function forClientsOnly(host: string, ports: HostPorts, topology: TopologySnapsh
 
 /** A name that leads to a node's container only, and that a server accepts as a host name. */
 function containerNameOf({ container }: NodeSnapshot, { nodes }: TopologySnapshot): string | undefined {
-  if (!container || [DEFAULT_BRIDGE, HOST].includes(container.networkName ?? '')) return undefined;
+  if (!container || [DEFAULT_BRIDGE, HOST_NETWORK].includes(container.networkName ?? '')) return undefined;
   const { id, service, name, sharedNetwork } = container;
   const isScaled = nodes.some((one) => one.container?.service === service && one.container?.id !== id);
   const names = sharedNetwork ? [sharedNetwork.holder] : [isScaled ? undefined : service, name];
@@ -252,20 +300,20 @@ function containerNameOf({ container }: NodeSnapshot, { nodes }: TopologySnapsho
 }
 
 /** Undefined if the nodes cannot name their containers to clients without a change to their own links. */
-function byContainerName(topology: TopologySnapshot): Recipe | undefined {
+function containerNameRecipe(topology: TopologySnapshot): AccessRecipe | undefined {
   const isUsable = (node: NodeSnapshot): boolean =>
-    knowsHostnames(node) && announcesOwnPort(node) && containerNameOf(node, topology) !== undefined;
+    supportsHostnames(node) && announcesOwnPort(node) && containerNameOf(node, topology) !== undefined;
   if (topology.shape !== 'cluster' || !topology.nodes.every(isUsable)) return undefined;
   return {
     changeOf: (node) => ({
       publish: [],
       settings: [
-        ...byHostname(containerNameOf(node, topology) ?? ''),
-        ...corrected(node, clientPortOf(node), node.port),
+        ...hostnameSettings(containerNameOf(node, topology) ?? ''),
+        ...overrideIfSet(node, clientPortSettingOf(node), node.port),
       ],
     }),
     notes: [
-      AT_ONCE,
+      APPLIES_AT_ONCE_NOTE,
       text(
         'Clients on this machine and on others are then sent to these names too, and fail. The cure for another machine serves all three places.',
       ),
@@ -273,25 +321,27 @@ function byContainerName(topology: TopologySnapshot): Recipe | undefined {
   };
 }
 
-const byAddress = (host: string, ports: HostPorts): Recipe => ({
+const clusterAddressRecipe = (host: string, ports: HostPorts): AccessRecipe => ({
   changeOf: (node) => {
-    const client = ports.of(node, node.port);
-    const ownBus = Number(setting(node, 'cluster-port') ?? node.port + BUS_OFFSET);
+    const client = ports.hostPortFor(node, node.port);
+    const containerBusPort = Number(
+      settingValueOf(node, 'cluster-port') ?? node.port + CLUSTER_BUS_PORT_OFFSET,
+    );
     const bus =
       typeof client.port === 'number'
-        ? ports.of(node, ownBus, client.port + BUS_OFFSET)
-        : { port: BUS_PORT, publish: [`${BUS_PORT}:${ownBus}`] };
+        ? ports.hostPortFor(node, containerBusPort, client.port + CLUSTER_BUS_PORT_OFFSET)
+        : { port: BUS_PORT_PLACEHOLDER, publish: [`${BUS_PORT_PLACEHOLDER}:${containerBusPort}`] };
     const directive =
-      setting(node, 'tls-cluster') === 'yes' ? 'cluster-announce-tls-port' : 'cluster-announce-port';
+      settingValueOf(node, 'tls-cluster') === 'yes' ? 'cluster-announce-tls-port' : 'cluster-announce-port';
     return {
       publish: [...client.publish, ...bus.publish],
       settings: [
         `cluster-announce-ip ${host}`,
         `${directive} ${client.port}`,
         `cluster-announce-bus-port ${bus.port}`,
-        ...corrected(node, CLIENT_IP, host),
-        ...corrected(node, clientPortOf(node), client.port),
-        ...preferIp(node),
+        ...overrideIfSet(node, CLIENT_IP_SETTING, host),
+        ...overrideIfSet(node, clientPortSettingOf(node), client.port),
+        ...preferIpSettings(node),
       ],
     };
   },
@@ -300,28 +350,30 @@ const byAddress = (host: string, ports: HostPorts): Recipe => ({
   ],
 });
 
-function forSentinels(host: string, ports: HostPorts, topology: TopologySnapshot): Recipe {
-  const master = rightfulMaster(topology) ?? topology.nodes.find(({ intended }) => intended === 'master');
-  const masterPort = master && ports.of(master, master.port).port;
-  const masterAt = `${host} ${typeof masterPort === 'number' ? masterPort : MASTER_PORT}`;
+function sentinelRecipe(host: string, ports: HostPorts, topology: TopologySnapshot): AccessRecipe {
+  const master =
+    authoritativeMaster(topology) ?? topology.nodes.find(({ intended }) => intended === 'master');
+  const masterPort = master && ports.hostPortFor(master, master.port).port;
+  const masterAddress = `${host} ${typeof masterPort === 'number' ? masterPort : MASTER_PORT_PLACEHOLDER}`;
   const viewsOf = ({ answer }: NodeSnapshot) => (answer.kind === 'sentinel' ? answer.views : undefined);
   // A sentinel that cannot be asked from here needs the new address as much as the others.
-  const usual = topology.nodes.map(viewsOf).find(Boolean) ?? [];
+  const fallbackViews = topology.nodes.map(viewsOf).find(Boolean) ?? [];
   return {
     changeOf: (node) => {
-      const { port, publish } = ports.of(node, node.port);
-      const views = viewsOf(node) ?? usual;
+      const { port, publish } = ports.hostPortFor(node, node.port);
+      const views = viewsOf(node) ?? fallbackViews;
       const settings =
         node.intended === 'sentinel'
           ? [
               ...views.map(
-                (view) => `sentinel monitor ${configWord(view.masterName)} ${masterAt} ${view.quorum}`,
+                (view) =>
+                  `sentinel monitor ${quoteConfigArg(view.masterName)} ${masterAddress} ${view.quorum}`,
               ),
               `sentinel announce-ip ${host}`,
               `sentinel announce-port ${port}`,
             ]
           : [
-              ...(node === master ? [] : [`replicaof ${masterAt}`]),
+              ...(node === master ? [] : [`replicaof ${masterAddress}`]),
               `replica-announce-ip ${host}`,
               `replica-announce-port ${port}`,
             ];
@@ -335,7 +387,11 @@ function forSentinels(host: string, ports: HostPorts, topology: TopologySnapshot
   };
 }
 
-function commonNotes(nodes: readonly NodeCure[], addressMap: AddressMap, topology: TopologySnapshot): Text[] {
+function commonNotes(
+  nodes: readonly NodeAccessFix[],
+  addressMap: AddressMap,
+  topology: TopologySnapshot,
+): Text[] {
   const lines = [
     ...nodes.flatMap(({ publish, settings }) => [...publish, ...settings]),
     ...Object.values(addressMap),
@@ -345,36 +401,39 @@ function commonNotes(nodes: readonly NodeCure[], addressMap: AddressMap, topolog
     (node) =>
       observedRole(node) !== 'sentinel' && nodes.some((one) => one.nodeId === node.id && one.publish[0]),
   );
-  const backUp = topology.origin === 'address' ? '“redis-cli --rdb”' : userAction('backUp');
+  const backupCommand = topology.origin === 'address' ? '“redis-cli --rdb”' : userAction('backUp');
   return [
-    lines.includes(HOST_IP) &&
+    lines.includes(HOST_IP_PLACEHOLDER) &&
       text(
         'Replace {0} with an IP address of the Docker host that both the containers and your clients can reach. 127.0.0.1 does not work for that.',
-        HOST_IP,
+        HOST_IP_PLACEHOLDER,
       ),
-    lines.includes(PORT) &&
-      text('Replace {0} with the port on the host that leads to that node, as “docker ps” shows it.', PORT),
-    lines.includes(MASTER_PORT) &&
-      text('Replace {0} with the port on the host that leads to the master.', MASTER_PORT),
+    lines.includes(PORT_PLACEHOLDER) &&
+      text(
+        'Replace {0} with the port on the host that leads to that node, as “docker ps” shows it.',
+        PORT_PLACEHOLDER,
+      ),
+    lines.includes(MASTER_PORT_PLACEHOLDER) &&
+      text('Replace {0} with the port on the host that leads to the master.', MASTER_PORT_PLACEHOLDER),
     topology.nodes.some(({ evidence }) => evidence?.container?.ports?.some(({ isRandom }) => isRandom)) &&
       text(
         'Docker chooses some of the ports anew at each start. Publish them under the fixed numbers that are shown, or the settings go stale.',
       ),
-    ports.some((one) => !one.startsWith(HOST_NAME)) &&
+    ports.some((one) => !one.startsWith(ANNOUNCED_LOOPBACK)) &&
       topology.nodes.some(({ container }) => isLoopback(container?.publishedOn ?? '')) &&
       text('These ports replace those that are published on a loopback address.'),
-    lines.includes(BUS_PORT) &&
-      text('Replace {0} with a free port for each node, such as that port plus 10000.', BUS_PORT),
+    lines.includes(BUS_PORT_PLACEHOLDER) &&
+      text('Replace {0} with a free port for each node, such as that port plus 10000.', BUS_PORT_PLACEHOLDER),
     recreatesData &&
       text(
         'Only a new container can publish another port, and it starts empty unless its data folder is on a named volume or mounted. Save the data first with {0}, and replace one container at a time.',
-        backUp,
+        backupCommand,
       ),
     lines.includes('cluster-announce-bus-port')
       ? text(
           'Other machines can reach these ports too. A password protects only the client ports: whoever reaches a bus port can join the cluster. Only a firewall or TLS (“tls-cluster yes”) protects the bus.',
         )
-      : ports.some((one) => !one.startsWith(HOST_NAME)) &&
+      : ports.some((one) => !one.startsWith(ANNOUNCED_LOOPBACK)) &&
         text('Other machines can reach these ports too, so set a password or use a firewall.'),
   ].filter((note) => note !== false);
 }

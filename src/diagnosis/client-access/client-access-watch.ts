@@ -1,13 +1,13 @@
-import { warnOf } from '../../core/model/failure';
+import { warnOnError } from '../../core/model/failure';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { TopologySource } from '../../core/monitor/roles';
 
 /** A firewall or a VPN changes the answer without a change to any server. ms */
-const AGAIN_MS = 30_000;
+const RECHECK_INTERVAL_MS = 30_000;
 
 /** Changes with everything that decides where clients are sent. */
-const routesIn = ({ nodes, exercise }: TopologySnapshot): string =>
+const routingKeyOf = ({ nodes, exercise }: TopologySnapshot): string =>
   JSON.stringify([
     exercise?.done,
     exercise?.notes?.length,
@@ -33,7 +33,7 @@ const routesIn = ({ nodes, exercise }: TopologySnapshot): string =>
 /** Whether clients can connect to a topology that is being viewed. Has no timer: it follows the polls. */
 export class ClientAccessWatch {
   current: ClientAccess | undefined;
-  #routes = '';
+  #routingKey = '';
   #walkedAt = Number.NEGATIVE_INFINITY;
   #isWalking = false;
 
@@ -42,21 +42,21 @@ export class ClientAccessWatch {
     private onChange: (() => void) | undefined,
   ) {}
 
-  /** @param examined the topology with its evidence */
-  update(examined: TopologySnapshot): void {
+  /** @param topologyWithEvidence the topology with its evidence */
+  update(topologyWithEvidence: TopologySnapshot): void {
     // What an operation changes on purpose says nothing about the addresses.
     if (
       this.#isWalking ||
-      examined.activities ||
-      examined.nodes.some(({ answer }) => answer.kind === 'pending')
+      topologyWithEvidence.runningOperations ||
+      topologyWithEvidence.nodes.some(({ answer }) => answer.kind === 'pending')
     )
       return;
-    const routes = routesIn(examined);
-    if (routes === this.#routes && this.source.now() - this.#walkedAt < AGAIN_MS) return;
-    this.#routes = routes;
+    const routingKey = routingKeyOf(topologyWithEvidence);
+    if (routingKey === this.#routingKey && this.source.now() - this.#walkedAt < RECHECK_INTERVAL_MS) return;
+    this.#routingKey = routingKey;
     this.#isWalking = true;
-    this.#walk(examined)
-      .catch(warnOf(this.source.log, `clients of ${examined.name}`))
+    this.#walk(topologyWithEvidence)
+      .catch(warnOnError(this.source.log, `clients of ${topologyWithEvidence.name}`))
       .finally(() => {
         this.#isWalking = false;
         this.#walkedAt = this.source.now();
@@ -68,9 +68,12 @@ export class ClientAccessWatch {
     this.onChange = undefined;
   }
 
-  async #walk(examined: TopologySnapshot): Promise<void> {
-    const { accessAfter, walkAsClient } = await import('../evidence/diagnosis-rules');
-    this.current = accessAfter(await walkAsClient(this.source, examined), examined);
+  async #walk(topologyWithEvidence: TopologySnapshot): Promise<void> {
+    const { clientAccessFromWalk, walkAsClient } = await import('../evidence/diagnosis-rules');
+    this.current = clientAccessFromWalk(
+      await walkAsClient(this.source, topologyWithEvidence),
+      topologyWithEvidence,
+    );
     this.onChange?.();
   }
 }

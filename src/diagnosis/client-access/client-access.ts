@@ -1,45 +1,50 @@
 import {
-  type AccessCure,
-  CLIENT_PLACES,
+  CLIENT_ORIGINS,
   type ClientAccess,
-  type ClientPlace,
+  type ClientAccessFix,
+  type ClientOrigin,
 } from '../../core/model/observed/client-access';
 import { type Text, text } from '../../core/model/text';
 
 /** The place that the user names if it fails, or else the first that fails although a client may be meant to be there. */
-export function failingPlace(access: ClientAccess | undefined, named?: ClientPlace): ClientPlace | undefined {
-  if (named) return access?.[named].answer === 'no' ? named : undefined;
-  return CLIENT_PLACES.find((place) => access?.[place].answer === 'no' && !access[place].isIntended);
+export function findFailingLocation(
+  access: ClientAccess | undefined,
+  requestedLocation?: ClientOrigin,
+): ClientOrigin | undefined {
+  if (requestedLocation) return access?.[requestedLocation].answer === 'no' ? requestedLocation : undefined;
+  return CLIENT_ORIGINS.find(
+    (location) => access?.[location].answer === 'no' && !access[location].isIntended,
+  );
 }
 
 /**
  * The failing place, if a check mark would promise that the user's program works. Docker publishes a port to other
  * machines by default, so that alone does not say that a client is there.
  */
-export function alarmingPlace(
+export function findLocationToWarnAbout(
   access: ClientAccess | undefined,
-  named?: ClientPlace,
-): ClientPlace | undefined {
-  const place = failingPlace(access, named);
-  return place === 'remote' && !named ? undefined : place;
+  requestedLocation?: ClientOrigin,
+): ClientOrigin | undefined {
+  const location = findFailingLocation(access, requestedLocation);
+  return location === 'remote' && !requestedLocation ? undefined : location;
 }
 
-export const CLIENT_IN: Readonly<Record<ClientPlace, Text>> = {
+export const CLIENT_LOCATION_LABELS: Readonly<Record<ClientOrigin, Text>> = {
   host: text('A client on this machine'),
   container: text('A client in a container'),
   remote: text('A client on another machine'),
 };
 
 /** What has to be added to “healthy”. */
-export const SHUT_OUT: Readonly<Record<ClientPlace, Text>> = {
+export const CANNOT_CONNECT_MESSAGES: Readonly<Record<ClientOrigin, Text>> = {
   host: text('clients on this machine cannot connect'),
   container: text('clients in containers cannot connect'),
   remote: text('clients on other machines cannot connect'),
 };
 
-/** The answer for one place, how we know, and why. It follows {@link CLIENT_IN}. */
-export function accessAnswer(access: ClientAccess, place: ClientPlace): Text {
-  const { answer, isTried, reason, way } = access[place];
+/** The answer for one place, how we know, and why. It follows {@link CLIENT_LOCATION_LABELS}. */
+export function describeAccessVerdict(access: ClientAccess, location: ClientOrigin): Text {
+  const { answer, isTried, reason, way } = access[location];
   const basis = isTried ? text('tried from the computer “{0}”', access.machine) : text('worked out');
   if (answer === 'no') return text('cannot connect ({0}): {1}', basis, reason ?? '');
   if (answer === 'unknown')
@@ -48,23 +53,28 @@ export function accessAnswer(access: ClientAccess, place: ClientPlace): Text {
   return way ? text('can connect ({0}) {1}', basis, way) : text('can connect ({0})', basis);
 }
 
-export const accessStatement = (access: ClientAccess, place: ClientPlace): Text =>
-  text('{0}: {1}', CLIENT_IN[place], accessAnswer(access, place));
+export const describeClientAccess = (access: ClientAccess, location: ClientOrigin): Text =>
+  text('{0}: {1}', CLIENT_LOCATION_LABELS[location], describeAccessVerdict(access, location));
 
-export const CURE_FOR: Readonly<Record<ClientPlace, Text>> = {
+export const FIX_HEADINGS: Readonly<Record<ClientOrigin, Text>> = {
   host: text('For a client on this machine'),
   container: text('For a client in a container'),
   remote: text('For a client on another machine'),
 };
 
 /** A sentence, and the lines to copy that it leads up to. */
-export interface CurePart {
+export interface AccessFixSection {
   readonly what: Text;
   readonly lines: readonly string[];
 }
 
 /** A cure in the order in which it is read. */
-export function cureParts({ nodes, notes, alternative, addressMap }: AccessCure): CurePart[] {
+export function accessFixSections({
+  nodes,
+  notes,
+  alternative,
+  addressMap,
+}: ClientAccessFix): AccessFixSection[] {
   const changes = nodes.flatMap(({ name, publish, settings }) => [
     `# ${name}${publish.map((ports) => ` -p ${ports}`).join('')}`,
     ...settings,

@@ -1,134 +1,157 @@
 /** The addresses that a client tries: where it begins, and where the sentinels or the cluster's map send it. */
 
-import type { Place } from '../../core/model/addresses/server-url';
+import type { ServerAddress } from '../../core/model/addresses/server-url';
 import { peerReportOn } from '../../core/model/answers/peer-reports';
-import { clusterOf, peersById } from '../../core/model/cluster-facts';
-import { hostPort } from '../../core/model/connection-info';
-import type { Arrival } from '../../core/model/observed/client-access';
+import { clusterViewOf, peersById } from '../../core/model/cluster-facts';
+import { formatHostPort } from '../../core/model/connection-info';
+import type { ConnectionOutcome } from '../../core/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { nodeAt, rightfulMaster, viewsOf } from '../../core/model/topology';
-import { itemsIn } from '../../core/model/util/json';
+import { authoritativeMaster, findNodeAt, sentinelViewsOf } from '../../core/model/topology';
+import { asArray } from '../../core/model/util/json';
 
 /** An address, and the node that is meant by it if we know that one. */
-export interface Stop {
-  readonly place: Place;
+export interface NodeEndpoint {
+  readonly address: ServerAddress;
   readonly node: NodeSnapshot | undefined;
 }
 
 /** A node, and the address at which a client asks it. */
-export type Entry = Stop & { readonly node: NodeSnapshot };
+export type EntryPoint = NodeEndpoint & { readonly node: NodeSnapshot };
 
-export interface Redirection extends Stop {
+export interface ClientRedirection extends NodeEndpoint {
   readonly role: 'master' | 'replica';
   /** Set if only a port is named, on the host at which the client has asked. */
-  readonly isRelative?: boolean;
+  readonly isPortOnly?: boolean;
   /** Set if a cluster node says this of itself. */
-  readonly isOwnWord?: boolean;
+  readonly isSelfReported?: boolean;
 }
 
 /** What a client on this machine has met. */
 export interface ClientWalk {
   /** The address of each node that the user gave, or that is published. */
-  readonly entries: readonly (Entry & Arrival)[];
-  readonly redirections: readonly (Redirection & Arrival)[];
+  readonly entries: readonly (EntryPoint & ConnectionOutcome)[];
+  readonly redirections: readonly (ClientRedirection & ConnectionOutcome)[];
   /** The redirections of all nodes, also of those at which no client on this machine can begin. */
-  readonly told: readonly Redirection[];
+  readonly allRedirections: readonly ClientRedirection[];
   /** Where further servers by address have answered us. */
-  readonly others?: readonly Stop[];
+  readonly otherEndpoints?: readonly NodeEndpoint[];
   /** Why the cluster's map could not be read. */
-  readonly unread?: Text | undefined;
+  readonly slotMapError?: Text | undefined;
 }
 
 /** An address that leads to a node from this machine. */
-export const foundAt = ({ entries, others = [] }: ClientWalk, { id }: NodeSnapshot): Place | undefined =>
-  [...entries.filter(({ outcome }) => outcome === 'reached'), ...others].find(({ node }) => node?.id === id)
-    ?.place;
+export const findReachableAddress = (
+  { entries, otherEndpoints = [] }: ClientWalk,
+  { id }: NodeSnapshot,
+): ServerAddress | undefined =>
+  [...entries.filter(({ outcome }) => outcome === 'reached'), ...otherEndpoints].find(
+    ({ node }) => node?.id === id,
+  )?.address;
 
 /** The nodes whose addresses a client is configured with. */
-export function firstNodes({ entries }: ClientWalk, topology: TopologySnapshot): readonly NodeSnapshot[] {
+export function entryNodesOf({ entries }: ClientWalk, topology: TopologySnapshot): readonly NodeSnapshot[] {
   const { shape, origin, nodes } = topology;
-  const given = entries.map(({ node }) => node);
-  const candidates = origin === 'address' ? given : nodes;
+  const entryNodes = entries.map(({ node }) => node);
+  const candidates = origin === 'address' ? entryNodes : nodes;
   if (shape === 'cluster') return candidates;
   const sentinels = candidates.filter(({ intended }) => intended === 'sentinel');
   if (sentinels.length > 0) return sentinels;
-  return origin === 'address' ? given : [rightfulMaster(topology) ?? []].flat();
+  return origin === 'address' ? entryNodes : [authoritativeMaster(topology) ?? []].flat();
 }
 
 /** Where a sentinel sends clients: to the master now, and to a replica after a failover. */
-export function sentinelRedirections(sentinel: NodeSnapshot, topology: TopologySnapshot): Redirection[] {
-  const to = (role: Redirection['role'], place: Place, runId: string | undefined): Redirection => ({
+export function sentinelRedirections(
+  sentinel: NodeSnapshot,
+  topology: TopologySnapshot,
+): ClientRedirection[] {
+  const toRedirection = (
+    role: ClientRedirection['role'],
+    address: ServerAddress,
+    runId: string | undefined,
+  ): ClientRedirection => ({
     role,
-    place,
+    address,
     node:
       topology.nodes.find((one) => 'server' in one.answer && one.answer.server.runId === runId) ??
-      nodeAt(topology, place.host, place.port),
+      findNodeAt(topology, address.host, address.port),
   });
-  return viewsOf(sentinel).flatMap((view) => [
-    to('master', { host: view.masterIp, port: view.masterPort }, view.masterRunId),
+  return sentinelViewsOf(sentinel).flatMap((view) => [
+    toRedirection('master', { host: view.masterIp, port: view.masterPort }, view.masterRunId),
     ...view.replicas
       .filter(({ flags }) => flags.join() === 'slave')
-      .map(({ ip, port, runId }) => to('replica', { host: ip, port }, runId)),
+      .map(({ ip, port, runId }) => toRedirection('replica', { host: ip, port }, runId)),
   ]);
 }
 
 /** Where a reply to CLUSTER SLOTS sends clients. Unlike CLUSTER NODES, it has the endpoints that are meant for them. */
-export function clusterRedirections(reply: unknown, asked: Entry, topology: TopologySnapshot): Redirection[] {
-  const byId = new Map(topology.nodes.map((node) => [clusterOf(node)?.myId, node]));
-  const view = clusterOf(asked.node);
-  return itemsIn(reply).flatMap((range) =>
-    itemsIn(range)
+export function clusterRedirections(
+  reply: unknown,
+  queriedEntry: EntryPoint,
+  topology: TopologySnapshot,
+): ClientRedirection[] {
+  const byId = new Map(topology.nodes.map((node) => [clusterViewOf(node)?.myId, node]));
+  const view = clusterViewOf(queriedEntry.node);
+  return asArray(reply).flatMap((range) =>
+    asArray(range)
       .slice(2)
-      .map((server, i): Redirection => {
-        const [host, port, id] = itemsIn(server);
+      .map((server, i): ClientRedirection => {
+        const [host, port, id] = asArray(server);
         const peer = view && peersById(view).get(String(id));
         return {
           role: i === 0 ? 'master' : 'replica',
-          isRelative: !host,
-          isOwnWord: id === view?.myId,
+          isPortOnly: !host,
+          isSelfReported: id === view?.myId,
           // An endpoint that is empty or null means the host that was asked.
-          place: { host: host ? String(host) : asked.place.host, port: Number(port) },
-          node: byId.get(String(id)) ?? (peer && nodeAt(topology, peer.ip, peer.port)),
+          address: { host: host ? String(host) : queriedEntry.address.host, port: Number(port) },
+          node: byId.get(String(id)) ?? (peer && findNodeAt(topology, peer.ip, peer.port)),
         };
       }),
   );
 }
 
 /** A node that is down fails every client, and the findings say so. Nothing is learned about its address. */
-export const isRunning = (node: NodeSnapshot | undefined, topology: TopologySnapshot): boolean =>
+export const isKnownToBeUp = (node: NodeSnapshot | undefined, topology: TopologySnapshot): boolean =>
   node !== undefined && ('server' in node.answer || peerReportOn(node, topology)?.isUp === true);
 
 /** Whether only a node itself gives this address, and others give one that works. No MOVED reply has it then. */
-export function outvoted<R extends Redirection>(
-  stop: R,
-  all: readonly R[],
+export function isContradictedByPeers<R extends ClientRedirection>(
+  endpoint: R,
+  redirections: readonly R[],
   works: (other: R) => boolean,
 ): boolean {
-  if (!stop.isOwnWord) return false;
-  const others = all.filter(({ node, isOwnWord }) => !isOwnWord && node?.id === stop.node?.id);
-  return others.length > 0 && others.every(works);
+  if (!endpoint.isSelfReported) return false;
+  const peerReports = redirections.filter(
+    ({ node, isSelfReported }) => !isSelfReported && node?.id === endpoint.node?.id,
+  );
+  return peerReports.length > 0 && peerReports.every(works);
 }
 
-export const sentTo = ({ shape }: TopologySnapshot, address: Text): Text =>
+export const describeRedirection = ({ shape }: TopologySnapshot, address: Text): Text =>
   shape === 'cluster'
     ? text('the cluster redirects it to {0}', address)
     : text('the sentinels send it to {0}', address);
 
-/** What a client meets if it takes its map from a node that is {@link outvoted}. */
-export const staleWord = ({ node, place }: Stop): Text =>
-  text('one that begins at {0} is first sent to {1}, and stalls or fails', node?.name ?? '', hostPort(place));
+/** What a client meets if it takes its map from a node that is {@link isContradictedByPeers}. */
+export const describeStaleSelfAddress = ({ node, address }: NodeEndpoint): Text =>
+  text(
+    'one that begins at {0} is first sent to {1}, and stalls or fails',
+    node?.name ?? '',
+    formatHostPort(address),
+  );
 
 /** The walk runs while the evidence is gathered, so its own nodes have none. */
-export function withNodesOf({ nodes }: TopologySnapshot, walk: ClientWalk): ClientWalk {
+export function withNodeEvidence({ nodes }: TopologySnapshot, walk: ClientWalk): ClientWalk {
   const evidence = new Map(nodes.map((node) => [node.id, node.evidence]));
-  const examined = <S extends Stop>(stop: S): S =>
-    stop.node ? { ...stop, node: { ...stop.node, evidence: evidence.get(stop.node.id) } } : stop;
-  const { entries, redirections, told } = walk;
+  const addEvidence = <S extends NodeEndpoint>(endpoint: S): S =>
+    endpoint.node
+      ? { ...endpoint, node: { ...endpoint.node, evidence: evidence.get(endpoint.node.id) } }
+      : endpoint;
+  const { entries, redirections, allRedirections } = walk;
   return {
     ...walk,
-    entries: entries.map(examined),
-    redirections: redirections.map(examined),
-    told: told.map(examined),
+    entries: entries.map(addEvidence),
+    redirections: redirections.map(addEvidence),
+    allRedirections: allRedirections.map(addEvidence),
   };
 }

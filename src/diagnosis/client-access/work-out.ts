@@ -1,49 +1,49 @@
 /** Follows a client in a place from which we cannot connect: does each address that it is told lead to the server meant? */
 
 import {
-  isAddress,
   isBoundLocally,
   isHostAlias,
+  isIpAddress,
   isLocalhost,
   isLoopback,
 } from '../../core/model/addresses/addresses';
-import { hostPort } from '../../core/model/connection-info';
-import { someNames } from '../../core/model/node-names';
-import type { ClientPlace, Verdict } from '../../core/model/observed/client-access';
-import { placeOf } from '../../core/model/rules/address-place';
-import { HOST } from '../../core/model/rules/networks';
+import { formatHostPort } from '../../core/model/connection-info';
+import { joinFirstNames } from '../../core/model/node-names';
+import type { AccessVerdict, ClientOrigin } from '../../core/model/observed/client-access';
+import { classifyAddress } from '../../core/model/rules/address-place';
+import { HOST_NETWORK } from '../../core/model/rules/networks';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isOwnHost, setting } from '../links/ends';
-import { isProtected } from '../links/handshake';
-import { ADMIT_OTHERS } from './access-cure';
+import { isOwnHost, settingValueOf } from '../links/ends';
+import { isInProtectedMode } from '../links/handshake';
+import { ALLOW_EXTERNAL_CLIENTS_FIX } from './access-cure';
 import {
+  type ClientRedirection,
   type ClientWalk,
-  firstNodes,
-  isRunning,
-  outvoted,
-  type Redirection,
-  sentTo,
-  staleWord,
+  describeRedirection,
+  describeStaleSelfAddress,
+  entryNodesOf,
+  isContradictedByPeers,
+  isKnownToBeUp,
 } from './client-route';
-import { DEFAULT_BRIDGE, publishedBy } from './host-ports';
+import { DEFAULT_BRIDGE, publishedPortsOf } from './host-ports';
 
-type Untried = Exclude<ClientPlace, 'host'>;
+type InferredLocation = Exclude<ClientOrigin, 'host'>;
 
-export interface Judgment extends Omit<Verdict, 'isTried'> {
+export interface AccessJudgment extends Omit<AccessVerdict, 'isTried'> {
   /** Whether other announcements or published ports would help. */
-  readonly isCurable?: boolean;
+  readonly isFixable?: boolean;
   /** Set if its cure publishes ports, which serves other machines too. */
-  readonly isForOthers?: boolean;
+  readonly fixServesOtherMachines?: boolean;
 }
 
-export const unknown = (reason: Text): Judgment => ({ answer: 'unknown', reason });
+export const unknownAccess = (reason: Text): AccessJudgment => ({ answer: 'unknown', reason });
 
-const yesBut = (reason: Text): Judgment => ({ answer: 'yes', reason });
+const accessWithCaveat = (reason: Text): AccessJudgment => ({ answer: 'yes', reason });
 
 /** Why an address does not lead to its server, or may not. */
 interface Obstacle {
-  readonly isSure: boolean;
+  readonly isCertain: boolean;
   /** Begins with the address. */
   readonly what: Text;
 }
@@ -51,118 +51,144 @@ interface Obstacle {
 /** The host on Docker's default bridge, which containers of all networks can reach. */
 const DEFAULT_GATEWAY = '172.17.0.1';
 
-const isOnHostNetwork = ({ container }: NodeSnapshot): boolean => container?.networkName === HOST;
+const isOnHostNetwork = ({ container }: NodeSnapshot): boolean => container?.networkName === HOST_NETWORK;
 
 /** The built-in engine runs its servers as processes, each on a loopback address of its own. */
 const isProcess = ({ container }: NodeSnapshot): boolean =>
-  container?.networkName !== HOST && !container?.sharedNetwork && isLoopback(container?.ip ?? '');
+  container?.networkName !== HOST_NETWORK && !container?.sharedNetwork && isLoopback(container?.ip ?? '');
 
 /** Why a server admits nobody from beyond its own loopback address. */
-export function barrierOf(node: NodeSnapshot): Text | undefined {
-  if (isBoundLocally((setting(node, 'bind') ?? '').split(' ')))
+export function describeLoopbackRestriction(node: NodeSnapshot): Text | undefined {
+  if (isBoundLocally((settingValueOf(node, 'bind') ?? '').split(' ')))
     return text('{0} is bound to its loopback address', node.name);
-  return isProtected(node) ? text('{0} is in protected mode, without a password', node.name) : undefined;
+  return isInProtectedMode(node)
+    ? text('{0} is in protected mode, without a password', node.name)
+    : undefined;
 }
 
 /** Whether a container gets to a node only by sharing the host's network. Otherwise it is taken to have its own. */
-const needsHostNetwork = (from: Untried, node: NodeSnapshot): boolean =>
-  from === 'container' && isOnHostNetwork(node) && barrierOf(node) !== undefined;
+const needsHostNetwork = (clientLocation: InferredLocation, node: NodeSnapshot): boolean =>
+  clientLocation === 'container' && isOnHostNetwork(node) && describeLoopbackRestriction(node) !== undefined;
 
 /** The ports of a node's container at which its server answers clients. */
-const ownPorts = (node: NodeSnapshot): number[] => [
+const listeningPortsOf = (node: NodeSnapshot): number[] => [
   node.port,
-  ...(['port', 'tls-port'] as const).map((name) => Number(setting(node, name))),
+  ...(['port', 'tls-port'] as const).map((name) => Number(settingValueOf(node, name))),
 ];
 
 /** The ports of the Docker host that lead to a node, for more than its own programs. */
-const openPorts = (node: NodeSnapshot): number[] =>
+const externalPortsOf = (node: NodeSnapshot): number[] =>
   isOnHostNetwork(node)
-    ? ownPorts(node)
-    : publishedBy(node)
-        .filter(({ inside, on }) => ownPorts(node).includes(inside) && !isLoopback(on))
+    ? listeningPortsOf(node)
+    : publishedPortsOf(node)
+        .filter(({ inside, on }) => listeningPortsOf(node).includes(inside) && !isLoopback(on))
         .map(({ outside }) => outside);
 
 function obstacleAt(
-  from: Untried,
-  { place, node, isRelative }: Redirection,
+  clientLocation: InferredLocation,
+  { address: place, node, isPortOnly }: ClientRedirection,
   walk: ClientWalk,
   topology: TopologySnapshot,
 ): Obstacle | undefined {
   const { host, port } = place;
-  const address = isRelative ? text('port {0}', port) : hostPort(place);
-  const no = (what: Text): Obstacle => ({ isSure: true, what });
-  const open = { isSure: false, what: text('{0}, which may not lead to that server from there', address) };
-  const isBeside = node !== undefined && needsHostNetwork(from, node);
-  const wrongPort = no(text('{0}, where {1} does not listen', address, node?.name ?? ''));
-  const inside = (): Obstacle | undefined => (node && ownPorts(node).includes(port) ? undefined : wrongPort);
-  const where = isRelative ? 'host' : placeOf(host, topology);
-  if (where === 'loopback') return isBeside ? inside() : no(text('{0}, its own loopback address', address));
-  const barrier = node && !isBeside && barrierOf(node);
-  if (barrier) return no(text('{0}, but {1}', address, barrier));
+  const address = isPortOnly ? text('port {0}', port) : formatHostPort(place);
+  const certainObstacle = (description: Text): Obstacle => ({ isCertain: true, what: description });
+  const possibleObstacle = {
+    isCertain: false,
+    what: text('{0}, which may not lead to that server from there', address),
+  };
+  const sharesHostNetwork = node !== undefined && needsHostNetwork(clientLocation, node);
+  const wrongPort = certainObstacle(text('{0}, where {1} does not listen', address, node?.name ?? ''));
+  const checkListeningPort = (): Obstacle | undefined =>
+    node && listeningPortsOf(node).includes(port) ? undefined : wrongPort;
+  const hostKind = isPortOnly ? 'host' : classifyAddress(host, topology);
+  if (hostKind === 'loopback')
+    return sharesHostNetwork
+      ? checkListeningPort()
+      : certainObstacle(text('{0}, its own loopback address', address));
+  const restriction = node && !sharesHostNetwork && describeLoopbackRestriction(node);
+  if (restriction) return certainObstacle(text('{0}, but {1}', address, restriction));
   const isReached = walk.redirections.some(
-    (one) => one.outcome === 'reached' && hostPort(one.place) === hostPort(place),
+    (one) => one.outcome === 'reached' && formatHostPort(one.address) === formatHostPort(place),
   );
-  if (!node?.container) return isReached && isAddress(host) ? undefined : open;
-  if (isRelative && from === 'container') return inside();
-  if (where === 'container' && !isOnHostNetwork(node)) {
-    if (from === 'remote') return no(text('{0}, which exists only inside Docker', address));
+  if (!node?.container) return isReached && isIpAddress(host) ? undefined : possibleObstacle;
+  if (isPortOnly && clientLocation === 'container') return checkListeningPort();
+  if (hostKind === 'container' && !isOnHostNetwork(node)) {
+    if (clientLocation === 'remote')
+      return certainObstacle(text('{0}, which exists only inside Docker', address));
     // A proxy in another container may lead to it.
-    if (!isOwnHost(node, host)) return isReached ? undefined : open;
-    const isNameless = !isAddress(host) && node.container.networkName === DEFAULT_BRIDGE;
-    return isNameless ? no(text('{0}, but the default bridge resolves no names', address)) : inside();
+    if (!isOwnHost(node, host)) return isReached ? undefined : possibleObstacle;
+    const isNameless = !isIpAddress(host) && node.container.networkName === DEFAULT_BRIDGE;
+    return isNameless
+      ? certainObstacle(text('{0}, but the default bridge resolves no names', address))
+      : checkListeningPort();
   }
-  const isAlias = !isRelative && isHostAlias(host);
+  const isAlias = !isPortOnly && isHostAlias(host);
   const isGateway =
     host === DEFAULT_GATEWAY || topology.nodes.some(({ container }) => container?.gateways?.includes(host));
-  if (from === 'remote' && (isAlias || isGateway))
-    return no(text('{0}, which exists only inside Docker', address));
-  const isOpen = openPorts(node).includes(port);
+  if (clientLocation === 'remote' && (isAlias || isGateway))
+    return certainObstacle(text('{0}, which exists only inside Docker', address));
+  const isPublishedExternally = externalPortsOf(node).includes(port);
   // Docker Desktop also leads this name to ports that are published on the loopback address.
-  if (isAlias && (isOpen || node.container.publishedPort === port))
+  if (isAlias && (isPublishedExternally || node.container.publishedPort === port))
     return {
-      isSure: false,
+      isCertain: false,
       what: text('{0}, a name that containers know only with Docker Desktop or --add-host', address),
     };
-  if (!isOpen && where === 'host' && (isRelative || !isReached))
-    return no(text('{0}, but {1} is not published there', address, node.name));
-  return isRelative || (isAddress(host) && (isReached || where === 'host')) ? undefined : open;
+  if (!isPublishedExternally && hostKind === 'host' && (isPortOnly || !isReached))
+    return certainObstacle(text('{0}, but {1} is not published there', address, node.name));
+  return isPortOnly || (isIpAddress(host) && (isReached || hostKind === 'host'))
+    ? undefined
+    : possibleObstacle;
 }
 
 /** Where a client begins, or why it cannot. */
-function atEntry(from: Untried, first: readonly NodeSnapshot[], topology: TopologySnapshot): Judgment {
-  const shut = (reason: Text, isCurable: boolean): Judgment => ({
+function inferEntry(
+  clientLocation: InferredLocation,
+  entryNodes: readonly NodeSnapshot[],
+  topology: TopologySnapshot,
+): AccessJudgment {
+  const noAccess = (reason: Text, isFixable: boolean): AccessJudgment => ({
     answer: 'no',
     reason,
-    isCurable,
+    isFixable,
     isIntended: true,
   });
-  const isInside = (node: NodeSnapshot): boolean => needsHostNetwork(from, node);
-  if (first.every(isProcess))
-    return shut(text('the servers are processes on loopback addresses of this machine'), false);
-  const admitting = first.filter((node) => isInside(node) || !barrierOf(node));
-  const [barrier] = first.flatMap((node) => barrierOf(node) ?? []);
-  if (admitting.length === 0 && barrier) return { ...shut(barrier, false), cure: ADMIT_OTHERS };
-  if (topology.origin === 'address') return unknown(text('run “status” with the address there to find out'));
-  const node = admitting.find((one) => from === 'container' || openPorts(one).length > 0);
+  const sharesHostNetwork = (node: NodeSnapshot): boolean => needsHostNetwork(clientLocation, node);
+  if (entryNodes.every(isProcess))
+    return noAccess(text('the servers are processes on loopback addresses of this machine'), false);
+  const acceptingNodes = entryNodes.filter(
+    (node) => sharesHostNetwork(node) || !describeLoopbackRestriction(node),
+  );
+  const [restriction] = entryNodes.flatMap((node) => describeLoopbackRestriction(node) ?? []);
+  if (acceptingNodes.length === 0 && restriction)
+    return { ...noAccess(restriction, false), cure: ALLOW_EXTERNAL_CLIENTS_FIX };
+  if (topology.origin === 'address')
+    return unknownAccess(text('run “status” with the address there to find out'));
+  const node = acceptingNodes.find(
+    (one) => clientLocation === 'container' || externalPortsOf(one).length > 0,
+  );
   if (!node?.container) {
-    const on = admitting.map(({ container }) => container?.publishedOn).find((one) => isLoopback(one ?? ''));
-    return shut(
-      on
-        ? text('the ports are published on {0} only', on)
-        : text('no port of {0} is published', someNames(admitting)),
+    const loopbackAddress = acceptingNodes
+      .map(({ container }) => container?.publishedOn)
+      .find((one) => isLoopback(one ?? ''));
+    return noAccess(
+      loopbackAddress
+        ? text('the ports are published on {0} only', loopbackAddress)
+        : text('no port of {0} is published', joinFirstNames(acceptingNodes)),
       true,
     );
   }
-  if (from === 'remote')
-    return unknown(
-      text('port {0} of the Docker host works, unless a firewall blocks it', openPorts(node)[0] ?? ''),
+  if (clientLocation === 'remote')
+    return unknownAccess(
+      text('port {0} of the Docker host works, unless a firewall blocks it', externalPortsOf(node)[0] ?? ''),
     );
-  if (isInside(node)) return yesBut(text('only with {0}', '--network host'));
+  if (sharesHostNetwork(node)) return accessWithCaveat(text('only with {0}', '--network host'));
   if (isOnHostNetwork(node))
-    return yesBut(text('only at an address of this machine, or with {0}', '--network host'));
+    return accessWithCaveat(text('only at an address of this machine, or with {0}', '--network host'));
   const { name, ip = '', networkName = '', sharedNetwork } = node.container;
   if (networkName === DEFAULT_BRIDGE)
-    return yesBut(
+    return accessWithCaveat(
       text('only at addresses such as {0}, as the default bridge resolves no names', `${ip}:${node.port}`),
     );
   const seed = `${sharedNetwork?.holder ?? name}:${node.port}`;
@@ -172,48 +198,60 @@ function atEntry(from: Untried, first: readonly NodeSnapshot[], topology: Topolo
   };
 }
 
-/** @param down why no client works now, wherever it is */
-export function workOut(
-  from: Untried,
+/** @param downReason why no client works now, wherever it is */
+export function inferAccess(
+  clientLocation: InferredLocation,
   walk: ClientWalk,
   topology: TopologySnapshot,
-  down: Text | undefined,
-): Judgment {
-  const first = firstNodes(walk, topology).filter(
+  downReason: Text | undefined,
+): AccessJudgment {
+  const entryNodes = entryNodesOf(walk, topology).filter(
     (node) => 'server' in node.answer && (node.container || topology.origin === 'address'),
   );
-  if (first.length === 0) return unknown(text('no server to begin at is responding'));
-  const entry = atEntry(from, first, topology);
-  if (entry.answer === 'no') return entry;
-  if (down) return unknown(down);
-  const obstacles = new Map(walk.told.map((stop) => [stop, obstacleAt(from, stop, walk, topology)]));
-  const stale = walk.told.filter(
-    (stop) => obstacles.get(stop) && outvoted(stop, walk.told, (other) => !obstacles.get(other)),
+  if (entryNodes.length === 0) return unknownAccess(text('no server to begin at is responding'));
+  const entryJudgment = inferEntry(clientLocation, entryNodes, topology);
+  if (entryJudgment.answer === 'no') return entryJudgment;
+  if (downReason) return unknownAccess(downReason);
+  const obstacles = new Map(
+    walk.allRedirections.map((redirection) => [
+      redirection,
+      obstacleAt(clientLocation, redirection, walk, topology),
+    ]),
   );
-  const met = walk.told.flatMap((stop) => {
-    const obstacle = obstacles.get(stop);
-    return obstacle && !stale.includes(stop) && isRunning(stop.node, topology)
-      ? { ...stop, ...obstacle }
+  const staleRedirections = walk.allRedirections.filter(
+    (redirection) =>
+      obstacles.get(redirection) &&
+      isContradictedByPeers(redirection, walk.allRedirections, (other) => !obstacles.get(other)),
+  );
+  const obstructed = walk.allRedirections.flatMap((redirection) => {
+    const obstacle = obstacles.get(redirection);
+    return obstacle && !staleRedirections.includes(redirection) && isKnownToBeUp(redirection.node, topology)
+      ? { ...redirection, ...obstacle }
       : [];
   });
-  const failed = met.find(({ role, isSure }) => role === 'master' && isSure);
-  if (failed)
+  const blockedMaster = obstructed.find(({ role, isCertain }) => role === 'master' && isCertain);
+  if (blockedMaster)
     return {
       answer: 'no',
-      reason: sentTo(topology, failed.what),
-      ...(failed.node && barrierOf(failed.node) ? { cure: ADMIT_OTHERS } : { isCurable: true }),
+      reason: describeRedirection(topology, blockedMaster.what),
+      ...(blockedMaster.node && describeLoopbackRestriction(blockedMaster.node)
+        ? { cure: ALLOW_EXTERNAL_CLIENTS_FIX }
+        : { isFixable: true }),
       // Servers that the user reaches at a loopback address, and that name no other, are a setup for one machine.
-      isIntended: topology.origin === 'address' && walk.entries.every(({ place }) => isLocalhost(place.host)),
+      isIntended:
+        topology.origin === 'address' && walk.entries.every(({ address }) => isLocalhost(address.host)),
     };
-  if (topology.origin === 'address') return entry;
-  const unsure = met.find(({ role }) => role === 'master');
-  if (unsure) return { answer: 'unknown', reason: sentTo(topology, unsure.what), isCurable: true };
-  if (stale[0]) return { answer: entry.answer, reason: staleWord(stale[0]) };
-  const replica = met.find(({ isSure }) => isSure);
-  if (!replica) return entry;
+  if (topology.origin === 'address') return entryJudgment;
+  const doubtfulMaster = obstructed.find(({ role }) => role === 'master');
+  if (doubtfulMaster)
+    return { answer: 'unknown', reason: describeRedirection(topology, doubtfulMaster.what), isFixable: true };
+  if (staleRedirections[0])
+    return { answer: entryJudgment.answer, reason: describeStaleSelfAddress(staleRedirections[0]) };
+  const blockedReplica = obstructed.find(({ isCertain }) => isCertain);
+  if (!blockedReplica) return entryJudgment;
   return {
-    answer: entry.answer,
-    reason: text('for reads or after a failover it may be sent to {0}', replica.what),
-    isCurable: true,
+    answer: entryJudgment.answer,
+    reason: text('for reads or after a failover it may be sent to {0}', blockedReplica.what),
+    isFixable: true,
   };
 }

@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
-import { exec } from '../../core/docker/exec/exec';
-import { readFile } from '../../core/docker/files/files';
+import { execInContainer } from '../../core/docker/exec/exec';
+import { readContainerFile } from '../../core/docker/files/files';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import type { TlsIdentity } from '../../core/redis/tls';
@@ -8,25 +8,29 @@ import { timeLimits } from '../../core/time-limits';
 import type { DiscoveredContainer } from './discovered-container';
 
 /** How long certificates may be reused before they are read again, ms. They may be renewed at any time. */
-const FRESH_MS = 5000;
+const MAX_CERTIFICATE_AGE_MS = 5000;
 
-interface Reading {
+interface CachedIdentity {
   readonly at: number;
   readonly identity: Promise<TlsIdentity>;
 }
 
-const readings = new WeakMap<DiscoveredContainer, Reading>();
+const identityCache = new WeakMap<DiscoveredContainer, CachedIdentity>();
 
 /**
  * The certificates for discovered servers: those that verify the servers, and those we present to them. They are read
  * from the containers through the engine and kept in memory only, no longer than the container is known.
  * @throws Failure if a required file is not configured or cannot be read
  */
-export function certificatesOf(engine: Engine, one: DiscoveredContainer, now: number): Promise<TlsIdentity> {
-  const known = readings.get(one);
-  if (known && now - known.at < FRESH_MS) return known.identity;
-  const identity = readIdentity(engine, one);
-  readings.set(one, { at: now, identity });
+export function certificatesOf(
+  engine: Engine,
+  container: DiscoveredContainer,
+  now: number,
+): Promise<TlsIdentity> {
+  const cached = identityCache.get(container);
+  if (cached && now - cached.at < MAX_CERTIFICATE_AGE_MS) return cached.identity;
+  const identity = readIdentity(engine, container);
+  identityCache.set(container, { at: now, identity });
   return identity;
 }
 
@@ -35,9 +39,11 @@ export function certificatesOf(engine: Engine, one: DiscoveredContainer, now: nu
  * itself.
  */
 async function read(engine: Engine, id: string, path: string): Promise<string> {
-  const copied = await readFile(engine, id, path);
-  if (copied !== undefined) return copied.toString('utf8');
-  const { exitCode, stdout, stderr } = await exec(engine, id, ['cat', path], { timeoutMs: timeLimits.exec });
+  const content = await readContainerFile(engine, id, path);
+  if (content !== undefined) return content.toString('utf8');
+  const { exitCode, stdout, stderr } = await execInContainer(engine, id, ['cat', path], {
+    timeoutMs: timeLimits.exec,
+  });
   if (exitCode !== 0) throw new Error(stderr.trim() || `cat ${path}: ${exitCode}`);
   return stdout;
 }
@@ -52,14 +58,17 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
   const files = startup?.tls?.files;
   if (files?.authority === undefined)
     throw new Failure(text('The configuration of {0} does not name a CA certificate', name), {
-      next: toAdd('tls-ca-cert-file'),
+      next: adviseAddingSettings('tls-ca-cert-file'),
     });
-  const demand = (path: string, what: Text): Promise<string> =>
+  const readRequiredFile = (path: string, what: Text): Promise<string> =>
     read(engine, id, path).catch((error: unknown) => {
       const next = text('Restore the file at the configured path. The connection is retried automatically.');
       throw new Failure(what, { why: errorMessage(error), next, cause: error });
     });
-  const authority = await demand(files.authority, text('The CA certificate of {0} could not be read', name));
+  const authority = await readRequiredFile(
+    files.authority,
+    text('The CA certificate of {0} could not be read', name),
+  );
   const { mutual, own } = files;
   if (!mutual) return { authority };
   if (!own)
@@ -68,12 +77,15 @@ async function readIdentity(engine: Engine, { row, startup }: DiscoveredContaine
         '{0} requires client certificates, but its configuration does not name a certificate and key to connect with',
         name,
       ),
-      { next: toAdd('tls-cert-file, tls-key-file') },
+      { next: adviseAddingSettings('tls-cert-file, tls-key-file') },
     );
   const what = text('{0} requires client certificates, but its certificate or key could not be read', name);
-  const [certificate, key] = await Promise.all([demand(own.certificate, what), demand(own.key, what)]);
-  return { authority, own: { certificate, key, passphrase: own.passphrase } };
+  const [certificate, key] = await Promise.all([
+    readRequiredFile(own.certificate, what),
+    readRequiredFile(own.key, what),
+  ]);
+  return { authority, clientCertificate: { certificate, key, passphrase: own.passphrase } };
 }
 
-const toAdd = (settings: string): Text =>
+const adviseAddingSettings = (settings: string): Text =>
   text('Add this to the server’s configuration file or command line: {0}.', settings);

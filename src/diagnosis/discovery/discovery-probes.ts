@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
-import { listeningPorts } from '../../core/docker/networks/ports';
+import { readListeningPorts } from '../../core/docker/networks/ports';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { Login } from '../../core/model/secrets';
@@ -8,231 +8,253 @@ import type { ContainerFacts } from '../../core/model/snapshot';
 import type { DiscoveryOptions } from '../../core/monitor/discoverer';
 import { connectionKey, serverTarget } from '../../core/monitor/server-target';
 import type { NodeConnection } from '../../core/redis/connection';
-import { answersTls, type ProbeVerdict, probe } from '../../core/redis/queries/probe';
+import { answersTls, type ProbeVerdict, probeServer } from '../../core/redis/queries/probe';
 import { queryNode } from '../../core/redis/queries/query-node';
 import type { TlsIdentity } from '../../core/redis/tls';
-import { idsOnFile, readStartup, type Startup } from '../../core/startup/read-startup';
+import { readStartup, readStoredNodeIds, type Startup } from '../../core/startup/read-startup';
 import { timeLimits } from '../../core/time-limits';
 import { type DiscoveredContainer, DiscoveredServer } from './discovered-container';
 import { areNeighbors } from './grouping/compose';
 
-interface InquiryOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {
+interface DiscoveryProbeOptions extends Pick<DiscoveryOptions, 'connections' | 'log' | 'now' | 'onChange'> {
   readonly loginOf: (server: DiscoveredServer) => Promise<Login | undefined>;
   /** How to verify a server over TLS, or undefined if it is reached without TLS. Rejects with a Failure. */
   readonly identityOf: (server: DiscoveredServer) => Promise<TlsIdentity | undefined>;
 }
 
 /** How long to wait before probing something again that turned out not to be a server, ms. */
-const AGAIN_MS = 60_000;
+const REPROBE_DELAY_MS = 60_000;
 
 /**
  * A starting server is not listening or answering yet. It is probed again after this delay, which doubles each time. ms
  */
-const STARTING_MS = 500;
+const FIRST_RETRY_DELAY_MS = 500;
 
 /** How many stopped containers to read at a time. The engine mounts each one's file system for this. */
-const READ_AT_A_TIME = 4;
+const MAX_CONCURRENT_READS = 4;
 
 /** Examines containers when they are due. Only reads from servers. */
 export class DiscoveryProbes {
-  readonly #running = new Set<Promise<void>>();
+  readonly #examinations = new Set<Promise<void>>();
   /** Examinations of running containers whose command does not rule out a server. Views wait only for these. */
-  readonly #hopeful = new Set<Promise<void>>();
+  readonly #likelyExaminations = new Set<Promise<void>>();
   /** One timer per container that waits for another attempt, since their delays differ. */
-  readonly #retries = new Set<NodeJS.Timeout>();
-  #reading = 0;
+  readonly #retryTimers = new Set<NodeJS.Timeout>();
+  #activeReadCount = 0;
   /** Containers that are due, and wait until fewer are being read. */
   #queue: DiscoveredContainer[] = [];
   #engine: Engine | undefined;
 
-  constructor(private readonly options: InquiryOptions) {}
+  constructor(private readonly options: DiscoveryProbeOptions) {}
 
   /** Sets the engine; undefined for none. Examinations in progress finish without reporting. */
-  use(engine: Engine | undefined): void {
+  setEngine(engine: Engine | undefined): void {
     this.#engine = engine;
     this.#queue = [];
-    for (const timer of this.#retries) clearTimeout(timer);
-    this.#retries.clear();
+    for (const timer of this.#retryTimers) clearTimeout(timer);
+    this.#retryTimers.clear();
   }
 
-  get busy(): boolean {
-    return this.#running.size > 0;
+  get isBusy(): boolean {
+    return this.#examinations.size > 0;
   }
 
-  begin(cases: Iterable<DiscoveredContainer>): void {
+  examineDue(candidates: Iterable<DiscoveredContainer>): void {
     const engine = this.#engine;
     if (!engine) return;
-    const all = [...cases];
+    const containers = [...candidates];
     this.#queue = [];
-    for (const one of all) {
-      if (!one.isDue(this.options.now())) continue;
+    for (const container of containers) {
+      if (!container.isDueForProbe(this.options.now())) continue;
       // A topology would be reported without its stopped nodes if they had to wait for their turn.
-      const isUrgent = all.some((other) => other.runs && areNeighbors(other.row, one.row));
-      if (!isUrgent && this.#reading >= READ_AT_A_TIME) this.#queue.push(one);
-      else this.#begin(engine, one);
+      const isUrgent = containers.some((other) => other.isRunning && areNeighbors(other.row, container.row));
+      if (!isUrgent && this.#activeReadCount >= MAX_CONCURRENT_READS) this.#queue.push(container);
+      else this.#startExamination(engine, container);
     }
   }
 
   /** Views do not wait for queued containers: there may be hundreds. */
-  #beginQueued(): void {
-    while (this.#engine && this.#reading < READ_AT_A_TIME) {
-      const one = this.#queue.shift();
-      if (!one) return;
-      if (one.isDue(this.options.now())) this.#begin(this.#engine, one, { holdsViews: false });
+  #examineQueued(): void {
+    while (this.#engine && this.#activeReadCount < MAX_CONCURRENT_READS) {
+      const container = this.#queue.shift();
+      if (!container) return;
+      if (container.isDueForProbe(this.options.now()))
+        this.#startExamination(this.#engine, container, { holdsViews: false });
     }
   }
 
-  #begin(engine: Engine, one: DiscoveredContainer, { holdsViews = true } = {}): void {
-    one.examining = true;
-    const tell = () => {
+  #startExamination(
+    engine: Engine,
+    container: DiscoveredContainer,
+    { holdsViews: blocksViews = true } = {},
+  ): void {
+    container.isBeingExamined = true;
+    const notifyChange = () => {
       if (this.#engine === engine) this.options.onChange();
     };
-    const { promise: hope, resolve: give } = Promise.withResolvers<void>();
-    if (holdsViews) this.#hopeful.add(hope);
-    const giveUp = () => {
-      give();
-      if (this.#hopeful.delete(hope) && this.#hopeful.size === 0) tell();
+    const { promise: likelyExamination, resolve: resolveLikely } = Promise.withResolvers<void>();
+    if (blocksViews) this.#likelyExaminations.add(likelyExamination);
+    const unblockViews = () => {
+      resolveLikely();
+      if (this.#likelyExaminations.delete(likelyExamination) && this.#likelyExaminations.size === 0)
+        notifyChange();
     };
-    const inquiry = this.#inquire(engine, one, giveUp).finally(() => {
-      one.examining = false;
-      this.#running.delete(inquiry);
-      giveUp();
-      this.#beginQueued();
-      if (!this.busy) tell();
+    const examination = this.#examineSafely(engine, container, unblockViews).finally(() => {
+      container.isBeingExamined = false;
+      this.#examinations.delete(examination);
+      unblockViews();
+      this.#examineQueued();
+      if (!this.isBusy) notifyChange();
     });
-    this.#running.add(inquiry);
+    this.#examinations.add(examination);
   }
 
   /** Waits until containers have been examined, for at most the given time, ms. @returns whether there were any */
-  async settle(mostMs: number, which: 'likely' | 'all'): Promise<boolean> {
-    const awaited = which === 'all' ? this.#running : this.#hopeful;
-    if (awaited.size === 0) return false;
-    const { promise: late, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, mostMs);
-    const finished = async (): Promise<void> => {
-      do await Promise.all(awaited);
-      while (which === 'all' && this.#reading > 0);
+  async waitForExaminations(timeoutMs: number, scope: 'likely' | 'all'): Promise<boolean> {
+    const examinations = scope === 'all' ? this.#examinations : this.#likelyExaminations;
+    if (examinations.size === 0) return false;
+    const { promise: timeout, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, timeoutMs);
+    const waitForAll = async (): Promise<void> => {
+      do await Promise.all(examinations);
+      while (scope === 'all' && this.#activeReadCount > 0);
     };
-    await Promise.race([finished(), late]);
+    await Promise.race([waitForAll(), timeout]);
     clearTimeout(timer);
     return true;
   }
 
-  async #inquire(engine: Engine, one: DiscoveredContainer, giveUp: () => void): Promise<void> {
+  async #examineSafely(
+    engine: Engine,
+    container: DiscoveredContainer,
+    unblockViews: () => void,
+  ): Promise<void> {
     try {
-      await (one.runs ? this.#examine(engine, one, giveUp) : this.#readStopped(engine, one));
+      await (container.isRunning
+        ? this.#examineRunning(engine, container, unblockViews)
+        : this.#readStopped(engine, container));
     } catch (error) {
       // An error of the engine says nothing about the container.
-      one.attempts++;
-      this.#soonAgain(one);
-      this.options.log.debug(`${one.row.facts.name} could not be examined: ${errorMessage(error)}`);
+      container.probeAttempts++;
+      this.#scheduleRetry(container);
+      this.options.log.debug(`${container.row.facts.name} could not be examined: ${errorMessage(error)}`);
     }
   }
 
-  async #examine(engine: Engine, one: DiscoveredContainer, giveUp: () => void): Promise<void> {
+  async #examineRunning(
+    engine: Engine,
+    container: DiscoveredContainer,
+    unblockViews: () => void,
+  ): Promise<void> {
     const { now } = this.options;
-    const startup = await readStartup(engine, one.row.facts.id);
-    one.startup = startup;
-    if (!startup.isServer) giveUp();
-    const tools = this.#toolsFor(engine, one);
-    const spokenOf = [...one.spokenOf];
-    one.spokenOf.clear();
-    if (one.servers.size > 0 && !one.asleep) {
-      const { servers } = await attempts(await mayBeOwn(spokenOf, tools), tools);
-      return this.#welcome(one, servers, tools);
+    const startup = await readStartup(engine, container.row.facts.id);
+    container.startup = startup;
+    if (!startup.isServer) unblockViews();
+    const tools = this.#toolsFor(engine, container);
+    const referencedPorts = [...container.referencedPorts];
+    container.referencedPorts.clear();
+    if (container.servers.size > 0 && !container.notRunSinceDiscovery) {
+      const { servers } = await probePorts(await filterOwnPorts(referencedPorts, tools), tools);
+      return this.#queryNewServers(container, servers, tools);
     }
     const { verdict, servers } = await probeContainer(startup, tools);
-    one.attempts++;
+    container.probeAttempts++;
     if (servers.length > 0) {
-      one.awake(servers);
-      return this.#welcome(one, servers, tools);
+      container.markResponding(servers);
+      return this.#queryNewServers(container, servers, tools);
     }
     if (startup.isServer && verdict !== 'other') {
       // A server that hangs, keeps crashing or was never started by its script still belongs to its topology.
-      if (!startup.isStarting) await this.#addFromFiles(engine, one, startup);
-      this.#soonAgain(one);
+      if (!startup.isStarting) await this.#addFromFiles(engine, container, startup);
+      this.#scheduleRetry(container);
       return;
     }
-    one.awake([]);
-    one.notBefore = now() + AGAIN_MS;
+    container.markResponding([]);
+    container.nextProbeAt = now() + REPROBE_DELAY_MS;
   }
 
   /** Schedules another attempt after 0.5 s, then after twice as long each time, up to a minute. */
-  #soonAgain(one: DiscoveredContainer): void {
-    const wait = Math.min(STARTING_MS * 2 ** (one.attempts - 1), AGAIN_MS);
-    one.notBefore = this.options.now() + wait;
+  #scheduleRetry(container: DiscoveredContainer): void {
+    const delayMs = Math.min(FIRST_RETRY_DELAY_MS * 2 ** (container.probeAttempts - 1), REPROBE_DELAY_MS);
+    container.nextProbeAt = this.options.now() + delayMs;
     const timer = setTimeout(() => {
-      this.#retries.delete(timer);
+      this.#retryTimers.delete(timer);
       this.options.onChange();
-    }, wait);
-    this.#retries.add(timer.unref());
+    }, delayMs);
+    this.#retryTimers.add(timer.unref());
   }
 
   /** Queries servers that were just discovered. */
-  async #welcome(one: DiscoveredContainer, ports: readonly number[], { connect }: ProbeTools): Promise<void> {
+  async #queryNewServers(
+    container: DiscoveredContainer,
+    ports: readonly number[],
+    { connect }: ProbeTools,
+  ): Promise<void> {
     const { now } = this.options;
     await Promise.all(
-      one.found(ports).map(async (server) => {
-        server.take(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
+      container.getOrAddServers(ports).map(async (server) => {
+        server.storeAnswer(await queryNode(connect(server.port), { kind: 'unknown' }, now, timeLimits.poll));
       }),
     );
   }
 
   /** A stopped server cannot be queried, but its command and files may show which topology it belongs to. */
-  async #readStopped(engine: Engine, one: DiscoveredContainer): Promise<void> {
-    this.#reading++;
+  async #readStopped(engine: Engine, container: DiscoveredContainer): Promise<void> {
+    this.#activeReadCount++;
     try {
-      const startup = await readStartup(engine, one.row.facts.id);
-      if (startup.isServer) await this.#addFromFiles(engine, one, startup);
-      else one.startup = startup;
+      const startup = await readStartup(engine, container.row.facts.id);
+      if (startup.isServer) await this.#addFromFiles(engine, container, startup);
+      else container.startup = startup;
     } finally {
-      this.#reading--;
+      this.#activeReadCount--;
     }
   }
 
-  async #addFromFiles(engine: Engine, one: DiscoveredContainer, startup: Startup): Promise<void> {
-    const ids = await idsOnFile(engine, one.row.facts.id, startup);
-    one.startup = startup;
-    one.asleep = true;
-    one.found([startup.expectedPort], ids);
+  async #addFromFiles(engine: Engine, container: DiscoveredContainer, startup: Startup): Promise<void> {
+    const ids = await readStoredNodeIds(engine, container.row.facts.id, startup);
+    container.startup = startup;
+    container.notRunSinceDiscovery = true;
+    container.getOrAddServers([startup.expectedPort], ids);
   }
 
   /** Such a server may take longer than a list waits. Its files show meanwhile where it belongs. */
-  async #isWaitingForDns(engine: Engine, one: DiscoveredContainer): Promise<boolean> {
-    if (!(await isWaitingForDns(engine, one.row.facts.id))) return false;
-    if (one.servers.size === 0 && one.startup?.isServer) await this.#addFromFiles(engine, one, one.startup);
+  async #isWaitingForDns(engine: Engine, container: DiscoveredContainer): Promise<boolean> {
+    if (!(await isWaitingForDns(engine, container.row.facts.id))) return false;
+    if (container.servers.size === 0 && container.startup?.isServer)
+      await this.#addFromFiles(engine, container, container.startup);
     return true;
   }
 
-  #toolsFor(engine: Engine, one: DiscoveredContainer): ProbeTools {
+  #toolsFor(engine: Engine, container: DiscoveredContainer): ProbeTools {
     const { connections, log } = this.options;
-    const serverAt = (port: number) => one.servers.get(port) ?? new DiscoveredServer(one, port);
+    const serverAt = (port: number) => container.servers.get(port) ?? new DiscoveredServer(container, port);
     const targetAt = (server: DiscoveredServer) => {
       const login = () => this.options.loginOf(server);
       const target = serverTarget(engine, server.node, login, () => this.options.identityOf(server));
-      const isSentinel = one.startup?.sentinel === true;
-      return { ...target, isSentinel, isWaitingForDns: () => this.#isWaitingForDns(engine, one) };
+      const isSentinel = container.startup?.isSentinel === true;
+      return { ...target, isSentinel, isWaitingForDns: () => this.#isWaitingForDns(engine, container) };
     };
     const connect = (port: number) => {
       const server = serverAt(port);
       return connections.to(connectionKey(server.node), targetAt(server));
     };
     const probeTls = async (port: number) => {
-      const answers = await answersTls(targetAt(serverAt(port)));
-      if (answers) one.answeredTls(port);
-      return answers;
+      const isTls = await answersTls(targetAt(serverAt(port)));
+      if (isTls) container.markTlsPort(port);
+      return isTls;
     };
     const close = (port: number) => {
       // Polling would have to find out again that it is blocked.
       if (!connect(port).sentinelStalls.isStalling) connections.drop(connectionKey(serverAt(port).node));
     };
-    const { row, foreignPorts } = one;
-    const seesOthers = row.hostNetwork || one.isHolder || one.startup?.joins !== undefined;
-    return { engine, log, container: row.facts, seesOthers, connect, probeTls, close, foreignPorts };
+    const { row, foreignPorts } = container;
+    const sharesNetwork =
+      row.hostNetwork || container.isNetworkOwner || container.startup?.joins !== undefined;
+    return { engine, log, container: row.facts, sharesNetwork, connect, probeTls, close, foreignPorts };
   }
 }
 
-interface ProbeResult {
+interface ContainerProbeResult {
   /** The most informative verdict among its ports. */
   readonly verdict: ProbeVerdict;
   /** The ports where servers respond, in ascending order. */
@@ -244,7 +266,7 @@ export interface ProbeTools {
   readonly log: Log;
   readonly container: Pick<ContainerFacts, 'id' | 'name'>;
   /** In a network that is not its own alone, a reply on a container's port does not show that the server is its own. */
-  readonly seesOthers?: boolean;
+  readonly sharesNetwork?: boolean;
   /** Connects to a port of the container. Call `close` if it turns out not to be a server. */
   readonly connect: (port: number) => NodeConnection;
   /** Whether a port answers a TLS greeting. If so, `connect` uses TLS from then on. */
@@ -254,12 +276,12 @@ export interface ProbeTools {
   readonly foreignPorts: Set<number>;
 }
 
-const MAX_PORTS = 24;
+const MAX_PROBED_PORTS = 24;
 
 /** The offset from a cluster node's port to its cluster bus port. */
-const BUS = 10_000;
+const BUS_PORT_OFFSET = 10_000;
 
-const WORDS: Readonly<Record<ProbeVerdict, string>> = {
+const VERDICT_DESCRIPTIONS: Readonly<Record<ProbeVerdict, string>> = {
   server: 'a Redis or Valkey server',
   sealed: 'it requires TLS and rejected the connection',
   closed: 'nothing is listening',
@@ -268,36 +290,53 @@ const WORDS: Readonly<Record<ProbeVerdict, string>> = {
   other: 'not a Redis or Valkey server',
 };
 
-const BEST_FIRST: readonly ProbeVerdict[] = ['server', 'sealed', 'other', 'hungUp', 'silent', 'closed'];
+const VERDICTS_BY_PRIORITY: readonly ProbeVerdict[] = [
+  'server',
+  'sealed',
+  'other',
+  'hungUp',
+  'silent',
+  'closed',
+];
 
 /** A `sealed` port counts as a server because of its command and configuration. */
-const isThere = (verdict: ProbeVerdict) => verdict === 'server' || verdict === 'sealed';
+const isServerVerdict = (verdict: ProbeVerdict) => verdict === 'server' || verdict === 'sealed';
 
 /**
  * Finds the servers in a container. If its command starts a single server, only that server's port is probed;
  * otherwise, every port that the container's own processes listen on. Each port gets one attempt.
  */
-export async function probeContainer(startup: Startup, tools: ProbeTools): Promise<ProbeResult> {
-  const expected = startup.expectedPort;
-  const isOne = startup.isServer && !startup.several;
-  const tryOne = isOne ? attemptEither : attempt;
-  if (isOne && (startup.port !== undefined || !tools.seesOthers)) {
-    const verdict = await tryOne(expected, tools);
-    const settled = verdict !== 'closed' || startup.port !== undefined;
-    if (settled) return { verdict, servers: isThere(verdict) ? [expected] : [] };
+export async function probeContainer(startup: Startup, tools: ProbeTools): Promise<ContainerProbeResult> {
+  const expectedPort = startup.expectedPort;
+  const startsSingleServer = startup.isServer && !startup.mayStartSeveral;
+  const probeOnePort = startsSingleServer ? probePlainThenTls : probePort;
+  if (startsSingleServer && (startup.port !== undefined || !tools.sharesNetwork)) {
+    const verdict = await probeOnePort(expectedPort, tools);
+    const isConclusive = verdict !== 'closed' || startup.port !== undefined;
+    if (isConclusive) return { verdict, servers: isServerVerdict(verdict) ? [expectedPort] : [] };
   }
-  const listening = await ownPorts(tools);
-  return attempts(startup.several ? listening : likeliest(listening, expected), tools, tryOne);
+  const ports = await readOwnPorts(tools);
+  return probePorts(
+    startup.mayStartSeveral ? ports : pickLikeliestPort(ports, expectedPort),
+    tools,
+    probeOnePort,
+  );
 }
 
 /** Probes each of these ports once. */
-async function attempts(ports: readonly number[], tools: ProbeTools, tryOne = attempt): Promise<ProbeResult> {
+async function probePorts(
+  ports: readonly number[],
+  tools: ProbeTools,
+  probeOnePort = probePort,
+): Promise<ContainerProbeResult> {
   const verdicts = await Promise.all(
-    ports.slice(0, MAX_PORTS).map(async (port) => ({ port, verdict: await tryOne(port, tools) })),
+    ports
+      .slice(0, MAX_PROBED_PORTS)
+      .map(async (port) => ({ port, verdict: await probeOnePort(port, tools) })),
   );
   return {
-    verdict: BEST_FIRST.find((one) => verdicts.some((v) => v.verdict === one)) ?? 'closed',
-    servers: verdicts.filter((v) => isThere(v.verdict)).map((v) => v.port),
+    verdict: VERDICTS_BY_PRIORITY.find((one) => verdicts.some((v) => v.verdict === one)) ?? 'closed',
+    servers: verdicts.filter((v) => isServerVerdict(v.verdict)).map((v) => v.port),
   };
 }
 
@@ -305,38 +344,43 @@ async function attempts(ports: readonly number[], tools: ProbeTools, tryOne = at
  * If a known server hangs up, it may use TLS although its configuration does not say so. Or it only started listening
  * during the probe, so it is probed again in either case.
  */
-async function attemptEither(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
-  const verdict = await attempt(port, tools);
+async function probePlainThenTls(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
+  const verdict = await probePort(port, tools);
   if (verdict !== 'hungUp') return verdict;
   await tools.probeTls(port);
-  return attempt(port, tools);
+  return probePort(port, tools);
 }
 
-async function attempt(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
+async function probePort(port: number, tools: ProbeTools): Promise<ProbeVerdict> {
   if (tools.foreignPorts.has(port)) return 'other';
-  const said = await probe(tools.connect(port), timeLimits.poll);
+  const rawVerdict = await probeServer(tools.connect(port), timeLimits.poll);
   // Without certificates, no connection was attempted, so first check whether anything is listening.
-  const verdict = said === 'sealed' && !(await tools.probeTls(port)) ? 'closed' : said;
-  if (!isThere(verdict)) tools.close(port);
+  const verdict = rawVerdict === 'sealed' && !(await tools.probeTls(port)) ? 'closed' : rawVerdict;
+  if (!isServerVerdict(verdict)) tools.close(port);
   if (verdict === 'other') tools.foreignPorts.add(port);
-  tools.log.debug(`${tools.container.name}, port ${port}: ${WORDS[verdict]}`);
+  tools.log.debug(`${tools.container.name}, port ${port}: ${VERDICT_DESCRIPTIONS[verdict]}`);
   return verdict;
 }
 
-const likeliest = (ports: readonly number[], expected: number): readonly number[] =>
+const pickLikeliestPort = (ports: readonly number[], expected: number): readonly number[] =>
   ports.includes(expected) ? [expected] : ports.slice(0, 1);
 
-async function mayBeOwn(ports: readonly number[], tools: ProbeTools): Promise<readonly number[]> {
-  if (!tools.seesOthers || ports.length === 0) return ports;
-  const own = await ownPorts(tools);
-  return ports.filter((port) => own.includes(port));
+async function filterOwnPorts(ports: readonly number[], tools: ProbeTools): Promise<readonly number[]> {
+  if (!tools.sharesNetwork || ports.length === 0) return ports;
+  const ownPorts = await readOwnPorts(tools);
+  return ports.filter((port) => ownPorts.includes(port));
 }
 
 /** The ports that the container's processes listen on, in ascending order, without cluster bus ports. */
-async function ownPorts({ engine, log, container, seesOthers }: ProbeTools): Promise<readonly number[]> {
+async function readOwnPorts({
+  engine,
+  log,
+  container,
+  sharesNetwork,
+}: ProbeTools): Promise<readonly number[]> {
   try {
-    const ports = await listeningPorts(engine, container.id, seesOthers === true);
-    return ports.filter((port) => !ports.includes(port - BUS));
+    const ports = await readListeningPorts(engine, container.id, sharesNetwork === true);
+    return ports.filter((port) => !ports.includes(port - BUS_PORT_OFFSET));
   } catch (error) {
     log.debug(`the ports of ${container.name} could not be read: ${errorMessage(error)}`);
     return [];

@@ -4,9 +4,9 @@ import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, hasContainer } from '../../core/model/topology';
+import { hasContainer, requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { lockedSentinels } from '../../topologies/failover/find-sentinels';
+import { findLockedSentinels } from '../../topologies/failover/find-sentinels';
 import { failWith } from '../../topologies/nodes/node-handle';
 
 /**
@@ -21,23 +21,24 @@ export async function enterPassword(
 ): Promise<void> {
   await monitor.connect();
   const nodes = nodeIds.map((id) => {
-    const found = monitor.store.findNode(id);
-    if (!found) throw new Failure(text('Node {0} no longer exists.', id));
-    return found.node;
+    const listedNode = monitor.store.findNode(id);
+    if (!listedNode) throw new Failure(text('Node {0} no longer exists.', id));
+    return listedNode.node;
   });
   for (const node of nodes) {
     const { name } = node;
-    const isIt = (n: NodeSnapshot) => n.container?.id === containerOf(node).id && n.port === node.port;
+    const isSameServer = (n: NodeSnapshot) =>
+      n.container?.id === requireContainer(node).id && n.port === node.port;
     operation.step(text('Trying the password on {0}', name));
     monitor.discovery.tryLogin(node, login);
-    monitor.reopen(node);
+    monitor.resetConnection(node);
     // Once a server reveals what it belongs to, it may have moved to another topology.
-    const topology = monitor.store.topologies.find((t) => t.nodes.some(isIt));
-    const asked = topology && (await monitor.askAll(topology.id));
-    const answer = asked?.nodes.find(isIt)?.answer;
+    const topology = monitor.store.topologies.find((t) => t.nodes.some(isSameServer));
+    const refreshed = topology && (await monitor.queryNodes(topology.id));
+    const answer = refreshed?.nodes.find(isSameServer)?.answer;
     if (answer?.kind === 'unreachable' && answer.reason === 'auth') {
       monitor.discovery.discardLogin(node);
-      monitor.reopen(node);
+      monitor.resetConnection(node);
       throw new Failure(text('{0} rejected this password', name), {
         why: answer.cause,
         remedies: ['enterPassword'],
@@ -59,28 +60,31 @@ export async function unlockTopology(
   login: Login,
   operation: OperationContext,
 ): Promise<TopologySnapshot> {
-  const serverOf = ({ container, port }: NodeSnapshot): string => `${container?.id}:${port}`;
-  const tried = new Set<string>();
+  const serverKeyOf = ({ container, port }: NodeSnapshot): string => `${container?.id}:${port}`;
+  const triedKeys = new Set<string>();
   const rejections: Failure[] = [];
   let current = topology;
   const isLocked = (node: NodeSnapshot): boolean => discoveredCapabilities(node, current).includes('locked');
-  const isNext = (node: NodeSnapshot): boolean => !tried.has(serverOf(node)) && isLocked(node);
-  const unplaced = (): Promise<NodeSnapshot[]> =>
-    lockedSentinels(monitor, current).catch(failWith(text('{0} could not be checked', current.name)));
-  const nextLocked = async (): Promise<NodeSnapshot | undefined> =>
-    current.nodes.find(isNext) ?? (await unplaced()).find(isNext);
-  const first = topology.nodes.find(hasContainer);
-  if (!first || topology.origin !== 'discovered') return topology;
-  for (let node = await nextLocked(); node; node = await nextLocked()) {
-    tried.add(serverOf(node));
+  const isLockedAndUntried = (node: NodeSnapshot): boolean =>
+    !triedKeys.has(serverKeyOf(node)) && isLocked(node);
+  const findSentinelsWithoutLogin = (): Promise<NodeSnapshot[]> =>
+    findLockedSentinels(monitor, current).catch(failWith(text('{0} could not be checked', current.name)));
+  const findNextLocked = async (): Promise<NodeSnapshot | undefined> =>
+    current.nodes.find(isLockedAndUntried) ?? (await findSentinelsWithoutLogin()).find(isLockedAndUntried);
+  const anchorNode = topology.nodes.find(hasContainer);
+  if (!anchorNode || topology.origin !== 'discovered') return topology;
+  for (let node = await findNextLocked(); node; node = await findNextLocked()) {
+    triedKeys.add(serverKeyOf(node));
     await enterPassword(monitor, [node.id], login, operation).catch((error: unknown) => {
       if (!(error instanceof Failure && error.remedies.includes('enterPassword'))) throw error;
       rejections.push(error);
     });
     await monitor.relist();
-    const home = monitor.store.topologies.find(({ nodes }) => nodes.map(serverOf).includes(serverOf(first)));
-    current = (home && (await monitor.askAll(home.id))) ?? current;
+    const regrouped = monitor.store.topologies.find(({ nodes }) =>
+      nodes.map(serverKeyOf).includes(serverKeyOf(anchorNode)),
+    );
+    current = (regrouped && (await monitor.queryNodes(regrouped.id))) ?? current;
   }
-  if (topology.nodes.some(isLocked) && rejections.length === tried.size) throw rejections[0];
+  if (topology.nodes.some(isLocked) && rejections.length === triedKeys.size) throw rejections[0];
   return current;
 }

@@ -3,13 +3,15 @@ import { findStoppedTopology } from '../../core/docker/records/stopped-topologie
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { refreshAll, topologyNamed } from '../../core/monitor/lookup';
-import { unknownTopology } from '../../topologies/find-topologies';
+import { relistAllEngines, topologyNamed } from '../../core/monitor/lookup';
+import { unknownTopologyFailure } from '../../topologies/find-topologies';
 
 /** The containers that stand for a discovered topology. Its sentinels may also monitor others. */
-export function containersOf({ nodes }: TopologySnapshot): string[] {
-  const data = nodes.filter(({ intended, container }) => container && intended !== 'sentinel');
-  return [...new Set((data.length > 0 ? data : nodes).flatMap(({ container }) => container?.name ?? []))];
+export function identifyingContainersOf({ nodes }: TopologySnapshot): string[] {
+  const dataNodes = nodes.filter(({ intended, container }) => container && intended !== 'sentinel');
+  return [
+    ...new Set((dataNodes.length > 0 ? dataNodes : nodes).flatMap(({ container }) => container?.name ?? [])),
+  ];
 }
 
 /**
@@ -18,8 +20,8 @@ export function containersOf({ nodes }: TopologySnapshot): string[] {
  * @param list their names, separated by commas
  * @throws Failure if one of them does not exist, or was created here
  */
-export async function nameMembers({ sessions, monitor }: Application, list: string): Promise<void> {
-  await refreshAll(sessions);
+export async function groupExplicitly({ sessions, monitor }: Application, list: string): Promise<void> {
+  await relistAllEngines(sessions);
   const names = list.split(',').flatMap((name) => name.trim() || []);
   const containers = names.flatMap((name) => {
     const topology = topologyNamed(sessions, name)?.topology;
@@ -27,11 +29,11 @@ export async function nameMembers({ sessions, monitor }: Application, list: stri
       throw new Failure(
         text('{0} was created by Topology Lab, so other servers cannot be grouped with it', name),
       );
-    if (topology) return containersOf(topology);
+    if (topology) return identifyingContainersOf(topology);
     if (monitor.discovery.containerNamed(name)) return [name];
-    throw unknownTopology(sessions, name);
+    throw unknownTopologyFailure(sessions, name);
   });
-  monitor.discovery.nameMembers(list, containers);
+  monitor.discovery.groupContainers(list, containers);
 }
 
 /**
@@ -39,8 +41,11 @@ export async function nameMembers({ sessions, monitor }: Application, list: stri
  * @returns its name; undefined if there is none
  * @throws Failure
  */
-export async function recallMembers({ monitor }: Application, idOrName: string): Promise<string | undefined> {
+export async function regroupStoppedTopology(
+  { monitor }: Application,
+  idOrName: string,
+): Promise<string | undefined> {
   const stopped = await findStoppedTopology(await monitor.connect(), idOrName);
-  if (stopped) monitor.discovery.nameMembers(stopped.name, stopped.containers);
+  if (stopped) monitor.discovery.groupContainers(stopped.name, stopped.containers);
   return stopped?.name;
 }

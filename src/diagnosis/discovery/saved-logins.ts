@@ -8,92 +8,93 @@ import type { SecretStore } from '../../core/monitor/discoverer';
 export class SavedLogins {
   readonly #secrets: SecretStore;
   readonly #now: () => number;
-  readonly #typed = new Map<string, Login>();
+  readonly #enteredLogins = new Map<string, Login>();
 
   constructor(secrets: SecretStore, now: () => number) {
     this.#secrets = secrets;
     this.#now = now;
   }
 
-  async of(server: string): Promise<Login | undefined> {
-    const typed = this.#typed.get(server);
-    if (typed) return typed;
+  async get(serverKey: string): Promise<Login | undefined> {
+    const enteredLogin = this.#enteredLogins.get(serverKey);
+    if (enteredLogin) return enteredLogin;
     const [password, user] = await Promise.all([
-      this.#secrets.get(passwordKey(server)),
-      this.#secrets.get(userKey(server)),
+      this.#secrets.get(passwordKey(serverKey)),
+      this.#secrets.get(userKey(serverKey)),
     ]);
     if (password === undefined) return undefined;
     return user ? { user, password } : { password };
   }
 
   /** Uses a login for this session only, to find out whether the server accepts it. */
-  attempt(server: string, login: Login): void {
-    this.#typed.set(server, login);
+  useUnsaved(serverKey: string, login: Login): void {
+    this.#enteredLogins.set(serverKey, login);
   }
 
   /** Saves the login after the server accepted it. */
-  async keep(server: string): Promise<void> {
-    const login = this.#typed.get(server);
+  async save(serverKey: string): Promise<void> {
+    const login = this.#enteredLogins.get(serverKey);
     if (!login) return;
-    await this.#note((seen) => seen.set(server, this.#now()));
-    if (login.user === undefined) await this.#secrets.delete(userKey(server));
-    else await this.#secrets.store(userKey(server), login.user);
-    await this.#secrets.store(passwordKey(server), login.password);
+    await this.#updateLastSeen((lastSeen) => lastSeen.set(serverKey, this.#now()));
+    if (login.user === undefined) await this.#secrets.delete(userKey(serverKey));
+    else await this.#secrets.store(userKey(serverKey), login.user);
+    await this.#secrets.store(passwordKey(serverKey), login.password);
   }
 
   /** Drops the login after the server rejected it. */
-  discard(server: string): void {
-    this.#typed.delete(server);
+  discard(serverKey: string): void {
+    this.#enteredLogins.delete(serverKey);
   }
 
   /** Copies a login to a replacement container with the same data and users. */
-  async copy(from: string, to: string): Promise<void> {
-    const login = await this.of(from);
+  async copy(fromKey: string, toKey: string): Promise<void> {
+    const login = await this.get(fromKey);
     if (!login) return;
-    this.attempt(to, login);
-    await this.keep(to);
+    this.useUnsaved(toKey, login);
+    await this.save(toKey);
   }
 
   /** Deletes the login after its container was removed. */
-  async forget(server: string): Promise<void> {
-    this.discard(server);
-    await this.#secrets.delete(passwordKey(server));
-    await this.#secrets.delete(userKey(server));
-    await this.#note((seen) => seen.delete(server));
+  async forget(serverKey: string): Promise<void> {
+    this.discard(serverKey);
+    await this.#secrets.delete(passwordKey(serverKey));
+    await this.#secrets.delete(userKey(serverKey));
+    await this.#updateLastSeen((lastSeen) => lastSeen.delete(serverKey));
   }
 
   /**
    * Notes which containers an engine has, and deletes the logins for those that no engine has had for a month: they were
    * removed while no window was open. One engine alone does not prove it, as others may have the same address.
    */
-  async see(containers: ReadonlySet<string>): Promise<void> {
+  async pruneUnseen(containerIds: ReadonlySet<string>): Promise<void> {
     const now = this.#now();
-    await this.#note((seen) => {
-      for (const server of seen.keys())
-        if (containers.has(server.replace(/:\d+$/, ''))) seen.set(server, now);
+    await this.#updateLastSeen((lastSeen) => {
+      for (const serverKey of lastSeen.keys())
+        if (containerIds.has(serverKey.replace(/:\d+$/, ''))) lastSeen.set(serverKey, now);
     });
-    for (const [server, at] of await this.#seen()) if (now - at > UNSEEN_MS) await this.forget(server);
+    for (const [serverKey, seenAt] of await this.#readLastSeen())
+      if (now - seenAt > MAX_UNSEEN_AGE_MS) await this.forget(serverKey);
   }
 
   /** When each server with a saved login was last seen, ms since 1970. */
-  async #seen(): Promise<Map<string, number>> {
-    return new Map(Object.entries(JSON.parse((await this.#secrets.get(SEEN)) ?? '{}')));
+  async #readLastSeen(): Promise<Map<string, number>> {
+    return new Map(Object.entries(JSON.parse((await this.#secrets.get(LAST_SEEN_KEY)) ?? '{}')));
   }
 
-  async #note(change: (seen: Map<string, number>) => void): Promise<void> {
-    const seen = await this.#seen();
-    change(seen);
-    if (seen.size === 0) await this.#secrets.delete(SEEN);
-    else await this.#secrets.store(SEEN, JSON.stringify(Object.fromEntries(seen)));
+  async #updateLastSeen(change: (lastSeen: Map<string, number>) => void): Promise<void> {
+    const lastSeen = await this.#readLastSeen();
+    change(lastSeen);
+    if (lastSeen.size === 0) await this.#secrets.delete(LAST_SEEN_KEY);
+    else await this.#secrets.store(LAST_SEEN_KEY, JSON.stringify(Object.fromEntries(lastSeen)));
   }
 }
 
 /** After how long without its container a login is deleted, ms. */
-const UNSEEN_MS = 30 * 86_400_000;
+const MAX_UNSEEN_AGE_MS = 30 * 86_400_000;
 
 /** No secret, but VS Code cannot list the keys of its secret storage. */
-const SEEN = 'seen';
+const LAST_SEEN_KEY = 'seen';
 
-const passwordKey = (server: string) => `password ${server}`;
+const passwordKey = (serverKey: string) => `password ${serverKey}`;
 
-const userKey = (server: string) => `user ${server}`;
+const userKey = (serverKey: string) => `user ${serverKey}`;

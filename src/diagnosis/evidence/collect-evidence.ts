@@ -1,67 +1,78 @@
-import { BUILT_IN } from '../../core/docker/connection/endpoint';
-import { cpuUsage, inspectContainer } from '../../core/docker/containers/containers';
+import { BUILT_IN_SETTING } from '../../core/docker/connection/endpoint';
+import { inspectContainer, readCpuUsage } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
-import { maskedEntries } from '../../core/known-passwords';
+import { readContainerFile } from '../../core/docker/files/files';
+import { parseMaskedLog } from '../../core/known-passwords';
 import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
-import { directivesIn } from '../../core/model/config/directives';
-import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
+import { parseDirectives } from '../../core/model/config/directives';
+import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { holdsIn } from '../../core/model/copies/take-down-record';
 import { errorMessage } from '../../core/model/failure';
 import {
   type ClientEvidence,
   type NodeEvidence,
-  type Settings,
+  type ObservedSettings,
+  pickObservedSettings,
   type StrandedKeys,
-  settingsIn,
 } from '../../core/model/observed/evidence';
-import { readSentinelFile } from '../../core/model/parse/sentinel';
-import { startsWithIn } from '../../core/model/rules/owners-choice';
+import { parseSentinelFile } from '../../core/model/parse/sentinel';
+import { pickStartupChoices } from '../../core/model/rules/owners-choice';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { containerOf, masterOf, observedRole, replicationOf, serversBeside } from '../../core/model/topology';
-import { leftContainerOf } from '../../core/monitor/listing/left-containers';
+import {
+  masterOf,
+  observedRole,
+  otherNodesInContainer,
+  replicationOf,
+  requireContainer,
+} from '../../core/model/topology';
+import { findLeftoverContainer } from '../../core/monitor/listing/left-containers';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
-import { type TlsFilePaths, tlsWords } from '../../core/startup/configuration';
+import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration';
 import { readStartup, type Startup } from '../../core/startup/read-startup';
 import { areNeighbors } from '../discovery/grouping/compose';
-import { timesOut } from '../findings/containers/containers';
-import { foreignSentinels } from '../findings/sentinel/foreign-sentinels';
+import { isTimingOut } from '../findings/containers/containers';
+import { findForeignSentinels } from '../findings/sentinel/foreign-sentinels';
 import { createsOnlyMasters } from '../repair/plans/create-cluster';
 import {
-  certificateEvidence,
-  containerEvidence,
-  type Inspected,
-  modulesEvidence,
-  otherServer,
-  portsSearchMisses,
-  serversNear,
-  unreadConfig,
+  findServersSharingData,
+  findUnreachableSearchPorts,
+  findUnreadConfig,
+  type InspectedContainer,
+  readCertificateEvidence,
+  readModulesEvidence,
+  readOtherServer,
+  toContainerEvidence,
 } from './container-evidence';
 import type { EvidenceRound } from './evidence-round';
-import { hasNoLink, logEvidence, needsLog, readLogFile, readOutput } from './log-evidence';
-import { lookupEvidence } from './lookup-evidence';
-import { probeWrites, risenErrors, serverEvidence, strandedKeysOf } from './server-evidence';
+import { isMasterLinkDown, needsLog, readContainerOutput, readLogFile, toLogEvidence } from './log-evidence';
+import { readLookupEvidence } from './lookup-evidence';
+import {
+  errorCountIncreases,
+  probeWritePause,
+  readServerEvidence,
+  readStrandedKeys,
+} from './server-evidence';
 
 /** How the user reaches a node from a shell, as we do. @throws Failure */
-export async function clientEvidence(
+export async function readClientEvidence(
   node: NodeSnapshot,
-  settings: Settings | undefined,
-  { engine, targetTo, certified }: EvidenceRound,
+  settings: ObservedSettings | undefined,
+  { engine, targetTo, hasOurCertificates }: EvidenceRound,
 ): Promise<ClientEvidence> {
   const target = targetTo(node.id);
   const login = await target?.login?.();
-  const known = { user: login?.user, needsPassword: login !== undefined };
+  const loginFacts = { user: login?.user, needsPassword: login !== undefined };
   if (!engine) {
     const { passwordInPod, clientOptions: options = [] } = target ?? {};
-    const inPod = passwordInPod ? { needsPassword: false, passwordInPod } : {};
-    return { ...known, ...inPod, docker: undefined, options };
+    const podLoginFacts = passwordInPod ? { needsPassword: false, passwordInPod } : {};
+    return { ...loginFacts, ...podLoginFacts, docker: undefined, options };
   }
-  const container = containerOf(node);
+  const container = requireContainer(node);
   let tls: Pick<TlsFilePaths, 'authority' | 'own'> | undefined;
-  if (certified) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE}`, own: undefined };
+  if (hasOurCertificates) tls = { authority: `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, own: undefined };
   else if (node.tls) tls = (await readStartup(engine, container.id)).tls?.files;
   return {
-    ...known,
+    ...loginFacts,
     docker: dockerCommand(engine, container.machine),
     engineOptions: engineOptions(engine),
     options: [
@@ -69,7 +80,7 @@ export async function clientEvidence(
       '-p',
       String(node.port),
       ...(login?.user === undefined ? [] : ['--user', login.user]),
-      ...(tls ? tlsWords(tls) : []),
+      ...(tls ? tlsCliArgs(tls) : []),
     ],
   };
 }
@@ -94,18 +105,22 @@ function dockerCommand(engine: Engine, machine: string | undefined): string[] {
 }
 
 function engineOptions({ endpoint: { source, name } }: Engine): string[] {
-  return source === BUILT_IN ? ['--engine', BUILT_IN] : source === 'setting' ? ['--engine', name] : [];
+  return source === BUILT_IN_SETTING
+    ? ['--engine', BUILT_IN_SETTING]
+    : source === 'setting'
+      ? ['--engine', name]
+      : [];
 }
 
-const UNKNOWN: StrandedKeys = { kind: 'unknown' };
+const UNKNOWN_STRANDED_KEYS: StrandedKeys = { kind: 'unknown' };
 
 /** Makes a failed question leave out its own piece of evidence, and no other. */
-function tryingFor(node: NodeSnapshot, round: EvidenceRound) {
-  return async <T>(what: string, asking: () => Promise<T>): Promise<T | undefined> => {
+function createTryRead(node: NodeSnapshot, round: EvidenceRound) {
+  return async <T>(label: string, read: () => Promise<T>): Promise<T | undefined> => {
     try {
-      return await asking();
+      return await read();
     } catch (error) {
-      round.log.debug(`evidence of ${node.name}, ${what}: ${errorMessage(error)}`);
+      round.log.debug(`evidence of ${node.name}, ${label}: ${errorMessage(error)}`);
       return undefined;
     }
   };
@@ -117,186 +132,213 @@ function tryingFor(node: NodeSnapshot, round: EvidenceRound) {
  */
 export async function gatherEvidence(
   node: NodeSnapshot,
-  before: NodeEvidence | undefined,
+  previous: NodeEvidence | undefined,
   round: EvidenceRound,
 ): Promise<NodeEvidence> {
-  const trying = tryingFor(node, round);
+  const tryRead = createTryRead(node, round);
   const { engine, topology } = round;
   const isMaster = observedRole(node) === 'master';
-  const askStartup = (from: Engine) => trying('startup', () => readStartup(from, containerOf(node).id));
+  const tryReadStartup = (containerEngine: Engine) =>
+    tryRead('startup', () => readStartup(containerEngine, requireContainer(node).id));
   // Reading a container's files is the slowest part, so it begins at once if it is certain to be needed.
-  const startupOfMaster = engine && isMaster ? askStartup(engine) : undefined;
+  const startupOfMaster = engine && isMaster ? tryReadStartup(engine) : undefined;
   const [inspected, server, writesPaused, strandedKeys] = await Promise.all([
-    engine && trying('container', () => inspectContainer(engine, containerOf(node).id)),
-    trying('server', () => serverEvidence(node, before, round)),
-    isMaster ? trying('pause', () => probeWrites(node, round)) : undefined,
+    engine && tryRead('container', () => inspectContainer(engine, requireContainer(node).id)),
+    tryRead('server', () => readServerEvidence(node, previous, round)),
+    isMaster ? tryRead('pause', () => probeWritePause(node, round)) : undefined,
     isMaster && selfPeer(node)
-      ? trying('keys', () => strandedKeysOf(node, before, round)).then((found) => found ?? UNKNOWN)
+      ? tryRead('keys', () => readStrandedKeys(node, previous, round)).then(
+          (keys) => keys ?? UNKNOWN_STRANDED_KEYS,
+        )
       : undefined,
   ]);
-  const client = await trying('client', () => clientEvidence(node, server?.evidence.settings, round));
-  const newErrors = risenErrors(server?.evidence.errors, before?.errors);
+  const client = await tryRead('client', () => readClientEvidence(node, server?.evidence.settings, round));
+  const newErrors = errorCountIncreases(server?.evidence.errors, previous?.errors);
   if (!engine) {
-    const told = { at: round.now(), ...server?.evidence, newErrors, writesPaused, strandedKeys, client };
-    return { ...told, ...(await podLogEvidence({ ...node, evidence: told }, round)) };
+    const serverOnlyEvidence = {
+      at: round.now(),
+      ...server?.evidence,
+      newErrors,
+      writesPaused,
+      strandedKeys,
+      client,
+    };
+    return {
+      ...serverOnlyEvidence,
+      ...(await readPodLogEvidence({ ...node, evidence: serverOnlyEvidence }, round)),
+    };
   }
   const hasSettings = server?.evidence.settings !== undefined || Boolean(server?.configFile);
   const isFirstProcess = 'server' in node.answer && node.answer.server.processId === 1;
   const startup =
     isMaster ||
-    hasNoLink(node) ||
+    isMasterLinkDown(node) ||
     !hasSettings ||
     !isFirstProcess ||
     sharesSentinelId(node, topology) ||
-    mayBeByChoice(node, server?.evidence.settings, topology)
-      ? await (startupOfMaster ?? askStartup(engine))
+    hasPossiblyIntendedSetting(node, server?.evidence.settings, topology)
+      ? await (startupOfMaster ?? tryReadStartup(engine))
       : undefined;
-  const path = server?.configFile || startup?.configFile || pathInCommand(inspected?.Args);
-  const basics: NodeEvidence = {
+  const configPath = server?.configFile || startup?.configFile || configPathInArgs(inspected?.Args);
+  const baseEvidence: NodeEvidence = {
     at: round.now(),
     ...server?.evidence,
     newErrors,
-    settings: server?.evidence.settings ?? (startup?.isServer ? settingsIn(startup.directives) : undefined),
+    settings:
+      server?.evidence.settings ?? (startup?.isServer ? pickObservedSettings(startup.directives) : undefined),
     writesPaused,
     strandedKeys,
     client,
     startsAsMaster: startup?.persistence !== undefined && startup.follows === undefined,
-    startsWith: startup?.isServer && !startup.several ? startsWithIn(startup.directives) : undefined,
+    startsWith:
+      startup?.isServer && !startup.mayStartSeveral ? pickStartupChoices(startup.directives) : undefined,
     isStartedByHand: startup && !isFirstProcess && !startsNode(startup, node),
     getsIdAtStart: startup?.getsIdAtStart,
     followsAtStart: isMaster ? startup?.follows : undefined,
     persistenceAtStart: isMaster ? startup?.persistence : undefined,
-    container: inspected && containerEvidence(inspected, round, node.port),
-    sharesContainerWith: serversBeside(node, round.allNodes).map(({ name }) => name),
+    container: inspected && toContainerEvidence(inspected, round, node.port),
+    sharesContainerWith: otherNodesInContainer(node, round.allNodes).map(({ name }) => name),
     ...(node.intended === 'sentinel' &&
-      path !== undefined &&
-      (await trying('file', () => sentinelFile(engine, node, path)))),
+      configPath !== undefined &&
+      (await tryRead('file', () => readSentinelFileEvidence(engine, node, configPath)))),
     modules:
       // Unknown for a server that does not respond.
       inspected && (server?.hasModules ?? node.answer.kind !== 'sentinel')
-        ? await trying('modules', () => modulesEvidence(engine, inspected, node.answer.kind === 'data'))
+        ? await tryRead('modules', () => readModulesEvidence(engine, inspected, node.answer.kind === 'data'))
         : undefined,
-    searchMisses: server && (await trying('search', () => portsSearchMisses(engine, node, server.evidence))),
-    certificate: round.certified
-      ? await trying('certificate', () => certificateEvidence(engine, containerOf(node).id))
+    searchMisses:
+      server && (await tryRead('search', () => findUnreachableSearchPorts(engine, node, server.evidence))),
+    certificate: round.hasOurCertificates
+      ? await tryRead('certificate', () => readCertificateEvidence(engine, requireContainer(node).id))
       : undefined,
-    coreShare: timesOut(node)
-      ? await trying('processor', () => processorUse(engine, node, round))
+    coreShare: isTimingOut(node)
+      ? await tryRead('processor', () => measureCpuUsage(engine, node, round))
       : undefined,
   };
-  const near = serversNear(node, basics, otherNodes(round), round).map((other) =>
-    trying(`files of ${other.name}`, () => otherServer(engine, other, round)),
-  );
+  const otherServerReads = findServersSharingData(
+    node,
+    baseEvidence,
+    nodesOfOtherTopologies(round),
+    round,
+  ).map((other) => tryRead(`files of ${other.name}`, () => readOtherServer(engine, other, round)));
   const evidence: NodeEvidence = {
-    ...basics,
-    otherServers: (await Promise.all(near)).flatMap((other) => other ?? []),
+    ...baseEvidence,
+    otherServers: (await Promise.all(otherServerReads)).flatMap((other) => other ?? []),
     unreadConfig:
-      inspected && (await trying('mounts', () => unreadConfig(engine, inspected, path, startup, basics))),
+      inspected &&
+      (await tryRead('mounts', () => findUnreadConfig(engine, inspected, configPath, startup, baseEvidence))),
     isMeantAsMaster: isMeantAsMaster(node, round),
-    left: leftContainerOf(node, basics, round.rows),
+    left: findLeftoverContainer(node, baseEvidence, round.rows),
     hold: holdsIn(round.records).find((hold) => hold.node === node.id),
     isPausedByUs: round.pauses.some(({ sentinels }) => sentinels.includes(node.container?.id ?? '')),
-    foreignSentinels: node.answer.kind === 'sentinel' ? foreignSentinels(node, otherNodes(round)) : [],
+    foreignSentinels:
+      node.answer.kind === 'sentinel' ? findForeignSentinels(node, nodesOfOtherTopologies(round)) : [],
     lookup:
       inspected &&
-      (await trying('lookup', () =>
-        lookupEvidence({ engine, node: { ...node, evidence: basics }, inspected, topology }, before?.lookup),
+      (await tryRead('lookup', () =>
+        readLookupEvidence(
+          { engine, node: { ...node, evidence: baseEvidence }, inspected, topology },
+          previous?.lookup,
+        ),
       )),
   };
-  return { ...evidence, ...(await containerLogEvidence(engine, { ...node, evidence }, inspected, round)) };
+  return {
+    ...evidence,
+    ...(await readContainerLogEvidence(engine, { ...node, evidence }, inspected, round)),
+  };
 }
 
-async function podLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<Partial<NodeEvidence>> {
+async function readPodLogEvidence(node: NodeSnapshot, round: EvidenceRound): Promise<Partial<NodeEvidence>> {
   const { outputOf } = round;
   const hasNoOutput = node.pod?.state === 'waiting' && !node.pod.waitsFor;
   if (!outputOf || !node.pod || hasNoOutput || !needsLog(node, round.topology)) return {};
-  const output = await tryingFor(node, round)('log', () => outputOf(node.id));
-  return output === undefined ? { isLogUnreadable: true } : logEvidence(node, maskedEntries(output), []);
+  const output = await createTryRead(node, round)('log', () => outputOf(node.id));
+  return output === undefined ? { isLogUnreadable: true } : toLogEvidence(node, parseMaskedLog(output), []);
 }
 
-async function containerLogEvidence(
+async function readContainerLogEvidence(
   engine: Engine,
   node: NodeSnapshot,
-  inspected: Inspected | undefined,
+  inspected: InspectedContainer | undefined,
   round: EvidenceRound,
 ): Promise<Partial<NodeEvidence>> {
   if (!needsLog(node, round.topology)) return {};
   // If the engine could not start the container, the log is from an earlier run.
-  const [startError] = maskedEntries(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
+  const [startError] = parseMaskedLog(inspected?.State.Running ? '' : (inspected?.State.Error ?? ''));
   if (startError) return { fatalLine: startError.message };
-  const trying = tryingFor(node, round);
-  const [output, file = []] = await Promise.all([
-    trying('log', () => readOutput(engine, node)),
-    trying('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
+  const tryRead = createTryRead(node, round);
+  const [output, logFileEntries = []] = await Promise.all([
+    tryRead('log', () => readContainerOutput(engine, node)),
+    tryRead('log file', () => readLogFile(engine, node, inspected?.Config.WorkingDir ?? '')),
   ]);
-  return output ? logEvidence(node, output, file) : { isLogUnreadable: true };
+  return output ? toLogEvidence(node, output, logFileEntries) : { isLogUnreadable: true };
 }
 
 /** A sentinel that monitors several masters is a node of several topologies. */
-const otherNodes = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
+const nodesOfOtherTopologies = ({ allNodes, topology }: EvidenceRound): NodeSnapshot[] =>
   allNodes.filter(
     ({ container, port }) =>
       !topology.nodes.some((own) => own.container?.id === container?.id && own.port === port),
   );
 
 /** Measuring takes two seconds, so it is left out if name lookups explain the silence. */
-async function processorUse(engine: Engine, node: NodeSnapshot, { connectionTo }: EvidenceRound) {
+async function measureCpuUsage(engine: Engine, node: NodeSnapshot, { connectionTo }: EvidenceRound) {
   const { sentinelStalls } = await connectionTo(node.id);
-  return sentinelStalls.isStalling ? undefined : cpuUsage(engine, containerOf(node).id);
+  return sentinelStalls.isStalling ? undefined : readCpuUsage(engine, requireContainer(node).id);
 }
 
 const startsNode = (
-  { isServer, several, expectedPort, otherPort }: Startup,
+  { isServer, mayStartSeveral, expectedPort, otherPort }: Startup,
   { port }: NodeSnapshot,
-): boolean => isServer && (several || port === expectedPort || port === otherPort);
+): boolean => isServer && (mayStartSeveral || port === expectedPort || port === otherPort);
 
-async function sentinelFile(
+async function readSentinelFileEvidence(
   engine: Engine,
   node: NodeSnapshot,
   path: string,
 ): Promise<Pick<NodeEvidence, 'file' | 'settings'>> {
-  const content = (await readFile(engine, containerOf(node).id, path))?.toString('utf8');
+  const content = (await readContainerFile(engine, requireContainer(node).id, path))?.toString('utf8');
   if (content === undefined) return {};
   return {
-    file: readSentinelFile(path, content, passwordFingerprint),
-    settings: settingsIn(directivesIn(content)),
+    file: parseSentinelFile(path, content, passwordFingerprint),
+    settings: pickObservedSettings(parseDirectives(content)),
   };
 }
 
-const sharesSentinelId = ({ id, answer: own }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
-  own.kind === 'sentinel' &&
+const sharesSentinelId = ({ id, answer: ownAnswer }: NodeSnapshot, { nodes }: TopologySnapshot): boolean =>
+  ownAnswer.kind === 'sentinel' &&
   nodes.some(
-    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === own.myId,
+    (other) => other.id !== id && other.answer.kind === 'sentinel' && other.answer.myId === ownAnswer.myId,
   );
 
 /** The configuration file in a sentinel's command, for sentinels that do not respond. */
-const pathInCommand = (args: readonly string[] | undefined): string | undefined =>
+const configPathInArgs = (args: readonly string[] | undefined): string | undefined =>
   args?.find((arg) => arg.startsWith('/') && arg.endsWith('.conf'));
 
 /** Whether a replica has a setting about which a finding asks who made it. Reading that for every replica would be slow. */
-function mayBeByChoice(
+function hasPossiblyIntendedSetting(
   node: NodeSnapshot,
-  settings: Settings | undefined,
+  settings: ObservedSettings | undefined,
   topology: TopologySnapshot,
 ): boolean {
-  const facts = replicationOf(node);
-  if (topology.origin !== 'discovered' || facts?.role !== 'replica') return false;
-  const above = masterOf(node, topology);
+  const replication = replicationOf(node);
+  if (topology.origin !== 'discovered' || replication?.role !== 'replica') return false;
+  const upstream = masterOf(node, topology);
   return (
-    !facts.readOnly ||
+    !replication.readOnly ||
     settings?.['cluster-replica-no-failover'] === 'yes' ||
-    (above !== undefined && observedRole(above) === 'replica')
+    (upstream !== undefined && observedRole(upstream) === 'replica')
   );
 }
 
 /** Whether a container beside a cluster node without slots creates the cluster without replicas. */
 function isMeantAsMaster(node: NodeSnapshot, { topology, rows }: EvidenceRound): boolean | undefined {
   if (topology.origin !== 'discovered' || !selfPeer(node) || ownSlots(node).length > 0) return undefined;
-  const own = rows.find(({ facts }) => facts.id === node.container?.id);
+  const nodeRow = rows.find(({ facts }) => facts.id === node.container?.id);
   return rows.some(
     (row) =>
-      own !== undefined &&
-      (row === own || areNeighbors(own, row)) &&
+      nodeRow !== undefined &&
+      (row === nodeRow || areNeighbors(nodeRow, row)) &&
       createsOnlyMasters(row.command, topology.nodes.length),
   );
 }

@@ -3,13 +3,13 @@
 
 export * from '../../core/activity/timeline-rules';
 export { AddressSurvey } from '../addresses/address-survey';
-export { accessAfter, walkAsClient } from '../client-access/client-walk';
+export { clientAccessFromWalk, walkAsClient } from '../client-access/client-walk';
 export { doubtfulSlots } from '../findings/cluster/cluster-views';
 export { openSlotsRule } from '../findings/cluster/open-slots';
 export { ALL_RULES, evaluateNow, evaluateRules } from '../findings/evaluate-rules';
 export { describeGaps, gapsIn } from '../findings/inputs';
 export { failoverConditions } from '../findings/outlook/failover-conditions';
-export { asCommands } from '../findings/repairs/repair-commands';
+export { withRepairAsCommands } from '../findings/repairs/repair-commands';
 export { settleTimeMs } from '../findings/settling';
 export { PodSurvey } from '../kubernetes/pod-survey';
 export { gatherEvidence } from './collect-evidence';

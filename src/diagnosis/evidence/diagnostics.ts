@@ -4,28 +4,28 @@ import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';
 import { hidesFindings } from '../../core/model/exercise-steps';
-import { debugOf, throwIfCancelled } from '../../core/model/failure';
-import { isSilent } from '../../core/model/health/node-health';
-import { asShown, shownState } from '../../core/model/health/shown-state';
+import { debugOnError, throwIfCancelled } from '../../core/model/failure';
+import { isNotResponding } from '../../core/model/health/node-health';
+import { displayStateOf, toDisplaySnapshot } from '../../core/model/health/shown-state';
 import type { Log } from '../../core/model/log';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { NodeEvidence } from '../../core/model/observed/evidence';
-import type { Examination, FailoverCondition, Finding, Rule } from '../../core/model/rules/rule';
+import type { Examination, FailoverCondition, Finding, FindingRule } from '../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { homeOf, isReadOnly, runnerOf } from '../../core/model/sources';
+import { containerOrPodId, containerStatusOf, isReadOnly } from '../../core/model/sources';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { Emitter } from '../../core/model/util/emitter';
-import { roundMs } from '../../core/monitor/polling';
+import { pollIntervalMs } from '../../core/monitor/polling';
 import type { Diagnoser } from '../../core/monitor/roles';
 import type { Store } from '../../core/monitor/store';
 import type { NodeConnection } from '../../core/redis/connection';
-import type { Target } from '../../core/redis/dial';
+import type { ServerTarget } from '../../core/redis/dial';
 import type { FirstSeen } from '../findings/evaluate-rules';
 
-type Rules = typeof import('./diagnosis-rules');
+type RulesModule = typeof import('./diagnosis-rules');
 
 /** The parts of an engine monitor that diagnostics need. */
 interface DiagnosticsSource {
@@ -35,36 +35,36 @@ interface DiagnosticsSource {
   /** Servers that are watched by address have no engine. */
   connect?(): Promise<Engine>;
   outputOf?(nodeId: string): Promise<string>;
-  askAll(topologyId: string): Promise<unknown>;
+  queryNodes(topologyId: string): Promise<unknown>;
   connectionTo(nodeId: string): Promise<NodeConnection>;
-  targetTo(nodeId: string): Target | undefined;
-  isLookedAt(topologyId: string): boolean;
+  targetTo(nodeId: string): ServerTarget | undefined;
+  isViewed(topologyId: string): boolean;
 }
 
 /** How often to evaluate the topologies being viewed, ms. */
-const JUDGE_MS = 1000;
+const EVALUATE_INTERVAL_MS = 1000;
 
 /**
  * Evidence is gathered again after the first interval, or sooner if something changed, but no more often than the
  * second. ms
  */
-const GATHER_MS = 60_000;
+const MAX_GATHER_INTERVAL_MS = 60_000;
 
-const SOONEST_MS = 2000;
+const MIN_GATHER_INTERVAL_MS = 2000;
 
 /**
  * After a longer gap without evaluation, a finding's duration starts over, since its cause may have been absent
  * meanwhile. ms
  */
-const BREAK_MS = 5000;
+const MAX_EVALUATION_AGE_MS = 5000;
 
 /** How many nodes to gather evidence from at a time. */
-const AT_ONCE = 6;
+const MAX_CONCURRENT_NODES = 6;
 
-const NONE: readonly Finding[] = [];
+const NO_FINDINGS: readonly Finding[] = [];
 
 interface GatheredEvidence {
-  readonly container: string | undefined;
+  readonly containerKey: string | undefined;
   /** A server that was silent or stopped was asked nothing. */
   readonly wasAnswering: boolean;
   readonly evidence: NodeEvidence;
@@ -74,13 +74,13 @@ interface TopologyDiagnostics {
   evidence: Map<string, GatheredEvidence>;
   gatheredAt: number;
   /** The operations as they were when the evidence was gathered. */
-  gatheredDuring?: TopologySnapshot['activities'];
-  mark: string;
+  operationsAtGathering?: TopologySnapshot['runningOperations'];
+  fingerprint: string;
   gathering: Promise<void> | undefined;
   since: FirstSeen;
   /** The snapshot that was evaluated last. */
-  judged: TopologySnapshot | undefined;
-  judgedAt: number;
+  evaluatedSnapshot: TopologySnapshot | undefined;
+  evaluatedAt: number;
   findings: readonly Finding[];
   notChecked?: Text | undefined;
   conditions?: readonly FailoverCondition[];
@@ -89,50 +89,51 @@ interface TopologyDiagnostics {
 /** Findings for the topologies being viewed. Queries the nodes sparingly, and not at all while no one is looking. */
 export class Diagnostics implements Diagnoser {
   readonly #source: DiagnosticsSource;
-  readonly #isMoving: (topologyId: string) => boolean;
-  readonly #cases = new Map<string, TopologyDiagnostics>();
+  readonly #isMovingSlots: (topologyId: string) => boolean;
+  readonly #states = new Map<string, TopologyDiagnostics>();
   readonly #changed = new Emitter<string>();
   readonly onChange = this.#changed.subscribe;
   readonly #timer: NodeJS.Timeout;
   readonly #unsubscribe: () => void;
-  #loaded: Rules | undefined;
+  #rulesModule: RulesModule | undefined;
 
-  /** @param isMoving whether this window is moving a topology's slots, in which case open slots are intentional */
-  constructor(source: DiagnosticsSource, isMoving: (topologyId: string) => boolean = () => false) {
+  /** @param isMovingSlots whether this window is moving a topology's slots, in which case open slots are intentional */
+  constructor(source: DiagnosticsSource, isMovingSlots: (topologyId: string) => boolean = () => false) {
     this.#source = source;
-    this.#isMoving = isMoving;
-    this.#timer = setInterval(() => this.#tick(), JUDGE_MS);
+    this.#isMovingSlots = isMovingSlots;
+    this.#timer = setInterval(() => this.#tick(), EVALUATE_INTERVAL_MS);
     this.#timer.unref();
     this.#unsubscribe = source.store.subscribe((change) => {
-      for (const id of change.kind === 'topology' ? [change.id] : this.#cases.keys()) this.#keepCurrent(id);
+      for (const id of change.kind === 'topology' ? [change.id] : this.#states.keys())
+        this.#reevaluateIfChanged(id);
     });
   }
 
-  of(topologyId: string): readonly Finding[] {
-    return this.#cases.get(topologyId)?.findings ?? NONE;
+  findingsOf(topologyId: string): readonly Finding[] {
+    return this.#states.get(topologyId)?.findings ?? NO_FINDINGS;
   }
 
-  notChecked(topologyId: string): Text | undefined {
-    return this.#cases.get(topologyId)?.notChecked;
+  describeUnchecked(topologyId: string): Text | undefined {
+    return this.#states.get(topologyId)?.notChecked;
   }
 
-  conditions(topologyId: string): readonly FailoverCondition[] {
-    return this.#cases.get(topologyId)?.conditions ?? [];
+  failoverConditionsOf(topologyId: string): readonly FailoverCondition[] {
+    return this.#states.get(topologyId)?.conditions ?? [];
   }
 
-  examined(topologyId: string): TopologySnapshot | undefined {
+  examinedTopology(topologyId: string): TopologySnapshot | undefined {
     const topology = this.#source.store.get(topologyId);
     return topology && this.#withEvidence(topology);
   }
 
   async examine(topologyId: string): Promise<readonly Finding[]> {
     const topology = this.#source.store.get(topologyId);
-    if (!topology) return NONE;
+    if (!topology) return NO_FINDINGS;
     // A round in progress may have queried the nodes before the latest change. Its errors are reported to whoever
     // started it.
-    await this.#case(topologyId).gathering?.catch(() => undefined);
+    await this.#stateOf(topologyId).gathering?.catch(() => undefined);
     await this.#gather(topology, false);
-    return this.#judge(topologyId);
+    return this.#evaluate(topologyId);
   }
 
   async diagnose(
@@ -141,47 +142,49 @@ export class Diagnostics implements Diagnoser {
     { evenIfHidden = false } = {},
   ): Promise<Examination | undefined> {
     const { now } = this.#source;
-    const rules = await this.#load();
-    await this.#awaitSlowNodes(topologyId, signal);
+    const rulesModule = await this.#loadRules();
+    await this.#waitForSlowNodes(topologyId, signal);
     await this.examine(topologyId);
-    const first = this.examined(topologyId);
-    const began = now();
+    const firstSample = this.examinedTopology(topologyId);
+    const startedAt = now();
     // The first pauses are short: the replicas of a busy master are always a few milliseconds behind.
     for (let pauseMs = 0; ; pauseMs = Math.min(pauseMs * 4 + 10, 500)) {
       if (signal) throwIfCancelled(signal);
-      const topology = this.examined(topologyId);
-      if (!first || !topology) return undefined;
+      const topology = this.examinedTopology(topologyId);
+      if (!firstSample || !topology) return undefined;
       if (!evenIfHidden && hidesFindings(topology)) {
         const reason = text('findings, which are hidden in this exercise');
         const gap = {
           input: 'findings',
           reason,
           nodes: [],
-          rules: rules.ALL_RULES.map(({ id }) => id),
+          rules: rulesModule.ALL_RULES.map(({ id }) => id),
         } as const;
-        return { topology, findings: NONE, gaps: [gap] };
+        return { topology, findings: NO_FINDINGS, gaps: [gap] };
       }
-      const findings = rules.evaluateNow(topology, now(), this.#rules(topologyId, rules));
-      if (now() - began >= rules.settleTimeMs(first, topology, findings))
+      const findings = rulesModule.evaluateNow(topology, now(), this.#activeRules(topologyId, rulesModule));
+      if (now() - startedAt >= rulesModule.settleTimeMs(firstSample, topology, findings))
         return {
           topology,
-          findings: this.#offered(findings, topology, rules),
-          gaps: rules.gapsIn(topology, rules.ALL_RULES),
-          conditions: rules.failoverConditions(topology, findings),
+          findings: this.#withOfferedRemedies(findings, topology, rulesModule),
+          gaps: rulesModule.gapsIn(topology, rulesModule.ALL_RULES),
+          conditions: rulesModule.failoverConditions(topology, findings),
         };
       await sleep(pauseMs);
-      await this.#source.askAll(topologyId);
-      const { gatheredAt, mark } = this.#case(topologyId);
-      const hasChanged = mark !== evidenceFingerprint(this.#source.store.get(topologyId) ?? topology);
-      if (hasChanged || now() - gatheredAt > SOONEST_MS) await this.examine(topologyId);
+      await this.#source.queryNodes(topologyId);
+      const { gatheredAt, fingerprint } = this.#stateOf(topologyId);
+      const hasChanged = fingerprint !== evidenceFingerprint(this.#source.store.get(topologyId) ?? topology);
+      if (hasChanged || now() - gatheredAt > MIN_GATHER_INTERVAL_MS) await this.examine(topologyId);
     }
   }
 
-  async walkAsClient(topologyId: string): Promise<(examined: TopologySnapshot) => ClientAccess | undefined> {
-    const { accessAfter, walkAsClient } = await this.#load();
+  async probeAsClient(
+    topologyId: string,
+  ): Promise<(topologyWithEvidence: TopologySnapshot) => ClientAccess | undefined> {
+    const { clientAccessFromWalk, walkAsClient } = await this.#loadRules();
     const topology = this.#source.store.get(topologyId);
     const walk = topology && (await walkAsClient(this.#source, topology));
-    return (examined) => accessAfter(walk, examined);
+    return (topologyWithEvidence) => clientAccessFromWalk(walk, topologyWithEvidence);
   }
 
   dispose(): void {
@@ -191,189 +194,216 @@ export class Diagnostics implements Diagnoser {
   }
 
   /** A verdict waits for a slow node as long as the servers do, and no longer for the sake of an operation. */
-  async #awaitSlowNodes(topologyId: string, signal: AbortSignal | undefined): Promise<void> {
+  async #waitForSlowNodes(topologyId: string, signal: AbortSignal | undefined): Promise<void> {
     for (;;) {
       const topology = this.#source.store.get(topologyId);
-      if (!topology || !hasSlowNodes({ ...topology, activities: undefined })) return;
+      if (!topology || !hasSlowNodes({ ...topology, runningOperations: undefined })) return;
       throwIfCancelled(signal);
       await sleep(100);
-      await this.#source.askAll(topologyId);
+      await this.#source.queryNodes(topologyId);
     }
   }
 
   #tick(): void {
-    const { store, isLookedAt, now } = this.#source;
-    for (const id of [...this.#cases.keys()]) if (!store.get(id)) this.#cases.delete(id);
+    const { store, isViewed, now } = this.#source;
+    for (const id of [...this.#states.keys()]) if (!store.get(id)) this.#states.delete(id);
     if (store.engine.kind !== 'ready') return;
     for (const topology of store.topologies) {
-      if (!isLookedAt.call(this.#source, topology.id)) {
-        this.#forgetOld(topology.id);
+      if (!isViewed.call(this.#source, topology.id)) {
+        this.#dropStaleFindings(topology.id);
         continue;
       }
-      const { gatheredAt, gatheredDuring, mark, gathering, judged, judgedAt, since } = this.#case(
-        topology.id,
-      );
+      const {
+        gatheredAt,
+        operationsAtGathering,
+        fingerprint,
+        gathering,
+        evaluatedSnapshot,
+        evaluatedAt,
+        since,
+      } = this.#stateOf(topology.id);
       const age = now() - gatheredAt;
       // However an operation has ended, the evidence from before that is outdated.
-      const changed =
-        (!topology.activities && gatheredDuring?.some(({ endedAt }) => endedAt === undefined)) ||
-        topology.activities?.some(({ endedAt }) => endedAt !== undefined && endedAt >= gatheredAt) ||
-        (age > SOONEST_MS && mark !== evidenceFingerprint(topology));
-      if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || changed))
-        this.#gather(topology, true).catch(debugOf(this.#source.log, `evidence of ${topology.name}`));
+      const isOutdated =
+        (!topology.runningOperations &&
+          operationsAtGathering?.some(({ endedAt }) => endedAt === undefined)) ||
+        topology.runningOperations?.some(({ endedAt }) => endedAt !== undefined && endedAt >= gatheredAt) ||
+        (age > MIN_GATHER_INTERVAL_MS && fingerprint !== evidenceFingerprint(topology));
+      if (!gathering && (age > gatherIntervalMs(gatheredAt, since) || isOutdated))
+        this.#gather(topology, true).catch(debugOnError(this.#source.log, `evidence of ${topology.name}`));
       // Large topologies are polled less often than every tick, and are the most expensive to evaluate.
       const isDue =
-        topology !== judged || now() - judgedAt >= roundMs(JUDGE_MS, topology.nodes.length) - JUDGE_MS / 2;
-      if (isDue) this.#judge(topology.id);
-      this.#forgetSettled(topology);
+        topology !== evaluatedSnapshot ||
+        now() - evaluatedAt >=
+          pollIntervalMs(EVALUATE_INTERVAL_MS, topology.nodes.length) - EVALUATE_INTERVAL_MS / 2;
+      if (isDue) this.#evaluate(topology.id);
+      this.#forgetSettledOperations(topology);
     }
   }
 
   /** A problem must not be shown beside answers that refute it, not even until the next tick. */
-  #keepCurrent(id: string): void {
-    const { judged, findings = NONE } = this.#cases.get(id) ?? {};
+  #reevaluateIfChanged(id: string): void {
+    const { evaluatedSnapshot, findings = NO_FINDINGS } = this.#states.get(id) ?? {};
     const topology = this.#source.store.get(id);
-    if (!judged || !topology || !this.#source.isLookedAt(id)) return;
-    if (hidesFindings(judged) !== hidesFindings(topology)) return void this.#judge(id);
+    if (!evaluatedSnapshot || !topology || !this.#source.isViewed(id)) return;
+    if (hidesFindings(evaluatedSnapshot) !== hidesFindings(topology)) return void this.#evaluate(id);
     if (findings.every(({ severity }) => severity === 'info')) return;
-    const isSame = (node: NodeSnapshot, i: number): boolean =>
-      node === judged.nodes[i] || standingOf(node) === standingOf(judged.nodes[i]);
-    if (topology.nodes.length !== judged.nodes.length || !topology.nodes.every(isSame)) this.#judge(id);
+    const isUnchanged = (node: NodeSnapshot, i: number): boolean =>
+      node === evaluatedSnapshot.nodes[i] || statusKeyOf(node) === statusKeyOf(evaluatedSnapshot.nodes[i]);
+    if (topology.nodes.length !== evaluatedSnapshot.nodes.length || !topology.nodes.every(isUnchanged))
+      this.#evaluate(id);
   }
 
   /** An operation is over once the answers and the evidence from after its end leave nothing to explain. */
-  #forgetSettled(topology: TopologySnapshot): void {
-    const { gathering, gatheredAt, mark, findings } = this.#case(topology.id);
-    if (!topology.activities || gathering || mark !== evidenceFingerprint(topology)) return;
-    const seenAt = Math.min(
+  #forgetSettledOperations(topology: TopologySnapshot): void {
+    const { gathering, gatheredAt, fingerprint, findings } = this.#stateOf(topology.id);
+    if (!topology.runningOperations || gathering || fingerprint !== evidenceFingerprint(topology)) return;
+    const oldestObservationAt = Math.min(
       gatheredAt,
       ...topology.nodes.flatMap(({ answer }) => ('at' in answer ? answer.at : [])),
     );
-    if (shownState(asShown(topology), findings).isExplained) return;
-    for (const activity of topology.activities)
-      if (activity.endedAt !== undefined && activity.endedAt < seenAt)
-        this.#source.store.activities.forget(activity);
+    if (displayStateOf(toDisplaySnapshot(topology), findings).isExplained) return;
+    for (const runningOperation of topology.runningOperations)
+      if (runningOperation.endedAt !== undefined && runningOperation.endedAt < oldestObservationAt)
+        this.#source.store.runningOperations.forget(runningOperation);
   }
 
-  #case(id: string): TopologyDiagnostics {
-    return getOrCreate(this.#cases, id, () => ({
+  #stateOf(id: string): TopologyDiagnostics {
+    return getOrCreate(this.#states, id, () => ({
       evidence: new Map(),
       gatheredAt: Number.NEGATIVE_INFINITY,
-      mark: '',
+      fingerprint: '',
       gathering: undefined,
       since: new Map(),
-      judged: undefined,
-      judgedAt: 0,
-      findings: NONE,
+      evaluatedSnapshot: undefined,
+      evaluatedAt: 0,
+      findings: NO_FINDINGS,
     }));
   }
 
   #withEvidence(topology: TopologySnapshot): TopologySnapshot {
-    const evidence = this.#cases.get(topology.id)?.evidence;
-    const nodes = topology.nodes.map((n) => {
-      const known = evidence?.get(n.id);
-      return known && n.answer.kind !== 'notAsked' && known.container === homeOf(n)
-        ? { ...n, evidence: known.evidence }
-        : n;
+    const evidence = this.#states.get(topology.id)?.evidence;
+    const nodes = topology.nodes.map((node) => {
+      const gathered = evidence?.get(node.id);
+      return gathered && node.answer.kind !== 'notAsked' && gathered.containerKey === containerOrPodId(node)
+        ? { ...node, evidence: gathered.evidence }
+        : node;
     });
     return { ...topology, nodes };
   }
 
-  async #load(): Promise<Rules> {
-    this.#loaded ??= await import('./diagnosis-rules');
-    return this.#loaded;
+  async #loadRules(): Promise<RulesModule> {
+    this.#rulesModule ??= await import('./diagnosis-rules');
+    return this.#rulesModule;
   }
 
-  #rules(id: string, { ALL_RULES, openSlotsRule }: Rules): readonly Rule[] {
-    return this.#isMoving(id) ? ALL_RULES.filter((r) => r !== openSlotsRule) : ALL_RULES;
+  #activeRules(id: string, { ALL_RULES, openSlotsRule }: RulesModule): readonly FindingRule[] {
+    return this.#isMovingSlots(id) ? ALL_RULES.filter((r) => r !== openSlotsRule) : ALL_RULES;
   }
 
   /** The servers of a read-only source are repaired by the user. */
-  #offered(
+  #withOfferedRemedies(
     findings: readonly Finding[],
     topology: TopologySnapshot,
-    { asCommands }: Rules,
+    { withRepairAsCommands }: RulesModule,
   ): readonly Finding[] {
     if (!isReadOnly(topology)) return findings;
     return findings.map((finding) =>
-      asCommands(finding, topology, (id) => this.#source.targetTo(id)?.clientOptions ?? []),
+      withRepairAsCommands(finding, topology, (id) => this.#source.targetTo(id)?.clientOptions ?? []),
     );
   }
 
   /** @returns all findings, even those that are not shown yet */
-  #judge(id: string): readonly Finding[] {
+  #evaluate(id: string): readonly Finding[] {
     const topology = this.#source.store.get(id);
-    const rules = this.#loaded;
-    if (!topology || !rules) return NONE;
-    const at = this.#case(id);
+    const rulesModule = this.#rulesModule;
+    if (!topology || !rulesModule) return NO_FINDINGS;
+    const state = this.#stateOf(id);
     const now = this.#source.now();
-    const since = now - at.judgedAt > BREAK_MS ? new Map() : at.since;
-    const examined = this.#withEvidence(topology);
+    const firstSeen = now - state.evaluatedAt > MAX_EVALUATION_AGE_MS ? new Map() : state.since;
+    const topologyWithEvidence = this.#withEvidence(topology);
     // Evidence from before a node answered lacks its settings, which would read as a refusal. So may evidence from the
     // middle of an operation.
-    const isCurrent = !topology.activities && !at.gathering && at.mark === evidenceFingerprint(topology);
+    const isCurrent =
+      !topology.runningOperations && !state.gathering && state.fingerprint === evidenceFingerprint(topology);
     const notChecked = isCurrent
-      ? rules.describeGaps(rules.gapsIn(examined, rules.ALL_RULES))
-      : at.notChecked;
-    const evaluation = rules.evaluateRules(examined, since, now, this.#rules(id, rules));
-    at.since = evaluation.since;
-    at.judged = topology;
-    at.judgedAt = now;
+      ? rulesModule.describeGaps(rulesModule.gapsIn(topologyWithEvidence, rulesModule.ALL_RULES))
+      : state.notChecked;
+    const evaluation = rulesModule.evaluateRules(
+      topologyWithEvidence,
+      firstSeen,
+      now,
+      this.#activeRules(id, rulesModule),
+    );
+    state.since = evaluation.since;
+    state.evaluatedSnapshot = topology;
+    state.evaluatedAt = now;
     // The rules have run all the same, so that a finding has lasted long enough when the learner asks for it.
     const isHidden = hidesFindings(topology);
-    const findings = this.#offered(evaluation.findings, examined, rules);
-    const pending = [...evaluation.since.keys()].filter(
-      (seen) => !findings.some((found) => found.id === seen),
+    const findings = this.#withOfferedRemedies(evaluation.findings, topologyWithEvidence, rulesModule);
+    const pendingIds = [...evaluation.since.keys()].filter(
+      (findingId) => !findings.some((finding) => finding.id === findingId),
     );
     // Until a server has been asked, its missing evidence would read as "ACL is not available".
-    const isAnyUnasked = examined.nodes.some(
-      (node) => observedRole(node) && !(node.evidence && at.evidence.get(node.id)?.wasAnswering),
+    const isAnyUnqueried = topologyWithEvidence.nodes.some(
+      (node) => observedRole(node) && !(node.evidence && state.evidence.get(node.id)?.wasAnswering),
     );
-    const conditions = rules
-      .failoverConditions(examined, findings, pending)
+    const conditions = rulesModule
+      .failoverConditions(topologyWithEvidence, findings, pendingIds)
       .map((condition) =>
-        isAnyUnasked && condition.outcome === 'notChecked'
+        isAnyUnqueried && condition.outcome === 'notChecked'
           ? { ...condition, reason: text('not checked yet') }
           : condition,
       );
-    const before = { findings: at.findings, notChecked: at.notChecked, conditions: at.conditions ?? [] };
-    const shown = isHidden
-      ? { findings: NONE, notChecked: undefined, conditions: [] }
+    const previousResult = {
+      findings: state.findings,
+      notChecked: state.notChecked,
+      conditions: state.conditions ?? [],
+    };
+    const result = isHidden
+      ? { findings: NO_FINDINGS, notChecked: undefined, conditions: [] }
       : hasSlowNodes(topology)
-        ? { ...before, findings: despiteSlowNodes(findings, before.findings, topology) }
+        ? {
+            ...previousResult,
+            findings: filterFindingsForSlowNodes(findings, previousResult.findings, topology),
+          }
         : { findings, notChecked, conditions };
-    if (!deepEqual(shown, before)) {
-      Object.assign(at, shown);
+    if (!deepEqual(result, previousResult)) {
+      Object.assign(state, result);
       this.#changed.emit(id);
     }
-    return isHidden ? NONE : findings;
+    return isHidden ? NO_FINDINGS : findings;
   }
 
   /** Drops old findings of topologies no longer viewed, so that they are not shown as current. */
-  #forgetOld(id: string): void {
-    const at = this.#cases.get(id);
-    if (!at || this.#source.now() - at.judgedAt <= BREAK_MS) return;
-    at.conditions = [];
-    if (at.findings.length === 0) return;
-    at.findings = NONE;
+  #dropStaleFindings(id: string): void {
+    const state = this.#states.get(id);
+    if (!state || this.#source.now() - state.evaluatedAt <= MAX_EVALUATION_AGE_MS) return;
+    state.conditions = [];
+    if (state.findings.length === 0) return;
+    state.findings = NO_FINDINGS;
     this.#changed.emit(id);
   }
 
   /** Runs one round at a time; concurrent callers share it. @throws Failure if the engine does not respond */
   #gather(topology: TopologySnapshot, isRoutine: boolean): Promise<void> {
-    const at = this.#case(topology.id);
-    at.gathering ??= this.#round(topology, at, isRoutine).finally(() => {
-      at.gathering = undefined;
+    const state = this.#stateOf(topology.id);
+    state.gathering ??= this.#runGatherRound(topology, state, isRoutine).finally(() => {
+      state.gathering = undefined;
     });
-    return at.gathering;
+    return state.gathering;
   }
 
-  async #round(topology: TopologySnapshot, at: TopologyDiagnostics, isRoutine: boolean): Promise<void> {
+  async #runGatherRound(
+    topology: TopologySnapshot,
+    state: TopologyDiagnostics,
+    isRoutine: boolean,
+  ): Promise<void> {
     const { log, now, store } = this.#source;
-    at.gatheredAt = now();
-    at.gatheredDuring = topology.activities;
-    at.mark = evidenceFingerprint(topology);
-    const { doubtfulSlots, gatherEvidence } = await this.#load();
+    state.gatheredAt = now();
+    state.operationsAtGathering = topology.runningOperations;
+    state.fingerprint = evidenceFingerprint(topology);
+    const { doubtfulSlots, gatherEvidence } = await this.#loadRules();
     const engine = await this.#source.connect?.();
     const [rows, records] = engine
       ? await Promise.all([listAllContainers(engine), readTakeDownRecords(engine, topology.id)])
@@ -393,46 +423,51 @@ export class Diagnostics implements Diagnoser {
       pauses: engine && isAnyPaused ? await readSentinelPauses(engine, topology) : [],
       allNodes,
       doubtfulSlots: doubtfulSlots(topology),
-      certified: topology.origin === 'created' && topology.spec?.tls === true,
+      hasOurCertificates: topology.origin === 'created' && topology.spec?.tls === true,
       isRoutine,
     };
-    const present = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
-    for (let i = 0; i < present.length; i += AT_ONCE) {
-      const some = present.slice(i, i + AT_ONCE).map(async (node) => {
-        const before = at.evidence.get(node.id);
-        const same = before?.container === homeOf(node) ? before?.evidence : undefined;
-        const evidence = await gatherEvidence(node, same, round);
+    const queriedNodes = topology.nodes.filter(({ answer }) => answer.kind !== 'notAsked');
+    for (let i = 0; i < queriedNodes.length; i += MAX_CONCURRENT_NODES) {
+      const batch = queriedNodes.slice(i, i + MAX_CONCURRENT_NODES).map(async (node) => {
+        const previous = state.evidence.get(node.id);
+        const previousEvidence =
+          previous?.containerKey === containerOrPodId(node) ? previous?.evidence : undefined;
+        const evidence = await gatherEvidence(node, previousEvidence, round);
         const wasAnswering = observedRole(node) !== undefined;
-        at.evidence.set(node.id, { container: homeOf(node), wasAnswering, evidence });
+        state.evidence.set(node.id, { containerKey: containerOrPodId(node), wasAnswering, evidence });
       });
-      await Promise.all(some);
+      await Promise.all(batch);
     }
   }
 }
 
 /** The rules take a slow node for absent. So a new finding is shown only if it is about a node that is known to be down. */
-function despiteSlowNodes(
+function filterFindingsForSlowNodes(
   findings: readonly Finding[],
-  known: readonly Finding[],
+  previousFindings: readonly Finding[],
   topology: TopologySnapshot,
 ): readonly Finding[] {
-  const down = topology.nodes.filter((node) => isSilent(node) && !isSlow(node, topology));
+  const downNodes = topology.nodes.filter((node) => isNotResponding(node) && !isSlow(node, topology));
   return findings.flatMap((finding) =>
-    down.some(({ id }) => finding.nodes.includes(id)) ? finding : known.filter(({ id }) => id === finding.id),
+    downNodes.some(({ id }) => finding.nodes.includes(id))
+      ? finding
+      : previousFindings.filter(({ id }) => id === finding.id),
   );
 }
 
 /** What a node's row says about it. */
-function standingOf(node: NodeSnapshot | undefined): string | undefined {
+function statusKeyOf(node: NodeSnapshot | undefined): string | undefined {
   if (node?.answer.kind !== 'data') return node && `${node.container?.state} ${node.answer.kind}`;
   const { replication, cluster } = node.answer;
   return `${replication.role === 'replica' ? replication.link : 'master'} ${cluster?.state}`;
 }
 
 /** A new problem is checked again soon, then less and less often: it may pass, or its cause may reach the log later. */
-function gatherIntervalMs(gatheredAt: number, since: FirstSeen): number {
-  const problemAge = gatheredAt - Math.max(...since.values());
-  return since.size === 0 ? GATHER_MS : Math.min(Math.max(problemAge, 2 * SOONEST_MS), GATHER_MS);
+function gatherIntervalMs(gatheredAt: number, firstSeen: FirstSeen): number {
+  const problemAge = gatheredAt - Math.max(...firstSeen.values());
+  return firstSeen.size === 0
+    ? MAX_GATHER_INTERVAL_MS
+    : Math.min(Math.max(problemAge, 2 * MIN_GATHER_INTERVAL_MS), MAX_GATHER_INTERVAL_MS);
 }
 
 /**
@@ -442,14 +477,14 @@ function evidenceFingerprint({ nodes }: TopologySnapshot): string {
   return nodes
     .map((node) => {
       const { answer, pod } = node;
-      const place = `${homeOf(node)} ${runnerOf(node)?.state} ${pod?.restartCount}`;
+      const containerKey = `${containerOrPodId(node)} ${containerStatusOf(node)?.state} ${pod?.restartCount}`;
       if (answer.kind === 'sentinel')
-        return `${place} ${answer.server.runId} ${answer.views.map((view) => `${view.masterName} ${view.otherSentinels.length}`).join()} ${answer.tilt}`;
-      if (answer.kind !== 'data') return `${place} ${answer.kind}`;
+        return `${containerKey} ${answer.server.runId} ${answer.views.map((view) => `${view.masterName} ${view.otherSentinels.length}`).join()} ${answer.tilt}`;
+      if (answer.kind !== 'data') return `${containerKey} ${answer.kind}`;
       const { replication, server, cluster } = answer;
       const link = replication.role === 'replica' ? replication.link : '';
       const slots = cluster ? `${cluster.slotsAssigned} ${cluster.open.map((o) => o.slot).join()}` : '';
-      return `${place} ${server.runId} ${replication.role} ${link} ${slots}`;
+      return `${containerKey} ${server.runId} ${replication.role} ${link} ${slots}`;
     })
     .join('\n');
 }

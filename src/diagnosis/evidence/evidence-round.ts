@@ -5,7 +5,7 @@ import type { Log } from '../../core/model/log';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { NodeConnection } from '../../core/redis/connection';
-import type { Target } from '../../core/redis/dial';
+import type { ServerTarget } from '../../core/redis/dial';
 
 /** What is needed to gather evidence about a topology's nodes. */
 export interface EvidenceRound {
@@ -15,7 +15,7 @@ export interface EvidenceRound {
   readonly log: Log;
   readonly now: () => number;
   readonly connectionTo: (nodeId: string) => Promise<NodeConnection>;
-  readonly targetTo: (nodeId: string) => Target | undefined;
+  readonly targetTo: (nodeId: string) => ServerTarget | undefined;
   /** Reads the end of a node's output, if the source has logs but no engine. */
   readonly outputOf?: ((nodeId: string) => Promise<string>) | undefined;
   readonly rows: readonly ContainerRow[];
@@ -26,7 +26,7 @@ export interface EvidenceRound {
   /** Slots whose keys are counted on every cluster node. */
   readonly doubtfulSlots: readonly number[];
   /** Whether the extension created the nodes' certificates. */
-  readonly certified: boolean;
+  readonly hasOurCertificates: boolean;
   /** Whether nobody has asked for this round. */
   readonly isRoutine: boolean;
 }

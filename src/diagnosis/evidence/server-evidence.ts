@@ -5,10 +5,10 @@ import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import type {
   ConfigEvidence,
-  Counters,
   ErrorCounts,
   MisannouncedEvidence,
   NodeEvidence,
+  ReplicationCounters,
   StrandedKeys,
 } from '../../core/model/observed/evidence';
 import { includesSlot } from '../../core/model/slot-ranges';
@@ -16,26 +16,26 @@ import { keySlot } from '../../core/model/slots/key-slot';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { sourceCan } from '../../core/model/sources';
-import { containerOf, hostOf, keysOf } from '../../core/model/topology';
+import { hostOf, keyCountOf, requireContainer } from '../../core/model/topology';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp } from '../../core/redis/dial';
-import { areWritesPaused, askMissingCommands } from '../../core/redis/queries/query-access';
+import { areWritesPaused, queryMissingCommands } from '../../core/redis/queries/query-access';
 import {
-  askDataEvidence,
-  askMayHideHostnames,
-  askSentinelEvidence,
-  countKeysIn,
+  countKeysInSlots,
+  queryDataEvidence,
+  queryMayHideHostnames,
+  querySentinelEvidence,
 } from '../../core/redis/queries/query-evidence';
-import { askStrandedKeys } from '../../core/redis/queries/query-stranded-keys';
+import { queryStrandedKeys } from '../../core/redis/queries/query-stranded-keys';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { EvidenceRound } from './evidence-round';
 
 /** The period over which counters are compared, ms. */
-export const WINDOW_MS = 60_000;
+export const COUNTER_WINDOW_DURATION_MS = 60_000;
 
 /** Whether a master has paused writes; undefined if it has no slot to ask about. */
-export async function probeWrites(
+export async function probeWritePause(
   node: NodeSnapshot,
   round: EvidenceRound,
 ): Promise<NodeEvidence['writesPaused']> {
@@ -50,70 +50,85 @@ export async function probeWrites(
   }
 }
 
-export async function serverEvidence(
+export async function readServerEvidence(
   node: NodeSnapshot,
-  before: NodeEvidence | undefined,
+  previous: NodeEvidence | undefined,
   round: EvidenceRound,
 ): Promise<{ evidence: Partial<NodeEvidence>; configFile?: string; hasModules?: boolean }> {
   if (node.answer.kind === 'sentinel') {
     const connection = await round.connectionTo(node.id);
-    const { configFile, ...evidence } = await connection.sentinelStalls.briefly(() =>
-      askSentinelEvidence(connection),
+    const { configFile, ...evidence } = await connection.sentinelStalls.runUnlessStalled(() =>
+      querySentinelEvidence(connection),
     );
     const mayHideHostnames =
       round.topology.origin !== 'created' &&
-      (await connection.sentinelStalls.briefly(() => askMayHideHostnames(connection)));
+      (await connection.sentinelStalls.runUnlessStalled(() => queryMayHideHostnames(connection)));
     return { evidence: { ...evidence, mayHideHostnames }, configFile };
   }
   if (node.answer.kind !== 'data') return { evidence: {} };
   const connection = await round.connectionTo(node.id);
-  const [asked, missingCommands] = await Promise.all([
-    askDataEvidence(connection, round.now),
-    askMissingCommands(connection),
+  const [dataEvidence, missingCommands] = await Promise.all([
+    queryDataEvidence(connection, round.now),
+    queryMissingCommands(connection),
   ]);
-  const { config, counters, loadedModules = [] } = asked;
+  const { config, counters, loadedModules = [] } = dataEvidence;
   const isCluster = node.answer.cluster !== undefined;
   return {
     hasModules: loadedModules.length > 0,
     evidence: {
-      ...asked,
+      ...dataEvidence,
       missingCommands,
       // Counters from before the buffer limit changed say nothing about the new limit.
-      earlier: sameLimit(config, before?.config) ? earlierThan(counters, before) : undefined,
-      strayKeys: isCluster ? await strayKeysOf(node, connection, round) : undefined,
+      earlier: hasSameBufferLimit(config, previous?.config)
+        ? pickBaselineCounters(counters, previous)
+        : undefined,
+      strayKeys: isCluster ? await countStrayKeys(node, connection, round) : undefined,
       addressReachable: isCluster && round.engine ? await isReachable(node, round.engine) : undefined,
       misannounced:
-        config && Object.keys(config.announced).length > 0 ? await misannounced(node, round) : undefined,
+        config && Object.keys(config.announced).length > 0
+          ? await probeAnnouncedAddress(node, round)
+          : undefined,
       engineIsAway: round.engine && !round.engine.local,
     },
   };
 }
 
 /** The slots that a source which must not put load on its servers may count. Each takes a command. */
-export const FEW_SLOTS = 100;
+export const MAX_SLOTS_WITHOUT_PROBING = 100;
 
-async function strayKeysOf(
+async function countStrayKeys(
   node: NodeSnapshot,
   connection: NodeConnection,
   { doubtfulSlots, topology }: EvidenceRound,
 ): Promise<NodeEvidence['strayKeys']> {
-  if (sourceCan(topology, 'probe') || doubtfulSlots.length <= FEW_SLOTS)
-    return countKeysIn(connection, doubtfulSlots);
-  return keysOf(node) === 0 ? [] : undefined;
+  if (sourceCan(topology, 'probe') || doubtfulSlots.length <= MAX_SLOTS_WITHOUT_PROBING)
+    return countKeysInSlots(connection, doubtfulSlots);
+  return keyCountOf(node) === 0 ? [] : undefined;
 }
 
 /**
  * The counters to compare with, about a minute old. Evidence is gathered most often when something is wrong, and too
  * little happens between two rounds. Counters of another replication history cannot be compared.
  */
-function earlierThan(now: Counters, before: NodeEvidence | undefined): Counters | undefined {
-  const { counters, earlier } = before ?? {};
-  const holds = earlier && now.at - earlier.at < WINDOW_MS && earlier.replicationId === now.replicationId;
-  return holds ? earlier : counters;
+function pickBaselineCounters(
+  current: ReplicationCounters,
+  previous: NodeEvidence | undefined,
+): ReplicationCounters | undefined {
+  const { counters, earlier } = previous ?? {};
+  const isBaselineValid =
+    earlier &&
+    current.at - earlier.at < COUNTER_WINDOW_DURATION_MS &&
+    earlier.replicationId === current.replicationId;
+  return isBaselineValid ? earlier : counters;
 }
 
-const sameLimit = (now: ConfigEvidence | undefined, before: ConfigEvidence | undefined): boolean =>
-  now === undefined || before === undefined || now.replicaBufferLimit === before.replicaBufferLimit;
+const hasSameBufferLimit = (
+  current: ConfigEvidence | undefined,
+  previous: ConfigEvidence | undefined,
+): boolean =>
+  current === undefined ||
+  previous === undefined ||
+  current.replicaBufferLimit === previous.replicaBufferLimit;
 
 /**
  * Whether this machine can reach a cluster node as a client running here would have to: at the address in redirections.
@@ -122,10 +137,10 @@ const sameLimit = (now: ConfigEvidence | undefined, before: ConfigEvidence | und
 async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean | undefined> {
   if (!engine.local) return false;
   let reachable: boolean | undefined;
-  for (const at of [{ ip: hostOf(node), port: node.port }, selfPeer(node)]) {
-    if (!at?.ip || reachable) continue;
+  for (const address of [{ ip: hostOf(node), port: node.port }, selfPeer(node)]) {
+    if (!address?.ip || reachable) continue;
     try {
-      (await dialTcp(at.ip, at.port)).destroy();
+      (await dialTcp(address.ip, address.port)).destroy();
       reachable = true;
     } catch {
       reachable = false;
@@ -139,7 +154,7 @@ async function isReachable(node: NodeSnapshot, engine: Engine): Promise<boolean 
  * tried from this machine and from another container, and one success is enough. No password is sent to an unknown
  * server, so a server that requires one cannot be identified.
  */
-async function misannounced(
+async function probeAnnouncedAddress(
   node: NodeSnapshot,
   { engine, targetTo, topology }: EvidenceRound,
 ): Promise<MisannouncedEvidence | undefined> {
@@ -147,27 +162,27 @@ async function misannounced(
   const target = targetTo(node.id);
   if (!engine || !target || isIP(ip) === 0) return undefined;
   const { key, name, tls } = target;
-  const own = containerOf(node);
-  const neighbour = topology.nodes.find(
-    ({ container }) => container?.state === 'running' && container.id !== own.id,
+  const ownContainer = requireContainer(node);
+  const neighbor = topology.nodes.find(
+    ({ container }) => container?.state === 'running' && container.id !== ownContainer.id,
   );
-  const tunnel = () => openTunnel(engine, containerOf(neighbour ?? node).id, port, ip);
-  const met: string[] = [];
-  for (const way of [
+  const tunnel = () => openTunnel(engine, requireContainer(neighbor ?? node).id, port, ip);
+  const probeResults: string[] = [];
+  for (const route of [
     { published: { host: ip, port }, tunnel: undefined },
     { published: undefined, tunnel },
   ]) {
-    using connection = new NodeConnection({ key, name, ...(tls && { tls }), ...way });
+    using connection = new NodeConnection({ key, name, ...(tls && { tls }), ...route });
     try {
-      const found = await connection.run(['CLUSTER', 'MYID'], timeLimits.reply);
-      if (found === id) return undefined;
-      met.push(`CLUSTER MYID ${found}`);
+      const reportedId = await connection.run(['CLUSTER', 'MYID'], timeLimits.reply);
+      if (reportedId === id) return undefined;
+      probeResults.push(`CLUSTER MYID ${reportedId}`);
     } catch (error) {
       if (error instanceof ServerError) return undefined;
-      met.push(errorMessage(error));
+      probeResults.push(errorMessage(error));
     }
   }
-  return { ip, port, met: [...new Set(met)].join('; ') };
+  return { ip, port, met: [...new Set(probeResults)].join('; ') };
 }
 
 /**
@@ -175,27 +190,29 @@ async function misannounced(
  * routine rounds leave it until the slots are closed; until then, the open slots are reported.
  * @returns undefined if the source must not put load on its servers
  */
-export async function strandedKeysOf(
+export async function readStrandedKeys(
   node: NodeSnapshot,
-  before: NodeEvidence | undefined,
+  previous: NodeEvidence | undefined,
   { isRoutine, topology, connectionTo }: EvidenceRound,
 ): Promise<StrandedKeys | undefined> {
   if (!sourceCan(topology, 'probe')) return undefined;
-  const known = before?.strandedKeys;
-  if (isRoutine && known?.kind === 'none' && openSlots(topology).length > 0) return known;
-  return askStrandedKeys(await connectionTo(node.id));
+  const previousKeys = previous?.strandedKeys;
+  if (isRoutine && previousKeys?.kind === 'none' && openSlots(topology).length > 0) return previousKeys;
+  return queryStrandedKeys(await connectionTo(node.id));
 }
 
 /** Each connection of our own sends one PING before it logs in. */
-const OWN_ERRORS = 2;
+const OWN_NOAUTH_ERRORS = 2;
 
-export function risenErrors(
-  now: ErrorCounts | undefined,
-  before: ErrorCounts | undefined,
+export function errorCountIncreases(
+  current: ErrorCounts | undefined,
+  previous: ErrorCounts | undefined,
 ): ErrorCounts | undefined {
-  if (!now || !before) return undefined;
-  const rises = Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)] as const);
+  if (!current || !previous) return undefined;
+  const increases = Object.entries(current).map(
+    ([name, count]) => [name, count - (previous[name] ?? 0)] as const,
+  );
   return Object.fromEntries(
-    rises.filter(([name, rise]) => rise > (name === 'errorstat_NOAUTH' ? OWN_ERRORS : 0)),
+    increases.filter(([name, increase]) => increase > (name === 'errorstat_NOAUTH' ? OWN_NOAUTH_ERRORS : 0)),
   );
 }

@@ -1,32 +1,33 @@
-import { advise } from '../../core/model/rules/remedy';
+import { adviceRemedy } from '../../core/model/rules/remedy';
 import type { Finding, FindingSeverity } from '../../core/model/rules/rule';
 import { text } from '../../core/model/text';
 
-const ORDER: readonly FindingSeverity[] = ['error', 'warning', 'info'];
+const SEVERITY_ORDER: readonly FindingSeverity[] = ['error', 'warning', 'info'];
 
-const bySeverity = (a: Finding, b: Finding): number => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity);
+const bySeverity = (a: Finding, b: Finding): number =>
+  SEVERITY_ORDER.indexOf(a.severity) - SEVERITY_ORDER.indexOf(b.severity);
 
 /**
  * Puts each finding that another one explains right after its root cause, and takes its repair away. A cause is as
  * severe as its worst symptom, and is reported as soon as one of them is.
- * @param due the ids of the findings that have lasted long enough to be reported
+ * @param dueIds the ids of the findings that have lasted long enough to be reported
  */
-export function arrangeByCause(findings: readonly Finding[], due: ReadonlySet<string>): Finding[] {
-  const rootOf = findRoots(findings);
+export function arrangeByCause(findings: readonly Finding[], dueIds: ReadonlySet<string>): Finding[] {
+  const rootOf = createRootCauseLookup(findings);
   return findings
     .filter((finding) => rootOf(finding) === finding)
     .flatMap((cause) => {
-      const symptoms = findings.filter((f) => f !== cause && rootOf(f) === cause && due.has(f.id));
-      if (symptoms.length === 0 && !due.has(cause.id)) return [];
+      const symptoms = findings.filter((f) => f !== cause && rootOf(f) === cause && dueIds.has(f.id));
+      if (symptoms.length === 0 && !dueIds.has(cause.id)) return [];
       const [worst = cause] = [cause, ...symptoms].sort(bySeverity);
       return [{ cause: { ...cause, severity: worst.severity }, symptoms: symptoms.sort(bySeverity) }];
     })
     .sort((a, b) => bySeverity(a.cause, b.cause))
-    .flatMap(({ cause, symptoms }) => [cause, ...symptoms.map((symptom) => beneath(cause, symptom))]);
+    .flatMap(({ cause, symptoms }) => [cause, ...symptoms.map((symptom) => asSymptomOf(cause, symptom))]);
 }
 
 /** Of two findings that explain each other, the earlier one is the cause. */
-function findRoots(findings: readonly Finding[]): (finding: Finding) => Finding {
+function createRootCauseLookup(findings: readonly Finding[]): (finding: Finding) => Finding {
   const causes = new Map<Finding, Finding>();
   const rootOf = (finding: Finding): Finding => {
     const cause = causes.get(finding);
@@ -47,9 +48,9 @@ const explains = (cause: Finding, { rule, nodes }: Finding): boolean =>
       rules.some((id) => id === rule) && (!on || (nodes.length > 0 && nodes.every((id) => on.includes(id)))),
   );
 
-const beneath = (cause: Finding, { commands: _, ...symptom }: Finding): Finding => ({
+const asSymptomOf = (cause: Finding, { commands: _, ...symptom }: Finding): Finding => ({
   ...symptom,
   causedBy: cause.id,
-  remedy: advise(text('Fix the cause first: {0}', cause.what)),
+  remedy: adviceRemedy(text('Fix the cause first: {0}', cause.what)),
   ...(symptom.remedy.kind === 'action' && { withheld: symptom.remedy.repair }),
 });

@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { existing } from '../../core/model/failure';
+import { requireExisting } from '../../core/model/failure';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
 import type { ClientAccess } from '../../core/model/observed/client-access';
 import type { Examination } from '../../core/model/rules/rule';
@@ -22,7 +22,7 @@ export async function diagnoseTopology(
   topologyId: string,
   signal?: AbortSignal,
 ): Promise<Diagnosis> {
-  const examination = existing(await diagnostics.diagnose(topologyId, signal));
+  const examination = requireExisting(await diagnostics.diagnose(topologyId, signal));
   return { ...examination, health: diagnosedHealth(examination.topology, examination.findings) };
 }
 
@@ -32,9 +32,9 @@ export async function diagnoseForClients(
   topologyId: string,
   signal?: AbortSignal,
 ): Promise<Diagnosis> {
-  const [diagnosis, judge] = await Promise.all([
+  const [diagnosis, accessOf] = await Promise.all([
     diagnoseTopology(app, topologyId, signal),
-    app.diagnostics.walkAsClient(topologyId),
+    app.diagnostics.probeAsClient(topologyId),
   ]);
-  return { ...diagnosis, access: judge(diagnosis.topology) };
+  return { ...diagnosis, access: accessOf(diagnosis.topology) };
 }

@@ -1,36 +1,42 @@
-import { splitOf } from '../../core/model/health/sides';
-import { advise, type Remedy } from '../../core/model/rules/remedy';
-import { evidenceLine, type Finding, type Match, type Rule } from '../../core/model/rules/rule';
+import { observedPartitionOf } from '../../core/model/health/sides';
+import { adviceRemedy, type Remedy } from '../../core/model/rules/remedy';
+import { evidenceLine, type Finding, type FindingRule, type RuleMatch } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
-import { adviceOf, commandsOf } from '../repair/plans/by-hand';
-import { repairRefusal } from '../repair/plans/plan-repair';
+import { requireContainer } from '../../core/model/topology';
+import { manualAdviceOf, manualCommandsOf } from '../repair/plans/by-hand';
+import { findRepairRefusal } from '../repair/plans/plan-repair';
 import { arrangeByCause } from './causes';
 import { driftedAddress, misannounced } from './cluster/cluster-addresses';
-import { cutPeers, deafBus } from './cluster/cluster-bus';
-import { equalEpochs, leftovers, lostMajority, sameNodeId, strangers } from './cluster/cluster-membership';
+import { busUnreachable, cutPeers } from './cluster/cluster-bus';
+import {
+  equalEpochs,
+  leftoverClusterEntries,
+  lostMajority,
+  notInCluster,
+  sameNodeId,
+} from './cluster/cluster-membership';
 import * as slotRules from './cluster/cluster-slots';
 import { searchCutOff, timeSeriesOneShard } from './cluster/modules';
 import { openSlotsRule, strandedKeysRule } from './cluster/open-slots';
 import * as containerRules from './containers/containers';
-import { exited, notListening, restarting } from './containers/exits';
-import { machineAway, machineStopped, vitalMachine } from './containers/machines';
-import { MISSING_PARTS } from './containers/missing-parts';
+import { containerExited, containerRestarting, notListening } from './containers/exits';
+import { machineStopped, machineUnresponsive, singlePointOfFailure } from './containers/machines';
+import { MISSING_PARTS_RULES } from './containers/missing-parts';
 import { partitioned } from './containers/partition';
 import { sharedData } from './containers/shared-data';
-import { expectedFindings } from './expected-in-exercise';
+import { expectedRuleIdsOf } from './expected-in-exercise';
 import { runnableRules } from './inputs';
 import * as readinessRules from './outlook/failover-readiness';
-import { podNotChecked, podNotReady, podNotRunning, podsUnwell } from './pods/pods';
+import { podNotChecked, podNotReady, podNotRunning, podsUnhealthy } from './pods/pods';
 import { serviceMissesMaster } from './pods/services';
 import { sentinelsWithMaster, slowLookups } from './replication/master-loss';
 import {
   demotedMaster,
   masterLacksPassword,
   noMaster,
-  twoMasters,
-  upstreamAway,
+  twoMastersRule,
+  upstreamDown,
 } from './replication/masters';
 import * as setupRules from './replication/never-connected';
 import { announcesMaster, seenAtGateway } from './replication/replica-announcements';
@@ -48,47 +54,47 @@ import { settingsDiffer } from './servers/differing-settings';
 import { possibleFragment, serverDown, sharedAddress } from './servers/identity';
 import * as leftBehind from './servers/left-behind';
 import * as connectionRules from './servers/refused-connections';
-import { cannotSave, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
-import { unreadConfig } from './servers/unread-config';
+import { cannotSaveRule, memoryFull, writesDenied, writesPaused } from './servers/refused-writes';
+import { unreadConfigRule } from './servers/unread-config';
 import { wrongClients } from './servers/wrong-clients';
 
 /**
  * Every rule, by what it is about. Among equally serious findings, the order here decides, and causes come before their
  * consequences: the first repair on offer should be the one that helps.
  */
-export const RULES: Readonly<Record<string, readonly Rule[]>> = {
+export const RULES_BY_CATEGORY: Readonly<Record<string, readonly FindingRule[]>> = {
   containers: [
-    ...MISSING_PARTS,
+    ...MISSING_PARTS_RULES,
     leftBehind.unfinishedCreation,
     leftBehind.unfinishedAddition,
     leftBehind.unfinishedChange,
     partitioned,
-    leftBehind.setAside,
-    exited,
-    restarting,
+    leftBehind.containerSetAside,
+    containerExited,
+    containerRestarting,
     notListening,
     containerRules.modulesTwice,
     containerRules.outOfMemory,
     containerRules.portTaken,
-    containerRules.hanging,
-    containerRules.paused,
-    containerRules.cutOff,
-    containerRules.endingCertificate,
-    containerRules.foreignCertificate,
+    containerRules.serverHangs,
+    containerRules.containerPaused,
+    containerRules.cutOffFromNetwork,
+    containerRules.expiringCertificate,
+    containerRules.certificateMissesAddress,
     containerRules.noVolume,
-    unreadConfig,
+    unreadConfigRule,
     sharedData,
   ],
-  pods: [podNotRunning, podNotReady, podNotChecked, serviceMissesMaster, podsUnwell],
-  machines: [machineAway, machineStopped, vitalMachine],
+  pods: [podNotRunning, podNotReady, podNotChecked, serviceMissesMaster, podsUnhealthy],
+  machines: [machineUnresponsive, machineStopped, singlePointOfFailure],
   clients: [
     connectionRules.loopbackOnly,
     connectionRules.protectedMode,
     connectionRules.noUser,
     connectionRules.tooManyClients,
     connectionRules.busyScript,
-    connectionRules.loading,
-    cannotSave,
+    connectionRules.serverLoading,
+    cannotSaveRule,
     memoryFull,
     writesPaused,
     writesDenied,
@@ -115,11 +121,11 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     sameNodeId,
     driftedAddress,
     misannounced,
-    deafBus,
+    busUnreachable,
     cutPeers,
-    strangers,
+    notInCluster,
     lostMajority,
-    slotRules.ownerAway,
+    slotRules.slotOwnerDown,
     slotRules.unassignedSlots,
     slotRules.twoOwners,
     slotRules.viewsDiffer,
@@ -127,8 +133,8 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     strandedKeysRule,
     slotRules.refusesAll,
     equalEpochs,
-    leftovers,
-    slotRules.bareMaster,
+    leftoverClusterEntries,
+    slotRules.masterWithoutReplica,
     slotRules.unevenReplicas,
     slotRules.unreachableRedirection,
     searchCutOff,
@@ -144,14 +150,14 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     reachRules.unresolvedName,
     reachRules.sentinelCannotReach,
     reachRules.unreachableReplica,
-    viewRules.ghostFailover,
+    viewRules.failoverOfLiveMaster,
     settingRules.noCandidate,
     settingRules.noQuorum,
-    settingRules.oddTimes,
+    settingRules.sentinelTimeouts,
     settingRules.quorumTooLarge,
     staleSentinels,
     staleReplicas,
-    settingRules.tilt,
+    settingRules.sentinelInTilt,
     settingRules.tooFewSentinels,
     viewRules.twoAddresses,
     viewRules.unmonitoredName,
@@ -161,7 +167,7 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     replicationRules.chainedReplica,
     demotedMaster,
     replicationRules.differingImages,
-    replicationRules.forgetfulMaster,
+    replicationRules.masterWithoutPersistence,
     linkRules.linkOtherNetwork,
     linkRules.linkProtectedMode,
     linkRules.linkRefused,
@@ -179,13 +185,13 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
     linkRules.syncFails,
     syncLoop,
     replicationRules.tooFewGoodReplicas,
-    twoMasters,
+    twoMastersRule,
     replicationRules.unlimitedMemory,
-    upstreamAway,
+    upstreamDown,
     replicationRules.writableReplica,
   ],
   failover: [
-    leftBehind.heldBack,
+    leftBehind.failoverHeld,
     blockedCommands,
     readinessRules.failoverLogin,
     readinessRules.failoverWrites,
@@ -200,22 +206,22 @@ export const RULES: Readonly<Record<string, readonly Rule[]>> = {
   ],
 };
 
-export const ALL_RULES = Object.values(RULES).flat();
+export const ALL_RULES = Object.values(RULES_BY_CATEGORY).flat();
 
 /** Findings of a single snapshot, including those that may resolve by themselves. Pure. @param now ms since 1970 */
 export function evaluateNow(
   snapshot: TopologySnapshot,
   now: number,
-  rules: readonly Rule[] = ALL_RULES,
+  rules: readonly FindingRule[] = ALL_RULES,
 ): readonly Finding[] {
-  const atOnce = rules.map((rule) => ({ ...rule, afterMs: 0 }));
-  return evaluateRules(snapshot, new Map(), now, atOnce).findings;
+  const undelayedRules = rules.map((rule) => ({ ...rule, afterMs: 0 }));
+  return evaluateRules(snapshot, new Map(), now, undelayedRules).findings;
 }
 
 /** When each problem was first seen without interruption since, in ms, by finding id. */
 export type FirstSeen = ReadonlyMap<string, number>;
 
-interface Evaluation {
+interface RuleEvaluation {
   /** The worst cause first, each followed by its symptoms. */
   readonly findings: readonly Finding[];
   /** Pass this in with the next snapshot. */
@@ -225,65 +231,78 @@ interface Evaluation {
 /**
  * Finds problems that have persisted for as long as their rule requires. A single snapshot yields only rules with
  * `afterMs: 0`.
- * @param since the `since` of the previous evaluation; empty if the topology was not watched in between
+ * @param previousFirstSeen the `since` of the previous evaluation; empty if the topology was not watched in between
  */
 export function evaluateRules(
   snapshot: TopologySnapshot,
-  since: FirstSeen,
+  previousFirstSeen: FirstSeen,
   now: number,
-  rules: readonly Rule[] = ALL_RULES,
-): Evaluation {
-  const seen = new Map<string, number>();
+  rules: readonly FindingRule[] = ALL_RULES,
+): RuleEvaluation {
+  const firstSeen = new Map<string, number>();
   const findings: Finding[] = [];
-  const due = new Set<string>();
-  const expected = expectedFindings(snapshot);
-  for (const rule of runnableRules(applicable(rules, snapshot), snapshot)) {
-    if (expected.includes(rule.id)) continue;
-    for (const found of rule.find(snapshot)) {
-      const id = `${rule.id}/${found.about}`;
-      const first = since.get(id) ?? now;
-      seen.set(id, first);
-      if (now - first >= rule.afterMs) due.add(id);
-      const { severity = rule.severities[0] } = found;
-      const evidence = withoutRepeats(withStoppedNodes(found, snapshot));
-      findings.push({ ...found, evidence, severity, id, rule: rule.id, since: first });
+  const dueIds = new Set<string>();
+  const expectedRuleIds = expectedRuleIdsOf(snapshot);
+  for (const rule of runnableRules(applicableRules(rules, snapshot), snapshot)) {
+    if (expectedRuleIds.includes(rule.id)) continue;
+    for (const match of rule.find(snapshot)) {
+      const id = `${rule.id}/${match.about}`;
+      const firstSeenAt = previousFirstSeen.get(id) ?? now;
+      firstSeen.set(id, firstSeenAt);
+      if (now - firstSeenAt >= rule.afterMs) dueIds.add(id);
+      const { severity = rule.severities[0] } = match;
+      const evidence = withoutRepeats(withStoppedNodes(match, snapshot));
+      findings.push({ ...match, evidence, severity, id, rule: rule.id, since: firstSeenAt });
     }
   }
-  const isExplained = findings.some(({ rule, severity }) => rule !== podsUnwell.id && severity !== 'info');
-  const told = isExplained ? findings.filter(({ rule }) => rule !== podsUnwell.id) : findings;
+  const hasSpecificFinding = findings.some(
+    ({ rule, severity }) => rule !== podsUnhealthy.id && severity !== 'info',
+  );
+  const reportedFindings = hasSpecificFinding
+    ? findings.filter(({ rule }) => rule !== podsUnhealthy.id)
+    : findings;
   return {
-    findings: arrangeByCause(told, due).map((f) => ({ ...f, ...possibleNow(f.remedy, snapshot) })),
-    since: seen,
+    findings: arrangeByCause(reportedFindings, dueIds).map((f) => ({
+      ...f,
+      ...replaceRefusedRepair(f.remedy, snapshot),
+    })),
+    since: firstSeen,
   };
 }
 
 /** A rule that compares pairs of nodes quotes a node once for each pair. */
-const withoutRepeats = (lines: Match['evidence']): Match['evidence'] =>
+const withoutRepeats = (lines: RuleMatch['evidence']): RuleMatch['evidence'] =>
   lines.filter(
     (line, i) => lines.findIndex(({ node, words }) => node === line.node && words === line.words) === i,
   );
 
 /** If starting nodes would help, that they are stopped is evidence too. */
-function withStoppedNodes({ evidence, remedy }: Match, { nodes }: TopologySnapshot): Match['evidence'] {
+function withStoppedNodes(
+  { evidence, remedy }: RuleMatch,
+  { nodes }: TopologySnapshot,
+): RuleMatch['evidence'] {
   const ids = remedy.kind === 'action' && remedy.repair.kind === 'startNodes' ? remedy.repair.nodes : [];
   const unmentioned = nodes.filter(
     ({ id, name }) => ids.includes(id) && !evidence.some(({ node }) => node === name),
   );
   return [
     ...evidence,
-    ...unmentioned.slice(0, 3).map((node) => evidenceLine(node, containerOf(node).status)),
+    ...unmentioned.slice(0, 3).map((node) => evidenceLine(node, requireContainer(node).status)),
   ];
 }
 
 /** Replaces a repair that would currently be refused with the refusal's own advice and commands. */
-function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Pick<Match, 'remedy' | 'commands'> {
-  const refusal = remedy.kind === 'action' && repairRefusal(remedy.repair, snapshot);
+function replaceRefusedRepair(
+  remedy: Remedy,
+  snapshot: TopologySnapshot,
+): Pick<RuleMatch, 'remedy' | 'commands'> {
+  const refusal = remedy.kind === 'action' && findRepairRefusal(remedy.repair, snapshot);
   if (!refusal) return { remedy };
-  const commands = commandsOf(refusal, snapshot);
-  const next = adviceOf(refusal, commands);
+  const commands = manualCommandsOf(refusal, snapshot);
+  const next = manualAdviceOf(refusal, commands);
   const separator = refusal.why.key.endsWith('.') ? ' ' : '. ';
   const advice = next ? joinTexts([refusal.why, next], separator) : refusal.why;
-  return { remedy: advise(advice), ...(commands.length > 0 && { commands }) };
+  return { remedy: adviceRemedy(advice), ...(commands.length > 0 && { commands }) };
 }
 
 /**
@@ -291,25 +310,25 @@ function possibleNow(remedy: Remedy, snapshot: TopologySnapshot): Pick<Match, 'r
  * One in which nothing runs has only those that say why. During a partition, the rules about the links between nodes
  * would blame their settings, and offer repairs that do harm.
  */
-function applicable(rules: readonly Rule[], snapshot: TopologySnapshot): readonly Rule[] {
+function applicableRules(rules: readonly FindingRule[], snapshot: TopologySnapshot): readonly FindingRule[] {
   const { state, nodes } = snapshot;
-  const among = (some: readonly Rule[]): Rule[] =>
-    rules.filter(({ id }) => some.some((one) => one.id === id));
+  const selectRules = (wantedRules: readonly FindingRule[]): FindingRule[] =>
+    rules.filter(({ id }) => wantedRules.some((one) => one.id === id));
   if (state !== 'complete')
-    return among(state === 'partial' ? MISSING_PARTS : [leftBehind.unfinishedCreation]);
-  if (splitOf(snapshot))
+    return selectRules(state === 'partial' ? MISSING_PARTS_RULES : [leftBehind.unfinishedCreation]);
+  if (observedPartitionOf(snapshot))
     return [
-      RULES.containers ?? [],
-      RULES.machines ?? [],
-      RULES.clients ?? [],
+      RULES_BY_CATEGORY.containers ?? [],
+      RULES_BY_CATEGORY.machines ?? [],
+      RULES_BY_CATEGORY.clients ?? [],
       [replicationRules.tooFewGoodReplicas],
-    ].flatMap(among);
+    ].flatMap(selectRules);
   const isStopped = nodes.every((n) => n.container?.state === 'exited' || n.container?.state === 'created');
   if (!isStopped) return rules;
-  const ifFatal = nodes.some(({ evidence }) => evidence?.fatalLine) ? [containerRules.portTaken] : [];
+  const fatalErrorRules = nodes.some(({ evidence }) => evidence?.fatalLine) ? [containerRules.portTaken] : [];
   return [
-    MISSING_PARTS,
-    [leftBehind.setAside, exited, containerRules.modulesTwice, containerRules.outOfMemory],
-    ifFatal,
-  ].flatMap(among);
+    MISSING_PARTS_RULES,
+    [leftBehind.containerSetAside, containerExited, containerRules.modulesTwice, containerRules.outOfMemory],
+    fatalErrorRules,
+  ].flatMap(selectRules);
 }

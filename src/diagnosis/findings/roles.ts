@@ -9,21 +9,21 @@ import type {
   SentinelView,
   TopologySnapshot,
 } from '../../core/model/snapshot';
-import { membersOf, replicationOf, type Shard, topologyStructure } from '../../core/model/topology';
+import { replicationOf, type Shard, shardNodesOf, topologyStructure } from '../../core/model/topology';
 
 /** The shards, each with all of its nodes, master first. */
 export const shardsIn = oncePerSnapshot((snapshot): readonly (Shard & { nodes: readonly NodeSnapshot[] })[] =>
-  topologyStructure(snapshot).shards.map((shard) => ({ ...shard, nodes: membersOf(shard) })),
+  topologyStructure(snapshot).shards.map((shard) => ({ ...shard, nodes: shardNodesOf(shard) })),
 );
 
 interface MasterNode {
   readonly node: NodeSnapshot;
-  readonly facts: MasterFacts;
+  readonly replication: MasterFacts;
 }
 
 export interface ReplicaNode {
   readonly node: NodeSnapshot;
-  readonly facts: ReplicaFacts;
+  readonly replication: ReplicaFacts;
 }
 
 export interface SentinelNode {
@@ -35,14 +35,14 @@ export interface SentinelNode {
 
 export const mastersIn = ({ nodes }: TopologySnapshot): MasterNode[] =>
   nodes.flatMap((node) => {
-    const facts = replicationOf(node);
-    return facts?.role === 'master' ? { node, facts } : [];
+    const replication = replicationOf(node);
+    return replication?.role === 'master' ? { node, replication } : [];
   });
 
 export const replicasIn = ({ nodes }: TopologySnapshot): ReplicaNode[] =>
   nodes.flatMap((node) => {
-    const facts = replicationOf(node);
-    return facts?.role === 'replica' ? { node, facts } : [];
+    const replication = replicationOf(node);
+    return replication?.role === 'replica' ? { node, replication } : [];
   });
 
 export function sentinelsIn({ nodes }: TopologySnapshot): SentinelNode[] {

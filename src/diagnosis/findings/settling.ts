@@ -1,5 +1,5 @@
-import { FAR_BEHIND_MS, lastingLag } from '../../core/model/health/replica-progress';
-import { causesIn, type Finding } from '../../core/model/rules/rule';
+import { REPLICA_LAG_TOLERANCE_MS, sustainedLagBytes } from '../../core/model/health/replica-progress';
+import { type Finding, rootCausesIn } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { lagBytes } from '../../core/model/topology';
 import { ALL_RULES } from './evaluate-rules';
@@ -14,19 +14,24 @@ export function settleTimeMs(
   latest: TopologySnapshot,
   findings: readonly Finding[],
 ): number {
-  const times = causesIn(findings).map(({ rule }) => ALL_RULES.find(({ id }) => id === rule)?.settleMs ?? 0);
-  return Math.max(isCatchingUp(first, latest) ? FAR_BEHIND_MS + 1000 : 0, ...times);
+  const settleTimes = rootCausesIn(findings).map(
+    ({ rule }) => ALL_RULES.find(({ id }) => id === rule)?.settleMs ?? 0,
+  );
+  return Math.max(isCatchingUp(first, latest) ? REPLICA_LAG_TOLERANCE_MS + 1000 : 0, ...settleTimes);
 }
 
 /** Whether a replica still lacks writes that its master had in the first sample, but not for long enough to report it. */
 function isCatchingUp(first: TopologySnapshot, latest: TopologySnapshot): boolean {
-  const targets = new Map(
-    replicasIn(first).map(({ node, facts }) => [node.id, facts.offset + (lagBytes(node, first) ?? 0)]),
+  const targetOffsets = new Map(
+    replicasIn(first).map(({ node, replication }) => [
+      node.id,
+      replication.offset + (lagBytes(node, first) ?? 0),
+    ]),
   );
   return replicasIn(latest).some(
-    ({ node, facts }) =>
-      facts.link === 'up' &&
-      facts.offset < (targets.get(node.id) ?? 0) &&
-      lastingLag(node, latest) === undefined,
+    ({ node, replication }) =>
+      replication.link === 'up' &&
+      replication.offset < (targetOffsets.get(node.id) ?? 0) &&
+      sustainedLagBytes(node, latest) === undefined,
   );
 }

@@ -3,9 +3,9 @@ import { diagnosedHealth } from '../../core/model/health/topology-health';
 import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { Health, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { interruptedDrillNotes, listTopologies } from '../../topologies/find-topologies';
+import { interruptedDrillRemarks, listTopologies } from '../../topologies/find-topologies';
 
-export interface Surveyed {
+export interface TopologyHealthSummary {
   readonly engine: string;
   readonly topology: TopologySnapshot;
   readonly health: Health;
@@ -15,16 +15,19 @@ export interface Surveyed {
 }
 
 /** Lists all topologies with the same health as a diagnosis of each gives. Changes nothing. @throws Failure, Cancelled */
-export async function surveyTopologies(app: Application, signal?: AbortSignal): Promise<Surveyed[]> {
-  const all = (await listTopologies(app)).map(async ({ session, topology: { id } }) => {
+export async function diagnoseAllTopologies(
+  app: Application,
+  signal?: AbortSignal,
+): Promise<TopologyHealthSummary[]> {
+  const summaries = (await listTopologies(app)).map(async ({ session, topology: { id } }) => {
     const examination = await session.diagnostics.diagnose(id, signal);
     // Removed in the meantime, perhaps by a job that runs beside this one.
     if (!examination) return [];
     const { topology, findings, conditions = [] } = examination;
-    const notes = interruptedDrillNotes(app.at(id), id);
+    const notes = interruptedDrillRemarks(app.forId(id), id);
     return [
       { engine: session.name, topology, health: diagnosedHealth(topology, findings), conditions, notes },
     ];
   });
-  return (await Promise.all(all)).flat();
+  return (await Promise.all(summaries)).flat();
 }

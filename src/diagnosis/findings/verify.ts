@@ -1,65 +1,71 @@
 import type { Application } from '../../core/application';
-import { type Check, failedCheck } from '../../core/model/checks';
+import { failedCheck, type ReadinessCheck } from '../../core/model/checks';
 import { assertFindingsShown } from '../../core/model/conditions';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isRestoring, lockedOut } from '../../topologies/backup/lockout/admit-clients';
+import { isRestoring, lockedOutMessage } from '../../topologies/backup/lockout/admit-clients';
 import { verifyTopology } from '../../topologies/verify/verify-topology';
 import { diagnoseTopology } from './diagnose';
 
 export interface Verification {
-  readonly checks: readonly Check[];
+  readonly checks: readonly ReadinessCheck[];
   readonly conditions: readonly FailoverCondition[];
 }
 
 /**
  * Checks that a topology works and could fail over, and records the result in its timeline.
- * @param writes whether test keys may be written
+ * @param allowWrites whether test keys may be written
  * @throws Failure, Cancelled
  */
 export async function verifyAndDiagnose(
   app: Application,
   topology: TopologySnapshot,
-  writes: boolean,
+  allowWrites: boolean,
   operation: OperationContext,
 ): Promise<Verification> {
   assertFindingsShown(topology);
   const isLockedOut = await isRestoring(app.monitor, topology.id);
-  const working = await verifyTopology(app.monitor, topology.id, operation, writes && !isLockedOut);
-  if (isLockedOut) working.push({ what: lockedOut(topology.name), outcome: 'failed', evidence: [] });
+  const readinessChecks = await verifyTopology(
+    app.monitor,
+    topology.id,
+    operation,
+    allowWrites && !isLockedOut,
+  );
+  if (isLockedOut)
+    readinessChecks.push({ what: lockedOutMessage(topology.name), outcome: 'failed', evidence: [] });
   const restore = app.monitor.store.get(topology.id)?.unfinishedRestore;
   if (restore && !restore.isDataWhole && !isLockedOut) {
     const what = text('The restore or import of "{0}" has not finished', restore.source);
-    working.push({ what, outcome: 'failed', evidence: [] });
+    readinessChecks.push({ what, outcome: 'failed', evidence: [] });
   }
   const { conditions = [], findings = [] } =
     topology.shape === 'replication'
       ? {}
       : await app.monitor
-          .askAll(topology.id)
+          .queryNodes(topology.id)
           .then(() => diagnoseTopology(app, topology.id, operation.signal));
   // What the user chose to do without, such as replicas, has no finding and fails no check.
   const violations = findings.filter(
     ({ id, rule }) =>
       rule === 'stranded-keys' || conditions.some((condition) => condition.findings.includes(id)),
   );
-  const checks = [...working, ...violations.map(failedCheck)];
+  const checks = [...readinessChecks, ...violations.map(failedCheck)];
   const failed = checks.filter((check) => check.outcome === 'failed');
   const severity = failed.length === 0 ? 'good' : 'error';
-  const result = verdict(checks, failed);
-  const what = writes ? result : text('{0}. {1}', result, text('Writes were not checked.'));
-  app.timeline.note(topology.id, { severity, what, nodes: [] });
+  const result = summarizeChecks(checks, failed);
+  const what = allowWrites ? result : text('{0}. {1}', result, text('Writes were not checked.'));
+  app.activity.addEvent(topology.id, { severity, what, nodes: [] });
   return { checks, conditions };
 }
 
-function verdict(checks: readonly Check[], failed: readonly Check[]): Text {
-  const which = joinTexts(
+function summarizeChecks(checks: readonly ReadinessCheck[], failed: readonly ReadinessCheck[]): Text {
+  const failedList = joinTexts(
     failed.map((check) => check.what),
     ', ',
   );
-  return which
-    ? text('Verified: {0} of {1} checks failed: {2}', failed.length, checks.length, which)
+  return failedList
+    ? text('Verified: {0} of {1} checks failed: {2}', failed.length, checks.length, failedList)
     : text('Verified: all {0} checks passed', checks.length);
 }

@@ -26,20 +26,22 @@ export interface ApiContainer {
 }
 
 /** The keys of a Secret that a volume has, under other names. Without any, it has all keys. */
-export type ApiItems = readonly { readonly key: string; readonly path: string }[];
+export type ApiSecretItems = readonly { readonly key: string; readonly path: string }[];
 
 interface ApiVolume {
   readonly name: string;
-  readonly secret?: { readonly secretName: string; readonly items?: ApiItems };
+  readonly secret?: { readonly secretName: string; readonly items?: ApiSecretItems };
   readonly projected?: {
-    readonly sources?: readonly { readonly secret?: { readonly name: string; readonly items?: ApiItems } }[];
+    readonly sources?: readonly {
+      readonly secret?: { readonly name: string; readonly items?: ApiSecretItems };
+    }[];
   };
   readonly persistentVolumeClaim?: object;
   readonly hostPath?: object;
   readonly nfs?: object;
 }
 
-interface ApiState {
+interface ApiContainerState {
   readonly waiting?: { readonly reason?: string; readonly message?: string };
   readonly running?: { readonly startedAt?: string };
   readonly terminated?: { readonly exitCode: number; readonly reason?: string };
@@ -49,8 +51,8 @@ export interface ApiContainerStatus {
   readonly name: string;
   readonly ready?: boolean;
   readonly restartCount?: number;
-  readonly state?: ApiState;
-  readonly lastState?: ApiState;
+  readonly state?: ApiContainerState;
+  readonly lastState?: ApiContainerState;
 }
 
 export interface ApiPod {

@@ -2,12 +2,12 @@
 
 import { isPodHost, type PodFacts } from '../../core/model/observed/pod-facts';
 import type { ApiContainer, ApiPod, NamespaceListing } from './api-types';
-import { podFacts } from './read-pod';
-import { commandOf } from './secret-sources';
-import { selects } from './services';
+import { toPodFacts } from './read-pod';
+import { containerCommandOf } from './secret-sources';
+import { selectsPod } from './services';
 
 /** A port of a pod on which a server may listen. */
-export interface Candidate {
+export interface PodServerCandidate {
   /** The pod's name, with the port for every server of a pod but the first. */
   readonly name: string;
   readonly port: number;
@@ -17,19 +17,19 @@ export interface Candidate {
   /** Whether it counts as a server even if it has never answered. A client may use a server's image. */
   readonly isCertain: boolean;
   /** Equal for pods that were deployed as one topology. */
-  readonly family: string;
+  readonly deploymentKey: string;
   /** The name of its StatefulSet or Deployment, or its own. */
   readonly workload: string;
   readonly pod: PodFacts;
-  readonly object: ApiPod;
+  readonly apiPod: ApiPod;
   readonly container: ApiContainer;
 }
 
-const SERVER = /redis|valkey|keydb|dragonfly|sentinel/i;
+const SERVER_NAME_PATTERN = /redis|valkey|keydb|dragonfly|sentinel/i;
 
-const TOOL = /exporter|operator|insight|commander|proxy|envoy|predixy|nutcracker/i;
+const TOOL_NAME_PATTERN = /exporter|operator|insight|commander|proxy|envoy|predixy|nutcracker/i;
 
-const OTHER_PORT = /bus|gossip|metric|export|http|admin/i;
+const NON_SERVER_PORT_PATTERN = /bus|gossip|metric|export|http|admin/i;
 
 const DATA_PORT = 6379;
 const SENTINEL_PORT = 26_379;
@@ -40,62 +40,69 @@ const imageName = ({ image = '' }: ApiContainer): string =>
   image.replace(/@.*/, '').split('/').at(-1)?.replace(/:.*/, '') ?? '';
 
 const startsServer = (container: ApiContainer): boolean =>
-  /(redis|valkey|keydb)-(server|sentinel)/.test(commandOf(container));
+  /(redis|valkey|keydb)-(server|sentinel)/.test(containerCommandOf(container));
 
 const seemsSentinel = (container: ApiContainer): boolean =>
   /(^|-)sentinel$/.test(container.name) ||
   /sentinel/.test(imageName(container)) ||
-  /-sentinel\b(?![-.\w])/.test(commandOf(container));
+  /-sentinel\b(?![-.\w])/.test(containerCommandOf(container));
 
 function declaredPorts(container: ApiContainer): number[] {
-  const isServer = SERVER.test(imageName(container)) || startsServer(container);
+  const isServer = SERVER_NAME_PATTERN.test(imageName(container)) || startsServer(container);
   return (container.ports ?? [])
     .filter(
       ({ name = '', containerPort }) =>
-        !OTHER_PORT.test(name) && ![BUS_PORT, EXPORTER_PORT].includes(containerPort),
+        !NON_SERVER_PORT_PATTERN.test(name) && ![BUS_PORT, EXPORTER_PORT].includes(containerPort),
     )
     .filter(
       ({ name = '', containerPort }) =>
-        isServer || SERVER.test(name) || [DATA_PORT, SENTINEL_PORT].includes(containerPort),
+        isServer || SERVER_NAME_PATTERN.test(name) || [DATA_PORT, SENTINEL_PORT].includes(containerPort),
     )
     .map(({ containerPort }) => containerPort);
 }
 
 function guessedPort(container: ApiContainer): number {
-  const given =
-    /--(?:tls-)?port[ =]([1-9]\d*)/.exec(commandOf(container))?.[1] ??
+  const configuredPort =
+    /--(?:tls-)?port[ =]([1-9]\d*)/.exec(containerCommandOf(container))?.[1] ??
     container.env?.find(({ name }) => /^(REDIS|VALKEY|SENTINEL)_PORT(_NUMBER)?$/.test(name))?.value;
-  return Number(given) || (seemsSentinel(container) ? SENTINEL_PORT : DATA_PORT);
+  return Number(configuredPort) || (seemsSentinel(container) ? SENTINEL_PORT : DATA_PORT);
 }
 
-type Listener = Pick<Candidate, 'container' | 'port' | 'isSentinel' | 'isCertain'>;
+type PodListener = Pick<PodServerCandidate, 'container' | 'port' | 'isSentinel' | 'isCertain'>;
 
 /** Data nodes come first. */
-function listenersIn({ spec, metadata, status }: ApiPod): Listener[] {
-  const owner = metadata.ownerReferences?.[0]?.kind;
+function listenersIn({ spec, metadata, status }: ApiPod): PodListener[] {
+  const ownerKind = metadata.ownerReferences?.[0]?.kind;
   // Such a pod has been replaced already.
-  const isLeftover = status?.phase === 'Succeeded' || (status?.phase === 'Failed' && owner === 'ReplicaSet');
-  if (isLeftover || owner === 'Job') return [];
+  const isLeftover =
+    status?.phase === 'Succeeded' || (status?.phase === 'Failed' && ownerKind === 'ReplicaSet');
+  if (isLeftover || ownerKind === 'Job') return [];
   const sidecars = spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always') ?? [];
-  const containers = [...spec.containers, ...sidecars].filter((one) => !TOOL.test(imageName(one)));
+  const containers = [...spec.containers, ...sidecars].filter(
+    (one) => !TOOL_NAME_PATTERN.test(imageName(one)),
+  );
   const declared = containers.flatMap((container) =>
     declaredPorts(container).map((port, i) => ({ container, port, isCertain: i === 0 })),
   );
   const guessed = containers
-    .filter((one) => declaredPorts(one).length === 0 && (SERVER.test(imageName(one)) || startsServer(one)))
+    .filter(
+      (one) =>
+        declaredPorts(one).length === 0 && (SERVER_NAME_PATTERN.test(imageName(one)) || startsServer(one)),
+    )
     .map((container) => ({
       container,
       port: guessedPort(container),
-      isCertain: startsServer(container) || (commandOf(container) === '' && declared.length === 0),
+      isCertain: startsServer(container) || (containerCommandOf(container) === '' && declared.length === 0),
     }));
   // Sidecars use the server's image too, and some charts declare both ports on both containers.
-  const fits = ({ container, port }: Omit<Listener, 'isSentinel'>): number =>
+  const portFitScore = ({ container, port }: Omit<PodListener, 'isSentinel'>): number =>
     Number(seemsSentinel(container) === (port === SENTINEL_PORT));
-  return [...declared.toSorted((a, b) => fits(b) - fits(a)), ...guessed]
+  return [...declared.toSorted((a, b) => portFitScore(b) - portFitScore(a)), ...guessed]
     .filter(({ port }, i, all) => all.findIndex((other) => other.port === port) === i)
-    .map((one) => ({
-      ...one,
-      isSentinel: one.port === SENTINEL_PORT || (one.port !== DATA_PORT && seemsSentinel(one.container)),
+    .map((listener) => ({
+      ...listener,
+      isSentinel:
+        listener.port === SENTINEL_PORT || (listener.port !== DATA_PORT && seemsSentinel(listener.container)),
     }))
     .sort((a, b) => Number(a.isSentinel) - Number(b.isSentinel));
 }
@@ -108,7 +115,7 @@ function workloadOf({ metadata: { name, labels, ownerReferences: [owner] = [] } 
 }
 
 /** Sets of labels that name one topology. A release may have several, which then differ in the second label. */
-const FAMILY_LABELS: readonly (readonly string[])[] = [
+const DEPLOYMENT_LABEL_SETS: readonly (readonly string[])[] = [
   ['valkey.io/cluster'],
   ['cluster', 'redis_setup_type'],
   ['app.kubernetes.io/instance', 'app.kubernetes.io/name'],
@@ -116,40 +123,43 @@ const FAMILY_LABELS: readonly (readonly string[])[] = [
   ['release', 'app'],
 ];
 
-function familyOf(pod: ApiPod): string {
+function deploymentKeyOf(pod: ApiPod): string {
   const { labels = {} } = pod.metadata;
-  const keys = FAMILY_LABELS.find((some) => some.every((key) => key in labels));
+  const keys = DEPLOYMENT_LABEL_SETS.find((labelSet) => labelSet.every((key) => key in labels));
   return keys ? keys.map((key) => `${key}=${labels[key]}`).join() : `workload ${workloadOf(pod)}`;
 }
 
-export function candidatesIn(listing: NamespaceListing): Candidate[] {
-  const found = listing.pods
-    .map((object) => ({ object, listeners: listenersIn(object) }))
+export function serverCandidatesIn(listing: NamespaceListing): PodServerCandidate[] {
+  const podsWithListeners = listing.pods
+    .map((apiPod) => ({ object: apiPod, listeners: listenersIn(apiPod) }))
     .filter(({ listeners }) => listeners.length > 0)
     .sort((a, b) => a.object.metadata.name.localeCompare(b.object.metadata.name, 'en', { numeric: true }));
-  const servers = found.map(({ object }) => object);
-  return found.flatMap(({ object, listeners }) =>
-    listeners.map((listener, i): Candidate => {
+  const serverPods = podsWithListeners.map(({ object }) => object);
+  return podsWithListeners.flatMap(({ object, listeners }) =>
+    listeners.map((listener, i): PodServerCandidate => {
       const { container, port } = listener;
       const portName = container.ports?.find(({ containerPort }) => containerPort === port)?.name;
       return {
         ...listener,
         name: i === 0 ? object.metadata.name : `${object.metadata.name}:${port}`,
         servicePorts: listing.services
-          .filter((service) => selects(service, object))
+          .filter((service) => selectsPod(service, object))
           .flatMap(({ spec }) => spec.ports ?? [])
-          .flatMap((offered) =>
-            [port, portName].includes(offered.targetPort ?? offered.port) ? offered.port : [],
+          .flatMap((servicePort) =>
+            [port, portName].includes(servicePort.targetPort ?? servicePort.port) ? servicePort.port : [],
           ),
-        family: familyOf(object),
+        deploymentKey: deploymentKeyOf(object),
         workload: workloadOf(object),
-        pod: podFacts(object, container, listing, servers),
-        object,
+        pod: toPodFacts(object, container, listing, serverPods),
+        apiPod: object,
       };
     }),
   );
 }
 
 /** Whether an address that a server uses leads to this candidate. */
-export const isCandidateAt = ({ pod, port, servicePorts }: Candidate, host: string, at: number): boolean =>
-  (at === port || servicePorts.includes(at)) && isPodHost(pod, host);
+export const isCandidateAt = (
+  { pod, port, servicePorts }: PodServerCandidate,
+  host: string,
+  dialedPort: number,
+): boolean => (dialedPort === port || servicePorts.includes(dialedPort)) && isPodHost(pod, host);

@@ -1,13 +1,13 @@
 // The commands that we print for servers in pods. We never run them.
-import { isBelow } from '../../core/model/observed/evidence';
+import { isWithinPath } from '../../core/model/observed/evidence';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
-import { shellLine } from '../../core/model/quoting';
+import { shellCommandLine } from '../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
 /** Only a command that reads input gets `-i`: with it, kubectl would swallow the lines that are pasted after it. */
-export const execLine = ({ kubectl, name, container }: PodFacts, readsInput = false): string =>
-  shellLine(...kubectl, 'exec', ...(readsInput ? ['-i'] : []), name, '-c', container, '--');
+export const kubectlExecLine = ({ kubectl, name, container }: PodFacts, readsInput = false): string =>
+  shellCommandLine(...kubectl, 'exec', ...(readsInput ? ['-i'] : []), name, '-c', container, '--');
 
 /**
  * Runs the client in a server's own container; the words of a command follow. The password is taken from the container,
@@ -20,33 +20,41 @@ export function podClientLine(
   readsInput = false,
 ): string {
   const { options = [], needsPassword, passwordInPod } = evidence?.client ?? {};
-  const words = [...client, ...options];
+  const args = [...client, ...options];
   if (passwordInPod)
-    return `${execLine(pod, readsInput)} ${shellLine('sh', '-c', `REDISCLI_AUTH=${passwordInPod} exec "$@"`, 'sh', ...words)}`;
-  if (!needsPassword) return `${execLine(pod, readsInput)} ${shellLine(...words)}`;
+    return `${kubectlExecLine(pod, readsInput)} ${shellCommandLine('sh', '-c', `REDISCLI_AUTH=${passwordInPod} exec "$@"`, 'sh', ...args)}`;
+  if (!needsPassword) return `${kubectlExecLine(pod, readsInput)} ${shellCommandLine(...args)}`;
   const input = `{ printf '%s\\n' "$REDISCLI_AUTH";${readsInput ? ' cat;' : ''} }`;
   const script = 'IFS= read -r REDISCLI_AUTH; export REDISCLI_AUTH; exec "$@"';
-  return `${input} | ${execLine(pod, true)} ${shellLine('sh', '-c', script, 'sh', ...words)}`;
+  return `${input} | ${kubectlExecLine(pod, true)} ${shellCommandLine('sh', '-c', script, 'sh', ...args)}`;
 }
 
 /** Sets a variable to the password of a master, from its container; undefined if none has it there. */
-export function fetchPassword(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
+export function fetchPasswordLine(variable: string, masters: readonly NodeSnapshot[]): string | undefined {
   for (const { pod, evidence } of masters) {
-    const word = evidence?.client?.passwordInPod;
-    if (pod && word) return `${variable}=$(${execLine(pod)} ${shellLine('sh', '-c', `printf %s ${word}`)})`;
+    const passwordExpression = evidence?.client?.passwordInPod;
+    if (pod && passwordExpression)
+      return `${variable}=$(${kubectlExecLine(pod)} ${shellCommandLine('sh', '-c', `printf %s ${passwordExpression}`)})`;
   }
   return undefined;
 }
 
-export const logLine = ({ kubectl, name, container, waitsFor }: PodFacts, ...options: string[]): string =>
-  shellLine(...kubectl, 'logs', name, '-c', waitsFor ?? container, '--tail', '50', ...options);
+export const kubectlLogsLine = (
+  { kubectl, name, container, waitsFor }: PodFacts,
+  ...options: string[]
+): string =>
+  shellCommandLine(...kubectl, 'logs', name, '-c', waitsFor ?? container, '--tail', '50', ...options);
 
-export const describeLine = ({ kubectl, name }: PodFacts): string =>
-  shellLine(...kubectl, 'describe', 'pod', name);
+export const kubectlDescribeLine = ({ kubectl, name }: PodFacts): string =>
+  shellCommandLine(...kubectl, 'describe', 'pod', name);
 
 /** @param value undefined removes the label */
-export const labelLine = ({ kubectl, name }: PodFacts, label: string, value: string | undefined): string =>
-  shellLine(
+export const kubectlLabelLine = (
+  { kubectl, name }: PodFacts,
+  label: string,
+  value: string | undefined,
+): string =>
+  shellCommandLine(
     ...kubectl,
     'label',
     'pod',
@@ -55,8 +63,8 @@ export const labelLine = ({ kubectl, name }: PodFacts, label: string, value: str
   );
 
 /** @param patch for a strategic merge, unless it is a list of JSON Patch operations */
-export const patchServiceLine = ({ kubectl }: PodFacts, service: string, patch: object): string =>
-  shellLine(
+export const kubectlPatchServiceLine = ({ kubectl }: PodFacts, service: string, patch: object): string =>
+  shellCommandLine(
     ...kubectl,
     'patch',
     'service',
@@ -66,11 +74,11 @@ export const patchServiceLine = ({ kubectl }: PodFacts, service: string, patch: 
     JSON.stringify(patch),
   );
 
-export const scaleLine = ({ kubectl, owner = '' }: PodFacts, replicas: number): string =>
-  shellLine(...kubectl, 'scale', 'statefulset', owner, '--replicas', String(replicas));
+export const kubectlScaleLine = ({ kubectl, owner = '' }: PodFacts, replicas: number): string =>
+  shellCommandLine(...kubectl, 'scale', 'statefulset', owner, '--replicas', String(replicas));
 
 /** What may undo commands that are sent to the servers of pods. Undefined if nothing is known to. */
-export function whatUndoes(
+export function describeUndoRisk(
   commands: readonly string[],
   { nodes, shape }: TopologySnapshot,
 ): Text | undefined {
@@ -82,7 +90,7 @@ export function whatUndoes(
       operator,
     );
   const keepsState = nodes.every(({ pod, evidence }) =>
-    pod?.lastingFolders.some((folder) => isBelow(evidence?.settings?.dir ?? '', folder)),
+    pod?.lastingFolders.some((folder) => isWithinPath(evidence?.settings?.dir ?? '', folder)),
   );
   // Cluster nodes save their state by themselves.
   if (!commands.some((command) => /REPLICAOF|CONFIG SET|ACL SETUSER|SENTINEL /.test(command)))

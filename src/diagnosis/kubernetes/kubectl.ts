@@ -6,36 +6,38 @@ import { text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
 
 /** The cluster has understood a request, and does not allow it. */
-export class Forbidden extends Failure {}
+export class KubernetesForbidden extends Failure {}
 
 /** The user has to log in, or did not finish doing so. */
-export class NotLoggedIn extends Failure {}
+export class KubernetesLoginNeeded extends Failure {}
 
-const LOGIN =
+const LOGIN_NEEDED_PATTERN =
   /Unauthorized|must be logged in|getting credentials|provide credentials|(token|certificate) has expired|open the following|to sign in|visit the following/i;
 
 /** Explains what kubectl or the API server has said. */
-export function kubernetesFailure(said: string): Failure {
-  const lines = said.split('\n').flatMap((line) => line.replace(/^[EWI]\d{4} [^\]]*\] /, '').trim() || []);
+export function kubernetesFailure(errorOutput: string): Failure {
+  const lines = errorOutput
+    .split('\n')
+    .flatMap((line) => line.replace(/^[EWI]\d{4} [^\]]*\] /, '').trim() || []);
   const why = [...new Set(lines)].slice(-3).join('; ').slice(0, 500);
-  if (/ENOENT|kubectl:( command)? not found/.test(said))
+  if (/ENOENT|kubectl:( command)? not found/.test(errorOutput))
     return new Failure(text('kubectl was not found'), {
       next: text('Install kubectl, and make sure that it is on the PATH.'),
     });
-  if (LOGIN.test(said))
-    return new NotLoggedIn(
+  if (LOGIN_NEEDED_PATTERN.test(errorOutput))
+    return new KubernetesLoginNeeded(
       text('You are not logged in to the Kubernetes cluster, or your login has expired'),
       {
         why,
         next: text('Log in again, until “{0}” works in a terminal.', 'kubectl get pods'),
       },
     );
-  if (/forbidden/i.test(said))
-    return new Forbidden(text('You lack a permission in Kubernetes'), {
+  if (/forbidden/i.test(errorOutput))
+    return new KubernetesForbidden(text('You lack a permission in Kubernetes'), {
       why,
       next: text('Ask for the Role that the manual lists under “Kubernetes”.'),
     });
-  if (/current-context|context was not found|cannot locate context|error loading config/.test(said))
+  if (/current-context|context was not found|cannot locate context|error loading config/.test(errorOutput))
     return new Failure(text('kubectl has no such context'), {
       why,
       next: text('Choose one of those that “{0}” lists.', 'kubectl config get-contexts'),
@@ -46,25 +48,27 @@ export function kubernetesFailure(said: string): Failure {
   });
 }
 
-export const noReply = (limitMs: number): string => `no reply within ${limitMs / 1000} s`;
+export const timeoutMessage = (timeoutMs: number): string => `no reply within ${timeoutMs / 1000} s`;
 
 /**
  * Runs the user's kubectl to its end.
- * @param limitMs long by default: the kubectl of the Google Cloud CLI logs in before any command, even `config view`
+ * @param timeoutMs long by default: the kubectl of the Google Cloud CLI logs in before any command, even `config view`
  * @throws Failure
  */
 export async function runKubectl(
   args: readonly string[],
-  limitMs = timeLimits.kubernetesLogin,
+  timeoutMs = timeLimits.kubernetesLogin,
 ): Promise<string> {
   const kubectl = new RunningKubectl(args);
-  const pieces: Buffer[] = [];
-  kubectl.child.stdout.on('data', (piece: Buffer) => pieces.push(piece));
-  const signal = AbortSignal.timeout(limitMs);
-  const code = await Promise.race([kubectl.ended, once(signal, 'abort').then(() => undefined)]);
+  const chunks: Buffer[] = [];
+  kubectl.child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
+  const signal = AbortSignal.timeout(timeoutMs);
+  const exitCode = await Promise.race([kubectl.exited, once(signal, 'abort').then(() => undefined)]);
   kubectl.stop();
-  if (code === 0) return Buffer.concat(pieces).toString();
-  throw kubernetesFailure(code === undefined ? `${kubectl.errors}\n${noReply(limitMs)}` : kubectl.errors);
+  if (exitCode === 0) return Buffer.concat(chunks).toString();
+  throw kubernetesFailure(
+    exitCode === undefined ? `${kubectl.errorOutput}\n${timeoutMessage(timeoutMs)}` : kubectl.errorOutput,
+  );
 }
 
 /**
@@ -72,7 +76,7 @@ export async function runKubectl(
  * from us closes, and removes the folder in $0. kubectl may be a wrapper, so it ends all processes of its group that have
  * its last argument. A browser that a login plugin has opened is in that group too, and has to stay.
  */
-const TIED = `exec 3<&0
+const SUPERVISOR_SCRIPT = `exec 3<&0
 for last; do :; done
 kubectl "$@" </dev/null 3<&- & child=$!
 {
@@ -88,53 +92,55 @@ wait $child`;
 export class RunningKubectl {
   readonly child: ChildProcessWithoutNullStreams;
   /** Resolves with the exit code once all output has been read. */
-  readonly ended: Promise<number>;
-  hasEnded = false;
-  #errors = '';
+  readonly exited: Promise<number>;
+  hasExited = false;
+  #errorOutput = '';
 
-  /** @param folder is removed afterwards */
-  constructor(args: readonly string[], folder = '') {
+  /** @param tempFolder is removed afterwards */
+  constructor(args: readonly string[], tempFolder = '') {
     this.child =
       process.platform === 'win32'
         ? spawn('kubectl', args, { windowsHide: true })
         : // Ctrl-C would end the shell before it has cleaned up.
-          spawn('/bin/sh', ['-c', TIED, folder, ...args], { detached: true });
+          spawn('/bin/sh', ['-c', SUPERVISOR_SCRIPT, tempFolder, ...args], { detached: true });
     // A plugin that asks for a login would wait for an answer that nobody can give.
     if (process.platform === 'win32') this.child.stdin.end();
-    this.child.stderr.on('data', (piece: Buffer) => {
-      this.#errors = `${this.#errors}${piece}`.slice(-2000);
+    this.child.stderr.on('data', (chunk: Buffer) => {
+      this.#errorOutput = `${this.#errorOutput}${chunk}`.slice(-2000);
     });
-    this.ended = new Promise<number>((resolve) => {
+    this.exited = new Promise<number>((resolve) => {
       this.child.on('error', (error) => {
-        this.#errors += error.message;
+        this.#errorOutput += error.message;
         resolve(1);
       });
       this.child.once('close', (code) => resolve(code ?? 1));
     }).finally(() => {
-      this.hasEnded = true;
+      this.hasExited = true;
     });
   }
 
   /** The end of its error output. */
-  get errors(): string {
-    return this.#errors;
+  get errorOutput(): string {
+    return this.#errorOutput;
   }
 
   /** Waits for its first line, with which it says that it listens. Later output is dropped. @throws Failure */
-  async firstLine(limitMs: number): Promise<string> {
-    const signal = AbortSignal.timeout(limitMs);
+  async waitForFirstLine(timeoutMs: number): Promise<string> {
+    const signal = AbortSignal.timeout(timeoutMs);
     const line = await Promise.race([
       once(createInterface(this.child.stdout), 'line', { signal }).then(String, () => undefined),
-      this.ended.then(() => undefined),
+      this.exited.then(() => undefined),
     ]);
     if (line !== undefined) return line;
     this.stop();
-    throw kubernetesFailure(signal.aborted ? `${this.errors}\n${noReply(limitMs)}` : this.errors);
+    throw kubernetesFailure(
+      signal.aborted ? `${this.errorOutput}\n${timeoutMessage(timeoutMs)}` : this.errorOutput,
+    );
   }
 
   stop(): void {
     // A shim such as Chocolatey's would leave the real kubectl running.
-    if (process.platform === 'win32' && !this.hasEnded)
+    if (process.platform === 'win32' && !this.hasExited)
       execFile('taskkill', ['/pid', String(this.child.pid), '/t', '/f'], { windowsHide: true }, (error) => {
         if (error) this.child.kill();
       });
@@ -144,15 +150,15 @@ export class RunningKubectl {
 }
 
 /** The names of the user's contexts, the current one first. Contacts no cluster. @throws Failure */
-export async function listContexts(): Promise<string[]> {
+export async function listKubeContexts(): Promise<string[]> {
   const names = await runKubectl([
     'config',
     'view',
     '-o',
     'jsonpath={.current-context}{range .contexts[*]}{"\\n"}{.name}{end}',
   ]);
-  const [current = '', ...all] = names.split(/\r?\n/);
-  return all.filter(Boolean).sort((a, b) => Number(b === current) - Number(a === current));
+  const [current = '', ...contexts] = names.split(/\r?\n/);
+  return contexts.filter(Boolean).sort((a, b) => Number(b === current) - Number(a === current));
 }
 
 /** @throws Failure, also if the user may not list them */
@@ -168,34 +174,37 @@ export async function listNamespaces(context: string): Promise<string[]> {
   return names.split(' ').filter(Boolean);
 }
 
-export interface KubePlace {
+export interface KubeTarget {
   /** Undefined in a pod, where kubectl needs none. */
   readonly context: string | undefined;
   readonly namespace: string;
 }
 
 /** Fills in kubectl's defaults, so that a later change of the current context changes nothing. @throws Failure */
-export async function resolvePlace({ context, namespace }: Partial<KubePlace>): Promise<KubePlace> {
+export async function resolveKubeTarget({ context, namespace }: Partial<KubeTarget>): Promise<KubeTarget> {
   if (namespace !== undefined && !/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(namespace))
     throw new Failure(text('“{0}” is not the name of a namespace', namespace));
-  const chosen = context === undefined ? [] : [`--context=${context}`];
+  const contextArgs = context === undefined ? [] : [`--context=${context}`];
   const fields = 'jsonpath={.current-context}{"\\n"}{..namespace}';
-  const config = await runKubectl(['config', 'view', '--minify', ...chosen, '-o', fields]).catch(
+  const config = await runKubectl(['config', 'view', '--minify', ...contextArgs, '-o', fields]).catch(
     (error: unknown) => {
       if (process.env.KUBERNETES_SERVICE_HOST && context === undefined && namespace !== undefined) return '';
       throw error;
     },
   );
-  const [current, usual] = config.split(/\r?\n/);
-  return { context: context ?? (current || undefined), namespace: namespace ?? (usual || 'default') };
+  const [currentContext, defaultNamespace] = config.split(/\r?\n/);
+  return {
+    context: context ?? (currentContext || undefined),
+    namespace: namespace ?? (defaultNamespace || 'default'),
+  };
 }
 
 /** What the user said about pods to watch. The editor stores it, so it holds no secret. */
-export interface NamespaceEntry extends KubePlace {
+export interface NamespaceEntry extends KubeTarget {
   readonly selector?: string | undefined;
   /** Whether the user has agreed to the use of the passwords and certificates that pods refer to. */
   readonly readsSecrets: boolean;
 }
 
-export const namespaceId = ({ context = '', namespace }: KubePlace): string =>
+export const namespaceId = ({ context = '', namespace }: KubeTarget): string =>
   `kubernetes:${encodeURIComponent(context)}:${namespace}`;

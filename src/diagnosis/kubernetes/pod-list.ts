@@ -7,9 +7,9 @@ import { kubernetesFailure } from './kubectl';
 import type { NamespaceClient } from './namespace-client';
 
 /** How old a list may be while changes are being followed, and otherwise. Services are not followed. ms */
-const MAX_AGE_MS = { watched: 30_000, unwatched: 3000 };
+const MAX_LIST_AGE_MS = { watched: 30_000, unwatched: 3000 };
 
-interface List<Item> {
+interface ApiList<Item> {
   readonly items: readonly Item[];
   readonly metadata: { readonly resourceVersion: string };
 }
@@ -19,7 +19,7 @@ export class PodList {
   #listing: NamespaceListing | undefined;
   #listedAt = Number.NEGATIVE_INFINITY;
   #watch: AbortController | undefined;
-  #version = '';
+  #resourceVersion = '';
   #mayWatch = true;
 
   constructor(
@@ -28,10 +28,10 @@ export class PodList {
   ) {}
 
   /** The same object for as long as nothing changes. @throws Failure */
-  async current(now: number): Promise<NamespaceListing> {
+  async getListing(now: number): Promise<NamespaceListing> {
     // A single question needs no watch.
-    if (this.#listing && this.#mayWatch && !this.#watch && this.#version !== '') this.#follow();
-    if (this.#listing && now - this.#listedAt < MAX_AGE_MS[this.#watch ? 'watched' : 'unwatched'])
+    if (this.#listing && this.#mayWatch && !this.#watch && this.#resourceVersion !== '') this.#startWatch();
+    if (this.#listing && now - this.#listedAt < MAX_LIST_AGE_MS[this.#watch ? 'watched' : 'unwatched'])
       return this.#listing;
     this.#watch?.abort();
     this.#watch = undefined;
@@ -39,27 +39,27 @@ export class PodList {
     // One after the other: without the proxy, each request could ask the user to log in.
     const pods = await this.#list<ApiPod>('pods');
     const services = await this.#list<ApiService>('services');
-    const { place, options } = this.client;
+    const { target, kubectlOptions } = this.client;
     this.#listedAt = now;
-    this.#version = pods.metadata.resourceVersion;
-    const kubectl = ['kubectl', ...options];
-    this.#listing = { namespace: place.namespace, kubectl, pods: pods.items, services: services.items };
+    this.#resourceVersion = pods.metadata.resourceVersion;
+    const kubectl = ['kubectl', ...kubectlOptions];
+    this.#listing = { namespace: target.namespace, kubectl, pods: pods.items, services: services.items };
     return this.#listing;
   }
 
-  async #list<Item>(kind: string): Promise<List<Item>> {
-    const list = parseJson(await this.client.read(kind)) as List<Item> | undefined;
+  async #list<Item>(kind: string): Promise<ApiList<Item>> {
+    const list = parseJson(await this.client.read(kind)) as ApiList<Item> | undefined;
     if (!Array.isArray(list?.items)) throw kubernetesFailure(`the reply is not a list of ${kind}`);
     return list;
   }
 
-  #follow(): void {
+  #startWatch(): void {
     const watch = new AbortController();
-    const path = `pods?watch=1&resourceVersion=${encodeURIComponent(this.#version)}`;
+    const path = `pods?watch=1&resourceVersion=${encodeURIComponent(this.#resourceVersion)}`;
     this.#watch = watch;
-    this.#version = '';
+    this.#resourceVersion = '';
     void this.client
-      .follow(path, watch.signal, (line) => this.#apply(line))
+      .streamLines(path, watch.signal, (line) => this.#applyWatchEvent(line))
       .catch((error: unknown) => {
         this.log.debug(`watching pods: ${errorMessage(error)}`);
         this.#mayWatch = !/forbidden/i.test(errorMessage(error));
@@ -69,36 +69,37 @@ export class PodList {
       });
   }
 
-  #apply(line: string): void {
+  #applyWatchEvent(line: string): void {
     const { type, object } = (parseJson(line) ?? {}) as { type?: string; object?: ApiPod };
     if (!this.#listing || !object?.metadata.uid) return;
-    const others = this.#listing.pods.filter(({ metadata }) => metadata.name !== object.metadata.name);
-    this.#listing = { ...this.#listing, pods: type === 'DELETED' ? others : [...others, object] };
+    const otherPods = this.#listing.pods.filter(({ metadata }) => metadata.name !== object.metadata.name);
+    this.#listing = { ...this.#listing, pods: type === 'DELETED' ? otherPods : [...otherPods, object] };
   }
 }
 
-export type Selector = (labels: Readonly<Record<string, string>>) => boolean;
+export type LabelSelector = (labels: Readonly<Record<string, string>>) => boolean;
 
 /**
  * Reads a label selector as `kubectl` takes it. We apply it ourselves, because only the whole list of pods shows that
  * an address belongs to none of them.
  * @throws Failure
  */
-export function parseSelector(selector = ''): Selector {
+export function parseLabelSelector(selector = ''): LabelSelector {
   const tests =
-    selector.trim() === '' ? [] : selector.split(/,(?![^(]*\))/).map((part) => requirement(part.trim()));
+    selector.trim() === '' ? [] : selector.split(/,(?![^(]*\))/).map((part) => parseRequirement(part.trim()));
   return (labels) => tests.every((test) => test(labels));
 }
 
-function requirement(written: string): Selector {
-  const [, not, key, sign, value = '', word, list = ''] =
-    /^(!)?\s*([\w./-]+)(?:\s*(==?|!=)\s*([\w.-]*)|\s+(in|notin)\s*\(([\w.,\s-]*)\))?$/.exec(written) ?? [];
-  if (key === undefined || (not && (sign ?? word)))
-    throw new Failure(text('“{0}” is not a label selector', written), {
+function parseRequirement(requirement: string): LabelSelector {
+  const [, negation, key, equalityOperator, value = '', setOperator, list = ''] =
+    /^(!)?\s*([\w./-]+)(?:\s*(==?|!=)\s*([\w.-]*)|\s+(in|notin)\s*\(([\w.,\s-]*)\))?$/.exec(requirement) ??
+    [];
+  if (key === undefined || (negation && (equalityOperator ?? setOperator)))
+    throw new Failure(text('“{0}” is not a label selector', requirement), {
       next: text('Use {0}.', 'key=value, key!=value, key in (a,b), key, !key'),
     });
-  if (!sign && !word) return (labels) => Object.hasOwn(labels, key) !== Boolean(not);
-  const values = word ? list.split(',').map((one) => one.trim()) : [value];
-  const mustMatch = sign !== '!=' && word !== 'notin';
+  if (!equalityOperator && !setOperator) return (labels) => Object.hasOwn(labels, key) !== Boolean(negation);
+  const values = setOperator ? list.split(',').map((one) => one.trim()) : [value];
+  const mustMatch = equalityOperator !== '!=' && setOperator !== 'notin';
   return (labels) => values.some((one) => one === labels[key]) === mustMatch;
 }

@@ -3,16 +3,16 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
 /** Why the cluster's DNS has no such name, although it means this pod; undefined if it may have. */
-export function missingName(
+export function whyNameIsNotInDns(
   host: string,
   { name, namespace, isPublished, hosts }: PodFacts,
 ): Text | undefined {
-  const short = withoutNamespace(host, namespace) ?? host;
-  if (short === name && hosts.filter((one) => one === name).length === 1)
+  const shortName = withoutNamespace(host, namespace) ?? host;
+  if (shortName === name && hosts.filter((one) => one === name).length === 1)
     return text(
       'The name of a pod alone resolves only inside that pod. Others need the name of its headless Service after it.',
     );
-  return short.startsWith(`${name}.`) && !isPublished
+  return shortName.startsWith(`${name}.`) && !isPublished
     ? text(
         'Its headless Service does not publish a pod that is not ready, unless it has “publishNotReadyAddresses: true”.',
       )
@@ -20,16 +20,16 @@ export function missingName(
 }
 
 /** What follows `.svc.` in a name, if that is not the usual domain. A namespace does not show which one the cluster has. */
-export function unusualDomain(host: string): string | undefined {
+export function unusualDomainOf(host: string): string | undefined {
   const domain = /\.svc\.(.+?)\.?$/.exec(host)?.[1];
   return domain === 'cluster.local' ? undefined : domain;
 }
 
 /** The likely reason why a server could not look up a name that means this pod. */
 export function whyUnresolved(host: string, pod: PodFacts): Text | undefined {
-  const domain = unusualDomain(host);
+  const domain = unusualDomainOf(host);
   return (
-    missingName(host, pod) ??
+    whyNameIsNotInDns(host, pod) ??
     (domain === undefined
       ? undefined
       : text('Check that {0} is the domain of this cluster, which charts call clusterDomain.', domain))
@@ -40,7 +40,7 @@ export function whyUnresolved(host: string, pod: PodFacts): Text | undefined {
 const NEW_POD_SECONDS = 60;
 
 /** Whether a failed lookup of a pod's name may be from the time before that pod was there. */
-export const mayBeOver = (host: string, { pod, answer }: NodeSnapshot): boolean =>
+export const mayLookupPredatePod = (host: string, { pod, answer }: NodeSnapshot): boolean =>
   pod !== undefined &&
   whyUnresolved(host, pod) === undefined &&
   'server' in answer &&

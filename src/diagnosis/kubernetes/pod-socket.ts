@@ -9,18 +9,18 @@ import { kubernetesFailure, RunningKubectl } from './kubectl';
 import type { ApiProxy } from './proxy';
 
 /** The first byte of a message that carries data (k8s.io/kubelet, cri/streaming/portforward/websocket.go). */
-const DATA = 0;
+const DATA_CHANNEL = 0;
 /** The first byte of a message that carries an error. */
-const ERROR = 1;
+const ERROR_CHANNEL = 1;
 
 /** The runtime's words about a failed connection include ids and namespace paths. */
-const forwardError = (said: string): Error =>
-  new Error(/connection refused/i.test(said) ? 'connection refused' : said.trim());
+const forwardError = (message: string): Error =>
+  new Error(/connection refused/i.test(message) ? 'connection refused' : message.trim());
 
 /** A connection to a port of a pod, over a WebSocket of its own. */
 class PodSocket extends SocketLike {
   /** Each channel begins with a message that only repeats the port. */
-  readonly #begun = new Set<number | undefined>();
+  readonly #startedChannels = new Set<number | undefined>();
 
   constructor(private readonly socket: WebSocket) {
     super();
@@ -28,8 +28,8 @@ class PodSocket extends SocketLike {
     const fail = (error: Error): unknown => setImmediate(() => this.destroy(error));
     socket.on('message', (message: Buffer) => {
       const [channel] = message;
-      if (!this.#begun.has(channel)) this.#begun.add(channel);
-      else if (channel === ERROR) fail(forwardError(message.subarray(1).toString()));
+      if (!this.#startedChannels.has(channel)) this.#startedChannels.add(channel);
+      else if (channel === ERROR_CHANNEL) fail(forwardError(message.subarray(1).toString()));
       else if (!this.push(message.subarray(1))) socket.pause();
     });
     socket.on('close', () => setImmediate(() => this.push(null)));
@@ -40,10 +40,10 @@ class PodSocket extends SocketLike {
     this.socket.resume();
   }
 
-  override _write(piece: Buffer, _: unknown, done: (error?: Error) => void): void {
+  override _write(chunk: Buffer, _: unknown, done: (error?: Error) => void): void {
     // A write fails only if the tunnel is closing. Its 'close' event then ends this stream, after the
     // reason that it has sent, which an error such as EPIPE would hide.
-    this.socket.send(Buffer.concat([Buffer.of(DATA), piece]), () => done());
+    this.socket.send(Buffer.concat([Buffer.of(DATA_CHANNEL), chunk]), () => done());
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -56,7 +56,7 @@ class PodSocket extends SocketLike {
 export async function openPodSocket(proxy: ApiProxy, path: string): Promise<Duplex> {
   const { WebSocket } = await import('ws');
   return new Promise((resolve, reject) => {
-    const socket = new WebSocket(`ws+unix://${proxy.socket}:${path}`, 'v4.channel.k8s.io', {
+    const socket = new WebSocket(`ws+unix://${proxy.socketPath}:${path}`, 'v4.channel.k8s.io', {
       handshakeTimeout: timeLimits.kubernetes,
       perMessageDeflate: false,
       headers: { host: 'localhost' },
@@ -65,7 +65,7 @@ export async function openPodSocket(proxy: ApiProxy, path: string): Promise<Dupl
     socket.once('open', () => resolve(new PodSocket(socket)));
     socket.once('unexpected-response', (request, reply) => {
       proxy
-        .refusal(reply)
+        .readFailure(reply)
         .then(reject, reject)
         .finally(() => request.destroy());
     });
@@ -73,10 +73,10 @@ export async function openPodSocket(proxy: ApiProxy, path: string): Promise<Dupl
 }
 
 /** kubectl closes a connection that has failed a moment before it says why. ms */
-const REASON_MS = 300;
+const ERROR_OUTPUT_GRACE_MS = 300;
 
 /** After this, kubectl is about to exit. A login plugin may write warnings to the same output. */
-const HAS_FAILED = /error occurred forwarding|lost connection to pod/i;
+const FORWARD_FAILED_PATTERN = /error occurred forwarding|lost connection to pod/i;
 
 class ForwardedSocket extends SocketLike {
   constructor(
@@ -84,18 +84,20 @@ class ForwardedSocket extends SocketLike {
     kubectl: RunningKubectl,
   ) {
     super();
-    socket.on('data', (piece) => this.push(piece) || socket.pause());
-    let broke: Error | undefined;
+    socket.on('data', (chunk) => this.push(chunk) || socket.pause());
+    let socketError: Error | undefined;
     socket.on('error', (error) => {
-      broke = error;
+      socketError = error;
     });
     socket.on('close', async () => {
       if (this.destroyed) return;
-      if (socket.bytesRead === 0) await Promise.race([kubectl.ended, sleep(REASON_MS)]);
-      if (socket.bytesRead === 0 && /refused/.test(kubectl.errors))
-        this.destroy(forwardError(kubectl.errors));
-      else if (broke)
-        this.destroy(new Error(`the port forward has ended (${(broke as NodeJS.ErrnoException).code})`));
+      if (socket.bytesRead === 0) await Promise.race([kubectl.exited, sleep(ERROR_OUTPUT_GRACE_MS)]);
+      if (socket.bytesRead === 0 && /refused/.test(kubectl.errorOutput))
+        this.destroy(forwardError(kubectl.errorOutput));
+      else if (socketError)
+        this.destroy(
+          new Error(`the port forward has ended (${(socketError as NodeJS.ErrnoException).code})`),
+        );
       else this.push(null);
     });
   }
@@ -104,9 +106,9 @@ class ForwardedSocket extends SocketLike {
     this.socket.resume();
   }
 
-  override _write(piece: Buffer, _: unknown, done: () => void): void {
+  override _write(chunk: Buffer, _: unknown, done: () => void): void {
     // A failure is reported when the socket closes, with its reason.
-    this.socket.write(piece, () => done());
+    this.socket.write(chunk, () => done());
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -120,31 +122,35 @@ class ForwardedSocket extends SocketLike {
  * a connection, and is then started again.
  */
 export class PortForward {
-  #running: { readonly kubectl: RunningKubectl; readonly port: Promise<number> } | undefined;
+  #process: { readonly kubectl: RunningKubectl; readonly port: Promise<number> } | undefined;
 
-  /** @param limitMs how long kubectl may take to start */
+  /** @param startTimeoutMs how long kubectl may take to start */
   constructor(
     private readonly args: readonly string[],
-    private readonly limitMs: number,
+    private readonly startTimeoutMs: number,
   ) {}
 
   /** @throws Failure */
   async open(): Promise<Duplex> {
-    if (!this.#running || this.#running.kubectl.hasEnded || HAS_FAILED.test(this.#running.kubectl.errors)) {
+    if (
+      !this.#process ||
+      this.#process.kubectl.hasExited ||
+      FORWARD_FAILED_PATTERN.test(this.#process.kubectl.errorOutput)
+    ) {
       this.stop();
       const kubectl = new RunningKubectl([...this.args, '--address=127.0.0.1']);
-      this.#running = { kubectl, port: kubectl.firstLine(this.limitMs).then(portIn) };
+      this.#process = { kubectl, port: kubectl.waitForFirstLine(this.startTimeoutMs).then(parseLocalPort) };
     }
-    const { kubectl, port } = this.#running;
+    const { kubectl, port } = this.#process;
     return new ForwardedSocket(connect({ host: '127.0.0.1', port: await port, noDelay: true }), kubectl);
   }
 
   stop(): void {
-    this.#running?.kubectl.stop();
+    this.#process?.kubectl.stop();
   }
 }
 
-function portIn(line: string): number {
+function parseLocalPort(line: string): number {
   const port = /127\.0\.0\.1:(\d+)/.exec(line)?.[1];
   if (!port) throw kubernetesFailure(line);
   return Number(port);

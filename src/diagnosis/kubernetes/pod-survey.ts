@@ -1,49 +1,52 @@
 import pLimit from 'p-limit';
 import { MAX_LOG_LINES } from '../../core/logs/parse-log';
-import { debugOf, errorMessage, Failure } from '../../core/model/failure';
+import { debugOnError, errorMessage, Failure } from '../../core/model/failure';
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { getOrCreate } from '../../core/model/util/collections';
-import { hearSentinels } from '../../core/redis/sentinel-events';
-import { greetingOf, type SurveyOptions } from '../addresses/address-entry';
-import { addressedTopology } from '../discovery/grouping/addressed-topology';
+import { collectSentinelHellos } from '../../core/redis/sentinel-events';
+import { helloToPeerReport, type SurveyOptions } from '../addresses/address-entry';
+import { toAddressTopology } from '../discovery/grouping/addressed-topology';
 import type { NamespaceListing } from './api-types';
-import { type Candidate, candidatesIn, isCandidateAt } from './candidates';
-import { groupPods, mentionsOf } from './group-pods';
-import { kubernetesFailure, type NamespaceEntry, NotLoggedIn, namespaceId } from './kubectl';
-import { NamespaceClient, type Secret } from './namespace-client';
-import { PodList, parseSelector, type Selector } from './pod-list';
+import { isCandidateAt, type PodServerCandidate, serverCandidatesIn } from './candidates';
+import { groupPods, peerReportsOfPod } from './group-pods';
+import { KubernetesLoginNeeded, kubernetesFailure, type NamespaceEntry, namespaceId } from './kubectl';
+import { type KubernetesSecret, NamespaceClient } from './namespace-client';
+import { type LabelSelector, PodList, parseLabelSelector } from './pod-list';
 import { PodRoute, type ReadSecrets } from './pod-route';
 
 /** How often to listen for sentinels that we do not know, to read a Secret, and to try a cluster that has failed. ms */
-const AGAIN_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
+const REPEAT_INTERVAL_MS = { listen: 30_000, secret: 15_000, failed: 5000 };
 
 /** Each new connection is a request to the API server, and without the proxy a process. */
-const AT_ONCE = 12;
+const MAX_CONCURRENT_QUERIES = 12;
 
 /** Asks the servers in the pods of a namespace, and follows the pods as they come and go. It only reads. */
 export class PodSurvey {
   readonly id: string;
   readonly name: string;
   /** Why the pods could not be listed the last time. */
-  problem: Failure | undefined;
+  listError: Failure | undefined;
   readonly #client: NamespaceClient;
-  readonly #list: PodList;
-  readonly #selects: Selector;
+  readonly #podList: PodList;
+  readonly #matchesSelector: LabelSelector;
   readonly #routes = new Map<string, PodRoute>();
-  readonly #asking = new Map<PodRoute, Promise<void>>();
-  readonly #limit = pLimit(AT_ONCE);
+  readonly #pendingQueries = new Map<PodRoute, Promise<void>>();
+  readonly #limit = pLimit(MAX_CONCURRENT_QUERIES);
   readonly #names = new TopologyNames();
   /** Families that the selector leaves out, but whose pods are members of a topology that it selects. */
-  readonly #mentioned = new Set<string>();
+  readonly #mentionedDeployments = new Set<string>();
   /** By node name: when we listened there for sentinels, and whether that ruled out further ones. */
-  readonly #listened = new Map<string, { readonly at: number; isKnown: boolean }>();
-  readonly #secrets = new Map<string, { readonly at: number; readonly data: Promise<Secret> }>();
+  readonly #sentinelListens = new Map<string, { readonly at: number; areSentinelsKnown: boolean }>();
+  readonly #secretCache = new Map<
+    string,
+    { readonly at: number; readonly data: Promise<KubernetesSecret> }
+  >();
   #listing: NamespaceListing | undefined;
-  #candidates: readonly Candidate[] = [];
-  #listRound: Promise<void> | undefined;
+  #candidates: readonly PodServerCandidate[] = [];
+  #pendingRelist: Promise<void> | undefined;
   #failedAt = Number.NEGATIVE_INFINITY;
-  #hasAsked = false;
+  #hasQueried = false;
   #isDisposed = false;
 
   /** @throws Failure if the selector is not valid */
@@ -53,9 +56,9 @@ export class PodSurvey {
   ) {
     this.id = namespaceId(entry);
     this.name = entry.namespace;
-    this.#selects = parseSelector(entry.selector);
+    this.#matchesSelector = parseLabelSelector(entry.selector);
     this.#client = new NamespaceClient(entry);
-    this.#list = new PodList(this.#client, options.log);
+    this.#podList = new PodList(this.#client, options.log);
   }
 
   get routes(): readonly PodRoute[] {
@@ -64,7 +67,7 @@ export class PodSurvey {
 
   /** How many pods the namespace has, of whatever kind; undefined until its servers have been asked. */
   get podCount(): number | undefined {
-    return this.#hasAsked ? this.#listing?.pods.length : undefined;
+    return this.#hasQueried ? this.#listing?.pods.length : undefined;
   }
 
   /** What a login plugin has told the user, if it is being waited for. */
@@ -72,10 +75,10 @@ export class PodSurvey {
     return this.#client.loginPrompt;
   }
 
-  /** Like {@link ask}, when the user wants it: also after a login has failed. */
+  /** Like {@link poll}, when the user wants it: also after a login has failed. */
   refresh(): Promise<void> {
     this.#failedAt = Number.NEGATIVE_INFINITY;
-    return this.ask();
+    return this.poll();
   }
 
   routeTo(nodeName: string): PodRoute | undefined {
@@ -83,15 +86,17 @@ export class PodSurvey {
   }
 
   topologies(): TopologySnapshot[] {
-    if (!this.#listing || !this.#hasAsked) return [];
+    if (!this.#listing || !this.#hasQueried) return [];
     const groups = groupPods(this.routes, this.#listing);
-    const names = this.#names.of(
+    const names = this.#names.assign(
       groups.map(({ members }) => members.flatMap(({ name }) => this.#routes.get(name)?.candidate ?? [])),
     );
     return groups.map((group, i) => {
       const name = names[i] ?? '';
-      const maybeSentinels = !group.members.some((member) => this.#listened.get(member.name)?.isKnown);
-      return addressedTopology(group, {
+      const maybeSentinels = !group.members.some(
+        (member) => this.#sentinelListens.get(member.name)?.areSentinelsKnown,
+      );
+      return toAddressTopology(group, {
         id: `${this.id}@${name}`,
         name,
         origin: 'kubernetes',
@@ -102,38 +107,39 @@ export class PodSurvey {
   }
 
   /** Asks every server. Never rejects. */
-  async ask(): Promise<void> {
-    this.#listRound ??= this.#relist().finally(() => {
-      this.#listRound = undefined;
+  async poll(): Promise<void> {
+    this.#pendingRelist ??= this.#relist().finally(() => {
+      this.#pendingRelist = undefined;
     });
-    await this.#listRound;
-    for (let next = this.problem ? [] : this.routes; next.length > 0 && !this.#isDisposed;) {
-      await Promise.all(next.map((route) => this.#ask(route)));
-      this.#hasAsked = true;
-      await this.#listen();
+    await this.#pendingRelist;
+    for (let dueRoutes = this.listError ? [] : this.routes; dueRoutes.length > 0 && !this.#isDisposed;) {
+      await Promise.all(dueRoutes.map((route) => this.#queryOnce(route)));
+      this.#hasQueried = true;
+      await this.#listenForSentinels();
       this.#followMentions();
-      next = this.routes.filter(({ answer }) => answer.kind === 'pending');
+      dueRoutes = this.routes.filter(({ answer }) => answer.kind === 'pending');
     }
-    this.#hasAsked = true;
+    this.#hasQueried = true;
     this.options.onAnswer();
   }
 
   /** The end of a container's output or, if it keeps restarting, that of its previous run. @throws Failure */
   async outputOf(pod: PodFacts): Promise<string> {
-    const read = (more: string): Promise<string> => this.#client.read(logPath(pod, MAX_LOG_LINES, more));
-    if (pod.restartCount === 0 || pod.state !== 'running') return read('');
-    const [earlier, current] = await Promise.all([read('&previous=true'), read('')]);
-    return `${earlier}\n${current}`;
+    const readLog = (extraQuery: string): Promise<string> =>
+      this.#client.read(logPath(pod, MAX_LOG_LINES, extraQuery));
+    if (pod.restartCount === 0 || pod.state !== 'running') return readLog('');
+    const [previousRun, current] = await Promise.all([readLog('&previous=true'), readLog('')]);
+    return `${previousRun}\n${current}`;
   }
 
   /** Follows a container's output until it ends or the signal is aborted. @throws Failure */
   followOutput(
     pod: PodFacts,
-    tail: number,
+    tailLines: number,
     signal: AbortSignal,
     onLine: (line: string) => void,
   ): Promise<void> {
-    return this.#client.follow(logPath(pod, tail, '&follow=true'), signal, onLine);
+    return this.#client.streamLines(logPath(pod, tailLines, '&follow=true'), signal, onLine);
   }
 
   dispose(): void {
@@ -144,98 +150,116 @@ export class PodSurvey {
 
   async #relist(): Promise<void> {
     const now = this.options.now();
-    if (now - this.#failedAt < AGAIN_MS.failed) return;
+    if (now - this.#failedAt < REPEAT_INTERVAL_MS.failed) return;
     try {
-      const listing = await this.#list.current(now);
+      const listing = await this.#podList.getListing(now);
       if (listing !== this.#listing) {
         this.#listing = listing;
-        this.#candidates = candidatesIn(listing);
+        this.#candidates = serverCandidatesIn(listing);
       }
-      this.problem = undefined;
-      this.#fitRoutes();
+      this.listError = undefined;
+      this.#syncRoutes();
     } catch (error) {
-      this.problem = error instanceof Failure ? error : kubernetesFailure(errorMessage(error));
+      this.listError = error instanceof Failure ? error : kubernetesFailure(errorMessage(error));
       // Another attempt would open another login in the user's browser.
       const waitsForUser =
-        this.problem instanceof NotLoggedIn && (await this.#client.access()).hasLoginPlugin;
+        this.listError instanceof KubernetesLoginNeeded &&
+        (await this.#client.getClusterAccess()).hasLoginPlugin;
       this.#failedAt = waitsForUser ? Number.POSITIVE_INFINITY : this.options.now();
       this.#client.restart();
       for (const route of this.routes)
-        route.answer = { kind: 'notAsked', reason: 'outOfReach', cause: this.problem.message };
+        route.answer = { kind: 'notAsked', reason: 'outOfReach', cause: this.listError.message };
     }
   }
 
   /** A selector only says where to begin: a verdict on a part of a topology would be wrong. */
-  #fitRoutes(): void {
+  #syncRoutes(): void {
     if (this.#isDisposed) return;
-    const selected = this.#candidates.filter(({ object }) => this.#selects(object.metadata.labels ?? {}));
-    const families = new Set([...selected.map(({ family }) => family), ...this.#mentioned]);
-    const wanted = new Map(
-      this.#candidates.filter(({ family }) => families.has(family)).map((one) => [one.name, one]),
+    const selected = this.#candidates.filter(({ apiPod }) =>
+      this.#matchesSelector(apiPod.metadata.labels ?? {}),
+    );
+    const deploymentKeys = new Set([
+      ...selected.map(({ deploymentKey }) => deploymentKey),
+      ...this.#mentionedDeployments,
+    ]);
+    const wantedCandidates = new Map(
+      this.#candidates
+        .filter(({ deploymentKey }) => deploymentKeys.has(deploymentKey))
+        .map((one) => [one.name, one]),
     );
     for (const [name, route] of this.#routes) {
-      const { pod, port } = wanted.get(name) ?? {};
+      const { pod, port } = wantedCandidates.get(name) ?? {};
       if (pod?.uid === route.candidate.pod.uid && port === route.candidate.port) continue;
       route.close();
       this.#routes.delete(name);
     }
-    const read = this.entry.readsSecrets ? this.#readSecrets : undefined;
-    for (const [name, candidate] of wanted) {
-      const open = () => new PodRoute(candidate, this.#client, read, this.options.now);
-      getOrCreate(this.#routes, name, open).candidate = candidate;
+    const readSecrets = this.entry.readsSecrets ? this.#readSecrets : undefined;
+    for (const [name, candidate] of wantedCandidates) {
+      const openRoute = () => new PodRoute(candidate, this.#client, readSecrets, this.options.now);
+      getOrCreate(this.#routes, name, openRoute).candidate = candidate;
     }
   }
 
   #followMentions(): void {
-    const others = this.#candidates.filter(({ name }) => !this.#routes.has(name));
-    if (others.length === 0) return;
-    const mentions = this.routes.flatMap(mentionsOf);
-    for (const other of others)
-      if (mentions.some(({ ip, port }) => isCandidateAt(other, ip, port))) this.#mentioned.add(other.family);
-    this.#fitRoutes();
+    const unselected = this.#candidates.filter(({ name }) => !this.#routes.has(name));
+    if (unselected.length === 0) return;
+    const mentions = this.routes.flatMap(peerReportsOfPod);
+    for (const candidate of unselected)
+      if (mentions.some(({ ip, port }) => isCandidateAt(candidate, ip, port)))
+        this.#mentionedDeployments.add(candidate.deploymentKey);
+    this.#syncRoutes();
   }
 
-  #ask(route: PodRoute): Promise<void> {
-    return getOrCreate(this.#asking, route, () =>
-      this.#limit(() => route.ask()).finally(() => {
-        this.#asking.delete(route);
+  #queryOnce(route: PodRoute): Promise<void> {
+    return getOrCreate(this.#pendingQueries, route, () =>
+      this.#limit(() => route.query()).finally(() => {
+        this.#pendingQueries.delete(route);
         this.options.onAnswer();
       }),
     );
   }
 
   /** Sentinels may be in pods that were not selected, or outside the namespace. */
-  async #listen(): Promise<void> {
+  async #listenForSentinels(): Promise<void> {
     const { now, log } = this.options;
     const isDue = ({ candidate, answer }: PodRoute): boolean =>
       answer.kind === 'data' &&
       !answer.cluster &&
-      now() - (this.#listened.get(candidate.name)?.at ?? -Infinity) > AGAIN_MS.listen;
+      now() - (this.#sentinelListens.get(candidate.name)?.at ?? -Infinity) > REPEAT_INTERVAL_MS.listen;
     if (!this.routes.some(isDue)) return;
     const listening = this.topologies().map(async ({ nodes }) => {
       const routes = nodes.flatMap(({ name }) => this.#routes.get(name) ?? []);
-      const by = routes.find(isDue);
-      if (!by) return;
-      const state = { at: now(), isKnown: this.#listened.get(by.candidate.name)?.isKnown ?? false };
-      for (const { candidate } of routes) this.#listened.set(candidate.name, state);
-      const heard = routes.some(({ answer }) => answer.kind === 'sentinel')
+      const dueRoute = routes.find(isDue);
+      if (!dueRoute) return;
+      const state = {
+        at: now(),
+        areSentinelsKnown: this.#sentinelListens.get(dueRoute.candidate.name)?.areSentinelsKnown ?? false,
+      };
+      for (const { candidate } of routes) this.#sentinelListens.set(candidate.name, state);
+      const sentinels = routes.some(({ answer }) => answer.kind === 'sentinel')
         ? []
-        : await hearSentinels(by.target).catch(debugOf(log, `sentinels of ${by.target.name}`));
-      state.isKnown = Boolean(heard);
-      for (const route of routes) route.greetings = undefined;
-      by.greetings = (heard || []).map(greetingOf);
+        : await collectSentinelHellos(dueRoute.target).catch(
+            debugOnError(log, `sentinels of ${dueRoute.target.name}`),
+          );
+      state.areSentinelsKnown = Boolean(sentinels);
+      for (const route of routes) route.sentinelHellos = undefined;
+      dueRoute.sentinelHellos = (sentinels || []).map(helloToPeerReport);
     });
     await Promise.all(listening);
   }
 
   readonly #readSecrets: ReadSecrets = async (names) => {
     const now = this.options.now();
-    const secrets = new Map<string, Secret['data']>();
+    const secrets = new Map<string, KubernetesSecret['data']>();
     const changedAt = new Map<string, number>();
     const problems: string[] = [];
     for (const name of names) {
-      if (now - (this.#secrets.get(name)?.at ?? now) >= AGAIN_MS.secret) this.#secrets.delete(name);
-      await getOrCreate(this.#secrets, name, () => ({ at: now, data: this.#client.secret(name) })).data.then(
+      if (now - (this.#secretCache.get(name)?.at ?? now) >= REPEAT_INTERVAL_MS.secret)
+        this.#secretCache.delete(name);
+      await getOrCreate(this.#secretCache, name, () => ({
+        at: now,
+        data: this.#client.readSecret(name),
+      })).data.then(
         (secret) => {
           secrets.set(name, secret.data);
           changedAt.set(name, secret.changedAt);
@@ -247,37 +271,38 @@ export class PodSurvey {
   };
 }
 
-const logPath = ({ name, container, waitsFor }: PodFacts, tail: number, more: string): string =>
-  `pods/${name}/log?container=${waitsFor ?? container}&tailLines=${tail}${more}`;
+const logPath = ({ name, container, waitsFor }: PodFacts, tailLines: number, extraQuery: string): string =>
+  `pods/${name}/log?container=${waitsFor ?? container}&tailLines=${tailLines}${extraQuery}`;
 
 /** Names topologies after their workloads. One keeps its name while its pods come and go. */
 class TopologyNames {
   /** By family. */
-  readonly #given = new Map<string, string>();
+  readonly #namesByDeployment = new Map<string, string>();
 
   /** @param groups the members of each topology */
-  of(groups: readonly (readonly Candidate[])[]): string[] {
-    const taken = new Set<string>();
+  assign(groups: readonly (readonly PodServerCandidate[])[]): string[] {
+    const takenNames = new Set<string>();
     return groups.map((members) => {
-      const data = members.filter(({ isSentinel }) => !isSentinel);
-      const naming = data.length > 0 ? data : members;
-      const workloads = naming.map(({ workload }) => workload).sort();
+      const dataNodes = members.filter(({ isSentinel }) => !isSentinel);
+      const namingMembers = dataNodes.length > 0 ? dataNodes : members;
+      const workloads = namingMembers.map(({ workload }) => workload).sort();
       const choices = [
-        ...naming.flatMap(({ family }) => this.#given.get(family) ?? []),
-        commonStart(workloads),
+        ...namingMembers.flatMap(({ deploymentKey }) => this.#namesByDeployment.get(deploymentKey) ?? []),
+        commonDashedPrefix(workloads),
         ...workloads,
         ...members.map(({ name }) => name),
       ];
-      const name = choices.find((one) => one !== '' && !taken.has(one)) ?? `${workloads[0]}-${taken.size}`;
-      taken.add(name);
-      for (const { family } of naming) this.#given.set(family, name);
+      const name =
+        choices.find((one) => one !== '' && !takenNames.has(one)) ?? `${workloads[0]}-${takenNames.size}`;
+      takenNames.add(name);
+      for (const { deploymentKey } of namingMembers) this.#namesByDeployment.set(deploymentKey, name);
       return name;
     });
   }
 }
 
 /** `cache-redis` for `cache-redis-master` and `cache-redis-replicas`. */
-function commonStart(names: readonly string[]): string {
+function commonDashedPrefix(names: readonly string[]): string {
   const [first = [], ...others] = names.map((name) => name.split('-'));
   const end = first.findIndex((word, i) => others.some((other) => other[i] !== word));
   return first.slice(0, end < 0 ? undefined : end).join('-');

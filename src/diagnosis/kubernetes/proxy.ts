@@ -21,10 +21,10 @@ export interface ClusterAccess {
   /** Whether a plugin provides the login, and may wait for the user. */
   readonly hasLoginPlugin: boolean;
   /** How long a request may take, ms. */
-  readonly limitMs: number;
+  readonly timeoutMs: number;
 }
 
-const FIELDS = [
+const KUBECONFIG_FIELDS = [
   'clusters[0].cluster.server',
   'clusters[0].cluster.proxy-url',
   'users[0].user.exec.command',
@@ -33,7 +33,7 @@ const FIELDS = [
 
 /** Contacts no cluster. @param context undefined in a pod, where kubectl needs no configuration @throws Failure */
 export async function readClusterAccess(context: string | undefined): Promise<ClusterAccess> {
-  const format = `jsonpath=${FIELDS.map((field) => `{.${field}}`).join('{"\\n"}')}`;
+  const format = `jsonpath=${KUBECONFIG_FIELDS.map((field) => `{.${field}}`).join('{"\\n"}')}`;
   const config =
     context === undefined
       ? ''
@@ -48,12 +48,12 @@ export async function readClusterAccess(context: string | undefined): Promise<Cl
     rootOptions: path === '' ? [] : [`--server=${origin}`, `--tls-server-name=${tlsName}`],
     isBehindProxy: proxyUrl !== '' || (server !== '' && getProxyForUrl(url) !== ''),
     hasLoginPlugin: plugin !== '',
-    limitMs: plugin === '' ? timeLimits.kubernetes : timeLimits.kubernetesLogin,
+    timeoutMs: plugin === '' ? timeLimits.kubernetes : timeLimits.kubernetesLogin,
   };
 }
 
 /** sun_path holds 104 bytes on macOS. */
-const MAX_FOLDER = 75;
+const MAX_TMPDIR_BYTES = 75;
 
 /**
  * `kubectl proxy` on a socket in a folder that only the user can enter. It lets through nothing but lists, logs and port
@@ -61,7 +61,7 @@ const MAX_FOLDER = 75;
  */
 export class ApiProxy {
   private constructor(
-    readonly socket: string,
+    readonly socketPath: string,
     readonly kubectl: RunningKubectl,
   ) {}
 
@@ -69,19 +69,23 @@ export class ApiProxy {
   static async start(
     options: readonly string[],
     namespace: string,
-    { path, limitMs }: ClusterAccess,
+    { path, timeoutMs }: ClusterAccess,
   ): Promise<ApiProxy | undefined> {
-    if (process.platform === 'win32' || Buffer.byteLength(tmpdir()) > MAX_FOLDER || tmpdir().includes(':'))
+    if (
+      process.platform === 'win32' ||
+      Buffer.byteLength(tmpdir()) > MAX_TMPDIR_BYTES ||
+      tmpdir().includes(':')
+    )
       return undefined;
     // Without a writable folder, port forwards still work.
     const folder = await mkdtemp(join(tmpdir(), 'topology-lab-')).catch(() => undefined);
     if (folder === undefined) return undefined;
-    const socket = join(folder, 'api');
+    const socketPath = join(folder, 'api');
     const kubectl = new RunningKubectl(
       [
         ...options,
         'proxy',
-        `--unix-socket=${socket}`,
+        `--unix-socket=${socketPath}`,
         // kubectl has had this option only since 1.23.
         ...(path === '' ? [] : ['--append-server-path']),
         '--reject-methods=^(POST|PUT|PATCH|DELETE)$',
@@ -90,31 +94,31 @@ export class ApiProxy {
       folder,
     );
     try {
-      await kubectl.firstLine(limitMs);
+      await kubectl.waitForFirstLine(timeoutMs);
     } catch (error) {
-      if (kubectl.errors.match(/listen unix|unknown flag: --append-server-path/)) return undefined;
+      if (kubectl.errorOutput.match(/listen unix|unknown flag: --append-server-path/)) return undefined;
       throw error;
     }
-    return new ApiProxy(socket, kubectl);
+    return new ApiProxy(socketPath, kubectl);
   }
 
   /** @throws Failure unless the reply is a success; AbortError */
   async get(path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const reply = await new Promise<IncomingMessage>((resolve, reject) => {
-      request({ socketPath: this.socket, path, signal, agent: false }, resolve).on('error', reject).end();
+      request({ socketPath: this.socketPath, path, signal, agent: false }, resolve).on('error', reject).end();
     });
-    if (reply.statusCode !== 200) throw await this.refusal(reply);
+    if (reply.statusCode !== 200) throw await this.readFailure(reply);
     return reply;
   }
 
-  async refusal(reply: IncomingMessage): Promise<Failure> {
+  async readFailure(reply: IncomingMessage): Promise<Failure> {
     const body = await readText(reply);
     const message = (parseJson(body) as { message?: unknown } | undefined)?.message;
     if (typeof message === 'string') return kubernetesFailure(message);
     // The proxy's own errors go to its output, through another pipe.
     await sleep(50);
     return kubernetesFailure(
-      body.trim() || this.kubectl.errors || `${reply.statusCode} ${reply.statusMessage}`,
+      body.trim() || this.kubectl.errorOutput || `${reply.statusCode} ${reply.statusMessage}`,
     );
   }
 }

@@ -1,32 +1,36 @@
 import type { PodFacts } from '../../core/model/observed/pod-facts';
 import type { ApiContainer, ApiContainerStatus, ApiPod, NamespaceListing } from './api-types';
-import { passwordSecrets } from './secret-sources';
-import { POD_NAME_LABEL, portsOf, selects, servicesOf } from './services';
+import { passwordSecretNamesOf } from './secret-sources';
+import { declaredPodPortsOf, POD_NAME_LABEL, selectsPod, servicesOf } from './services';
 
-/** What a pod's object says about one of its containers. @param servers the pods that may run servers */
-export function podFacts(
+/** What a pod's object says about one of its containers. @param serverPods the pods that may run servers */
+export function toPodFacts(
   pod: ApiPod,
   container: ApiContainer,
   listing: NamespaceListing,
-  servers: readonly ApiPod[],
+  serverPods: readonly ApiPod[],
 ): PodFacts {
   const { namespace, kubectl, services } = listing;
   const { metadata, spec, status } = pod;
-  const own = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].find(
-    ({ name }) => name === container.name,
+  const containerStatus = [
+    ...(status?.containerStatuses ?? []),
+    ...(status?.initContainerStatuses ?? []),
+  ].find(({ name }) => name === container.name);
+  const startedAt = containerStatus?.state?.running?.startedAt;
+  const termination = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
+  const headlessService = services.find(
+    (one) => one.metadata.name === spec.subdomain && selectsPod(one, pod),
   );
-  const startedAt = own?.state?.running?.startedAt;
-  const ended = own?.state?.terminated ?? own?.lastState?.terminated;
-  const headless = services.find((one) => one.metadata.name === spec.subdomain && selects(one, pod));
-  const dnsName = headless && spec.hostname && `${spec.hostname}.${spec.subdomain}`;
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  const dnsName = headlessService && spec.hostname && `${spec.hostname}.${spec.subdomain}`;
+  const readyCondition = status?.conditions?.find(({ type }) => type === 'Ready');
   const ips = status?.podIPs?.map(({ ip }) => ip) ?? [];
-  const selecting = services.filter((service) => selects(service, pod));
-  const exclusive = selecting.filter(
-    (service) => !servers.some((one) => one !== pod && selects(service, one)),
+  const selectingServices = services.filter((service) => selectsPod(service, pod));
+  const exclusiveServices = selectingServices.filter(
+    (service) => !serverPods.some((one) => one !== pod && selectsPod(service, one)),
   );
-  const dashed = ips.map((ip) => ip.replace(/[.:]/g, '-'));
-  const lasting = spec.volumes?.filter((one) => one.persistentVolumeClaim ?? one.hostPath ?? one.nfs) ?? [];
+  const dashedIps = ips.map((ip) => ip.replace(/[.:]/g, '-'));
+  const persistentVolumes =
+    spec.volumes?.filter((one) => one.persistentVolumeClaim ?? one.hostPath ?? one.nfs) ?? [];
   return {
     name: metadata.name,
     uid: metadata.uid,
@@ -36,38 +40,42 @@ export function podFacts(
     image: container.image ?? '',
     ip: status?.podIP,
     machine: spec.nodeName,
-    ...stateOf(pod, own),
-    notReady: ready?.status === 'False' ? (ready.message ?? ready.reason ?? 'Ready: False') : undefined,
+    ...stateOf(pod, containerStatus),
+    notReady:
+      readyCondition?.status === 'False'
+        ? (readyCondition.message ?? readyCondition.reason ?? 'Ready: False')
+        : undefined,
     isTerminating: metadata.deletionTimestamp !== undefined,
     restartPolicy: spec.restartPolicy === 'Never' ? 'no' : (spec.restartPolicy ?? 'Always'),
-    restartCount: own?.restartCount ?? 0,
-    exitCode: own?.state?.running ? undefined : ended?.exitCode,
-    oomKilled: ended?.reason === 'OOMKilled',
-    memoryLimit: bytesOf(container.resources?.limits?.memory),
+    restartCount: containerStatus?.restartCount ?? 0,
+    exitCode: containerStatus?.state?.running ? undefined : termination?.exitCode,
+    oomKilled: termination?.reason === 'OOMKilled',
+    memoryLimit: parseQuantityBytes(container.resources?.limits?.memory),
     hosts: [
       ...ips,
-      ...dashed,
+      ...dashedIps,
       metadata.name,
       ...(dnsName ? [dnsName] : []),
-      ...selecting.flatMap((service) => dashed.map((ip) => `${ip}.${service.metadata.name}`)),
-      ...exclusive.flatMap((service) => [service.metadata.name, service.spec.clusterIP ?? 'None']),
+      ...selectingServices.flatMap((service) => dashedIps.map((ip) => `${ip}.${service.metadata.name}`)),
+      ...exclusiveServices.flatMap((service) => [service.metadata.name, service.spec.clusterIP ?? 'None']),
     ].filter((host) => host !== 'None'),
     // Until a pod is ready, most Services do not publish its name.
-    stableName: dnsName && ready?.status === 'True' ? `${dnsName}.${namespace}.svc` : undefined,
+    stableName: dnsName && readyCondition?.status === 'True' ? `${dnsName}.${namespace}.svc` : undefined,
     lastingFolders: (container.volumeMounts ?? []).flatMap(({ name, mountPath }) =>
-      lasting.some((volume) => volume.name === name) ? mountPath : [],
+      persistentVolumes.some((volume) => volume.name === name) ? mountPath : [],
     ),
     operator: operatorOf(pod),
     owner: metadata.ownerReferences?.[0]?.name,
     isStateful: metadata.ownerReferences?.[0]?.kind === 'StatefulSet',
     startedAt: startedAt === undefined ? undefined : Date.parse(startedAt),
-    hasSecret: passwordSecrets(pod, container).length > 0,
+    hasSecret: passwordSecretNamesOf(pod, container).length > 0,
     isPublished:
-      Boolean(dnsName) && (ready?.status === 'True' || headless?.spec.publishNotReadyAddresses === true),
-    ports: portsOf(pod).map(({ containerPort }) => containerPort),
+      Boolean(dnsName) &&
+      (readyCondition?.status === 'True' || headlessService?.spec.publishNotReadyAddresses === true),
+    ports: declaredPodPortsOf(pod).map(({ containerPort }) => containerPort),
     hasNameLabel: metadata.labels?.[POD_NAME_LABEL] === metadata.name,
     services: servicesOf(pod, listing),
-    rescueSpec: rescueSpecOf(pod, container, lasting),
+    rescueSpec: rescueSpecOf(pod, container, persistentVolumes),
   };
 }
 
@@ -81,7 +89,7 @@ function rescueSpecOf(
   // Such a path depends on the pod's own variables.
   if (volumeMounts.length === 0 || volumeMounts.some(({ subPathExpr }) => subPathExpr)) return undefined;
   const { nodeName, securityContext, imagePullSecrets } = spec;
-  const idle = {
+  const idleContainer = {
     name: 'rescue',
     image: container.image,
     command: ['sleep', '3600'],
@@ -94,42 +102,48 @@ function rescueSpecOf(
     imagePullSecrets,
     terminationGracePeriodSeconds: 0,
     volumes,
-    containers: [idle],
+    containers: [idleContainer],
   };
 }
 
 function stateOf(
   { spec, status }: ApiPod,
-  own: ApiContainerStatus | undefined,
+  containerStatus: ApiContainerStatus | undefined,
 ): Pick<PodFacts, 'state' | 'status' | 'waitsFor'> {
-  if (own?.state?.running) return { state: 'running', status: 'Running' };
+  if (containerStatus?.state?.running) return { state: 'running', status: 'Running' };
   if (status?.phase === 'Failed')
-    return { state: 'exited', status: joined(status.reason ?? wordsOf(own), status.message) };
-  if (own?.state?.terminated ?? own?.lastState?.terminated)
-    return { state: spec.restartPolicy === 'Never' ? 'exited' : 'restarting', status: wordsOf(own) };
+    return {
+      state: 'exited',
+      status: withMessage(status.reason ?? describeContainerStatus(containerStatus), status.message),
+    };
+  if (containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated)
+    return {
+      state: spec.restartPolicy === 'Never' ? 'exited' : 'restarting',
+      status: describeContainerStatus(containerStatus),
+    };
   const unscheduled = status?.conditions?.find(
     (one) => one.type === 'PodScheduled' && one.status === 'False',
   );
-  if (unscheduled) return { state: 'waiting', status: joined('Pending', unscheduled.message) };
-  const init = status?.initContainerStatuses?.find(({ ready }) => !ready);
+  if (unscheduled) return { state: 'waiting', status: withMessage('Pending', unscheduled.message) };
+  const pendingInit = status?.initContainerStatuses?.find(({ ready }) => !ready);
   // While volumes cannot be mounted, no init container has been tried either.
-  return init && init.state?.waiting?.reason !== 'PodInitializing'
-    ? { state: 'waiting', status: `Init:${wordsOf(init)}`, waitsFor: init.name }
-    : { state: 'waiting', status: wordsOf(own) };
+  return pendingInit && pendingInit.state?.waiting?.reason !== 'PodInitializing'
+    ? { state: 'waiting', status: `Init:${describeContainerStatus(pendingInit)}`, waitsFor: pendingInit.name }
+    : { state: 'waiting', status: describeContainerStatus(containerStatus) };
 }
 
-function wordsOf(status: ApiContainerStatus | undefined): string {
+function describeContainerStatus(status: ApiContainerStatus | undefined): string {
   const { waiting, running, terminated } = status?.state ?? {};
   if (terminated) return `${terminated.reason ?? 'Terminated'} (exit code ${terminated.exitCode})`;
   if (waiting?.reason === 'CrashLoopBackOff') return waiting.reason;
-  return running ? 'Running' : joined(waiting?.reason ?? 'Pending', waiting?.message);
+  return running ? 'Running' : withMessage(waiting?.reason ?? 'Pending', waiting?.message);
 }
 
-const joined = (reason: string, message: string | undefined): string =>
+const withMessage = (reason: string, message: string | undefined): string =>
   message ? `${reason}: ${message}` : reason;
 
 /** Reads a quantity such as `512Mi` or `1G`. */
-function bytesOf(quantity = '0'): number {
+function parseQuantityBytes(quantity = '0'): number {
   const [, number, prefix = '', binary] = /^([\d.]+(?:e\d+)?)([kKMGT])?(i)?$/.exec(quantity) ?? [];
   return (
     Number(number ?? 0) * (binary ? 1024 : 1000) ** (prefix ? 'KMGT'.indexOf(prefix.toUpperCase()) + 1 : 0)
@@ -137,7 +151,7 @@ function bytesOf(quantity = '0'): number {
 }
 
 /** Labels that only an operator sets. */
-const OPERATORS: Readonly<Record<string, string>> = {
+const OPERATORS_BY_LABEL: Readonly<Record<string, string>> = {
   redis_setup_type: 'redis-operator',
   'redisfailovers-role': 'redis-operator',
   'valkey.io/cluster': 'valkey-operator',
@@ -149,7 +163,7 @@ function operatorOf({ metadata: { labels = {}, ownerReferences = [] } }: ApiPod)
   const manager = labels['app.kubernetes.io/managed-by'] ?? '';
   if (/operator|controller|kubeblocks|kubedb/i.test(manager)) return manager;
   return (
-    Object.entries(OPERATORS).find(([label]) => label in labels)?.[1] ??
+    Object.entries(OPERATORS_BY_LABEL).find(([label]) => label in labels)?.[1] ??
     ownerReferences.find(({ kind }) => !BUILT_IN_OWNERS.includes(kind))?.kind
   );
 }

@@ -1,9 +1,9 @@
 // Where a pod keeps what is needed to log in to its server. Only the Secrets that it refers to are considered.
-import { shellWord } from '../../core/model/quoting';
-import type { ApiContainer, ApiItems, ApiPod } from './api-types';
+import { quoteShellArg } from '../../core/model/quoting';
+import type { ApiContainer, ApiPod, ApiSecretItems } from './api-types';
 
 /** The decoded data of Secrets, by their name. */
-export type Secrets = ReadonlyMap<string, Readonly<Record<string, string>>>;
+export type SecretDataByName = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
 export interface PodPassword {
   readonly password: string;
@@ -13,64 +13,66 @@ export interface PodPassword {
 
 export interface PodCertificates {
   readonly authority: string;
-  readonly own?: { readonly certificate: string; readonly key: string } | undefined;
+  readonly clientCertificate?: { readonly certificate: string; readonly key: string } | undefined;
   /** The options with which redis-cli uses them in the server's container. */
   readonly options: readonly string[];
 }
 
 interface SecretMount {
   readonly secret: string;
-  readonly items: ApiItems | undefined;
+  readonly items: ApiSecretItems | undefined;
   readonly mountPath: string;
   readonly subPath?: string | undefined;
 }
 
-export const commandOf = ({ command = [], args = [] }: ApiContainer): string =>
+export const containerCommandOf = ({ command = [], args = [] }: ApiContainer): string =>
   [...command, ...args].join(' ');
 
-const PASSWORD = /pass|auth|^default$/i;
+const PASSWORD_NAME_PATTERN = /pass|auth|^default$/i;
 
 /** The server does not accept these, and must not be sent them. */
-const OF_OTHERS = /postgres|mysql|maria|mongo|smtp|aws|s3|tls|key_?file|ldap|oauth/i;
+const FOREIGN_SECRET_PATTERN = /postgres|mysql|maria|mongo|smtp|aws|s3|tls|key_?file|ldap|oauth/i;
 
-const CERTIFICATES = /tls|cert|ssl/i;
+const TLS_NAME_PATTERN = /tls|cert|ssl/i;
 
 /** Each wrong one leaves an entry in the server's ACL LOG. */
 const MAX_PASSWORDS = 4;
 
-const isPassword = (name: string): boolean => PASSWORD.test(name) && !OF_OTHERS.test(name);
+const isPasswordName = (name: string): boolean =>
+  PASSWORD_NAME_PATTERN.test(name) && !FOREIGN_SECRET_PATTERN.test(name);
 
-function mountsOf({ spec }: ApiPod, { volumeMounts = [] }: ApiContainer): SecretMount[] {
-  return volumeMounts.flatMap(({ name, ...where }) => {
+function secretMountsOf({ spec }: ApiPod, { volumeMounts = [] }: ApiContainer): SecretMount[] {
+  return volumeMounts.flatMap(({ name, ...location }) => {
     const { secret, projected } = spec.volumes?.find((volume) => volume.name === name) ?? {};
     return [
       ...(secret ? [{ name: secret.secretName, items: secret.items }] : []),
       ...(projected?.sources ?? []).flatMap((source) => source.secret ?? []),
-    ].map((source) => ({ secret: source.name, items: source.items, ...where }));
+    ].map((source) => ({ secret: source.name, items: source.items, ...location }));
   });
 }
 
-const isForTls = ({ secret, mountPath }: SecretMount): boolean => CERTIFICATES.test(`${secret} ${mountPath}`);
+const isForTls = ({ secret, mountPath }: SecretMount): boolean =>
+  TLS_NAME_PATTERN.test(`${secret} ${mountPath}`);
 
 /** An init container may write the server's configuration from a Secret that the server's container does not have. */
-const containersFor = (pod: ApiPod, own: ApiContainer): ApiContainer[] => [
-  own,
+const withInitContainers = (pod: ApiPod, serverContainer: ApiContainer): ApiContainer[] => [
+  serverContainer,
   ...(pod.spec.initContainers ?? []),
 ];
 
-export const certificateSecrets = (pod: ApiPod, own: ApiContainer): string[] =>
-  mountsOf(pod, own)
+export const tlsSecretNamesOf = (pod: ApiPod, serverContainer: ApiContainer): string[] =>
+  secretMountsOf(pod, serverContainer)
     .filter(isForTls)
     .map(({ secret }) => secret);
 
-export const passwordSecrets = (pod: ApiPod, own: ApiContainer): string[] => [
+export const passwordSecretNamesOf = (pod: ApiPod, serverContainer: ApiContainer): string[] => [
   ...new Set(
-    containersFor(pod, own).flatMap((container) => [
+    withInitContainers(pod, serverContainer).flatMap((container) => [
       ...(container.env ?? []).flatMap(({ name, valueFrom }) =>
-        isPassword(name) ? (valueFrom?.secretKeyRef?.name ?? []) : [],
+        isPasswordName(name) ? (valueFrom?.secretKeyRef?.name ?? []) : [],
       ),
       ...(container.envFrom ?? []).flatMap(({ secretRef }) => secretRef?.name ?? []),
-      ...mountsOf(pod, container).flatMap((mount) => (isForTls(mount) ? [] : mount.secret)),
+      ...secretMountsOf(pod, container).flatMap((mount) => (isForTls(mount) ? [] : mount.secret)),
     ]),
   ),
 ];
@@ -81,7 +83,10 @@ interface MountedFile {
   readonly content: string;
 }
 
-function filesIn({ secret, items, mountPath, subPath }: SecretMount, secrets: Secrets): MountedFile[] {
+function filesIn(
+  { secret, items, mountPath, subPath }: SecretMount,
+  secrets: SecretDataByName,
+): MountedFile[] {
   const data = secrets.get(secret) ?? {};
   return (items ?? Object.keys(data).map((key) => ({ key, path: key }))).flatMap(({ key, path }) => {
     const content = data[key];
@@ -90,11 +95,14 @@ function filesIn({ secret, items, mountPath, subPath }: SecretMount, secrets: Se
   });
 }
 
-function variablesOf({ env = [], envFrom = [] }: ApiContainer, secrets: Secrets): [string, string][] {
+function variablesOf(
+  { env = [], envFrom = [] }: ApiContainer,
+  secrets: SecretDataByName,
+): [string, string][] {
   return [
-    ...env.map(({ name, value = '', valueFrom: { secretKeyRef: from } = {} }): [string, string] => [
+    ...env.map(({ name, value = '', valueFrom: { secretKeyRef: keyRef } = {} }): [string, string] => [
       name,
-      from ? (secrets.get(from.name)?.[from.key] ?? '') : value,
+      keyRef ? (secrets.get(keyRef.name)?.[keyRef.key] ?? '') : value,
     ]),
     ...envFrom.flatMap(({ prefix = '', secretRef }) =>
       Object.entries(secrets.get(secretRef?.name ?? '') ?? {}).map(([key, value]): [string, string] => [
@@ -105,43 +113,49 @@ function variablesOf({ env = [], envFrom = [] }: ApiContainer, secrets: Secrets)
   ];
 }
 
-const REQUIREPASS = /(?:^|--)requirepass\s+(["']?)([^\s"'$]+)\1(?:\s|$)/m;
+const REQUIREPASS_PATTERN = /(?:^|--)requirepass\s+(["']?)([^\s"'$]+)\1(?:\s|$)/m;
 
-function passwordsOf(pod: ApiPod, container: ApiContainer, secrets: Secrets): PodPassword[] {
-  const isMeant = ([name, value]: readonly [string, string]): boolean =>
+function passwordsOf(pod: ApiPod, container: ApiContainer, secrets: SecretDataByName): PodPassword[] {
+  const isPasswordVariable = ([name, value]: readonly [string, string]): boolean =>
     /^[A-Za-z_]\w*$/.test(name) &&
-    isPassword(name) &&
+    isPasswordName(name) &&
     !/_FILE$/i.test(name) &&
     !/^(yes|no|true|false|)$/.test(value);
-  const files = mountsOf(pod, container).flatMap((mount) => (isForTls(mount) ? [] : filesIn(mount, secrets)));
+  const files = secretMountsOf(pod, container).flatMap((mount) =>
+    isForTls(mount) ? [] : filesIn(mount, secrets),
+  );
   return [
     ...variablesOf(container, secrets)
-      .filter(isMeant)
+      .filter(isPasswordVariable)
       .map(([name, password]) => ({ password, inPod: `"$${name}"` })),
     ...files
-      .filter(({ key }) => isPassword(key))
+      .filter(({ key }) => isPasswordName(key))
       .map(({ path, content }) => ({
         password: content.replace(/\n+$/, ''),
-        inPod: `"$(cat ${shellWord(path)})"`,
+        inPod: `"$(cat ${quoteShellArg(path)})"`,
       })),
-    ...[commandOf(container), ...files.map(({ content }) => content)].flatMap((written) => {
-      const password = REQUIREPASS.exec(written)?.[2];
+    ...[containerCommandOf(container), ...files.map(({ content }) => content)].flatMap((source) => {
+      const password = REQUIREPASS_PATTERN.exec(source)?.[2];
       return password === undefined ? [] : { password };
     }),
   ];
 }
 
 /** The passwords to try, the likeliest first. */
-export function passwordsIn(pod: ApiPod, own: ApiContainer, secrets: Secrets): PodPassword[] {
-  return containersFor(pod, own)
+export function findPodPasswords(
+  pod: ApiPod,
+  serverContainer: ApiContainer,
+  secrets: SecretDataByName,
+): PodPassword[] {
+  return withInitContainers(pod, serverContainer)
     .flatMap((container) =>
       passwordsOf(pod, container, secrets).map((one) =>
-        container === own ? one : { password: one.password },
+        container === serverContainer ? one : { password: one.password },
       ),
     )
-    .flatMap((one) =>
+    .flatMap((candidate) =>
       // `echo password | base64` adds a line end, which a start script drops and an argument keeps.
-      one.password.endsWith('\n') ? [one, { password: one.password.trimEnd() }] : one,
+      candidate.password.endsWith('\n') ? [candidate, { password: candidate.password.trimEnd() }] : candidate,
     )
     .filter(
       ({ password }, i, all) => password !== '' && all.findIndex((one) => one.password === password) === i,
@@ -149,27 +163,29 @@ export function passwordsIn(pod: ApiPod, own: ApiContainer, secrets: Secrets): P
     .slice(0, MAX_PASSWORDS);
 }
 
-export function certificatesIn(
+export function findPodCertificates(
   pod: ApiPod,
-  own: ApiContainer,
-  secrets: Secrets,
+  serverContainer: ApiContainer,
+  secrets: SecretDataByName,
 ): PodCertificates | undefined {
-  const files = mountsOf(pod, own).flatMap((mount) => (isForTls(mount) ? filesIn(mount, secrets) : []));
+  const files = secretMountsOf(pod, serverContainer).flatMap((mount) =>
+    isForTls(mount) ? filesIn(mount, secrets) : [],
+  );
   const key = files.find(({ content }) => content.includes('PRIVATE KEY-----'));
   const certificates = files.filter(({ content }) => content.includes('BEGIN CERTIFICATE'));
   const issuer = certificates.find((file) => /(^|[^a-z])ca([^a-z]|cert|$)/i.test(file.key));
   const certificate = certificates.find((file) => file !== issuer);
   const authority = issuer ?? certificate;
   if (!authority) return undefined;
-  const hasOwn = certificate && key;
+  const hasClientCertificate = certificate && key;
   return {
     authority: authority.content,
-    own: hasOwn && { certificate: certificate.content, key: key.content },
+    clientCertificate: hasClientCertificate && { certificate: certificate.content, key: key.content },
     options: [
       '--tls',
       '--cacert',
       authority.path,
-      ...(hasOwn ? ['--cert', certificate.path, '--key', key.path] : []),
+      ...(hasClientCertificate ? ['--cert', certificate.path, '--key', key.path] : []),
     ],
   };
 }

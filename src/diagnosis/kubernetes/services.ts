@@ -8,41 +8,45 @@ const isMasterLabel = ([key, value]: readonly [string, string]): boolean =>
   (/role|component|type|mode|status/i.test(key) && /^(master|primary)$/i.test(value)) ||
   (/(master|primary)$/i.test(key) && value === 'true');
 
-const READS = /(^|-)(read|reader|readonly|ro|replicas?|slaves?)$/i;
+const READ_SERVICE_PATTERN = /(^|-)(read|reader|readonly|ro|replicas?|slaves?)$/i;
 
 /** These tell one release from another, so a Service that differs in them is that of other pods. */
-const IDENTITY = /^(app|release|name|cluster|chart)$|\/(name|instance|cluster|part-of)$/;
+const RELEASE_LABEL_PATTERN = /^(app|release|name|cluster|chart)$|\/(name|instance|cluster|part-of)$/;
 
 function purposeOf({
   metadata: { name, labels = {} },
   spec: { selector = {} },
 }: ApiService): PodService['purpose'] {
-  const said = [...Object.entries(selector), ...Object.entries(labels)];
-  if (said.some(isMasterLabel)) return 'writes';
-  if (READS.test(name) || said.some(([, value]) => READS.test(value))) return 'reads';
+  const labelEntries = [...Object.entries(selector), ...Object.entries(labels)];
+  if (labelEntries.some(isMasterLabel)) return 'writes';
+  if (READ_SERVICE_PATTERN.test(name) || labelEntries.some(([, value]) => READ_SERVICE_PATTERN.test(value)))
+    return 'reads';
   return /-(master|primary|rw|writer?)$/.test(name) ? 'named' : 'unknown';
 }
 
-export const portsOf = ({ spec }: ApiPod): NonNullable<ApiContainer['ports']> =>
+export const declaredPodPortsOf = ({ spec }: ApiPod): NonNullable<ApiContainer['ports']> =>
   [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ ports = [] }) => ports);
 
-export function selects({ spec: { selector = {} } }: ApiService, { metadata }: ApiPod): boolean {
-  const wanted = Object.entries(selector);
-  return wanted.length > 0 && wanted.every(([key, value]) => metadata.labels?.[key] === value);
+export function selectsPod({ spec: { selector = {} } }: ApiService, { metadata }: ApiPod): boolean {
+  const selectorEntries = Object.entries(selector);
+  return (
+    selectorEntries.length > 0 && selectorEntries.every(([key, value]) => metadata.labels?.[key] === value)
+  );
 }
 
 /** The Services that select any pod, and those that would select this one but for a label that names no other release. */
 export function servicesOf(pod: ApiPod, { services, pods }: NamespaceListing): PodService[] {
   const { labels = {} } = pod.metadata;
-  const ports = portsOf(pod);
+  const ports = declaredPodPortsOf(pod);
   return services.flatMap((service): PodService[] => {
     const { selector = {}, clusterIP } = service.spec;
-    const wanted = Object.entries(selector);
-    const differing = wanted.filter(([key, value]) => labels[key] !== value).map(([key]) => key);
-    const isEmpty = !pods.some((one) => selects(service, one));
-    const hasMore = wanted.length > differing.length;
-    const isNear = differing.length === 1 && hasMore && !IDENTITY.test(differing[0] ?? '');
-    if (wanted.length === 0 || (differing.length > 0 && isEmpty && !isNear)) return [];
+    const selectorEntries = Object.entries(selector);
+    const differingKeys = selectorEntries.filter(([key, value]) => labels[key] !== value).map(([key]) => key);
+    const isEmpty = !pods.some((one) => selectsPod(service, one));
+    const hasMatchingLabel = selectorEntries.length > differingKeys.length;
+    const isNearMatch =
+      differingKeys.length === 1 && hasMatchingLabel && !RELEASE_LABEL_PATTERN.test(differingKeys[0] ?? '');
+    if (selectorEntries.length === 0 || (differingKeys.length > 0 && isEmpty && !isNearMatch)) return [];
     const targets = (service.spec.ports ?? []).map(({ port, targetPort = port }) =>
       typeof targetPort === 'number'
         ? targetPort
@@ -53,8 +57,8 @@ export function servicesOf(pod: ApiPod, { services, pods }: NamespaceListing): P
         name: service.metadata.name,
         purpose: purposeOf(service),
         selector,
-        differing: Object.fromEntries(differing.map((key) => [key, labels[key]])),
-        roleLabel: wanted.find(isMasterLabel)?.[0],
+        differing: Object.fromEntries(differingKeys.map((key) => [key, labels[key]])),
+        roleLabel: selectorEntries.find(isMasterLabel)?.[0],
         isEmpty,
         isHeadless: clusterIP === 'None',
         targets,
@@ -63,4 +67,5 @@ export function servicesOf(pod: ApiPod, { services, pods }: NamespaceListing): P
   });
 }
 
-export const isSelected = ({ differing }: PodService): boolean => Object.keys(differing).length === 0;
+export const isSelectedByService = ({ differing }: PodService): boolean =>
+  Object.keys(differing).length === 0;

@@ -1,7 +1,7 @@
 import type { Application } from '../../core/application';
-import { existing, Failure, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
+import { Failure, requireExisting, throwIfCancelled, unlessCancelled } from '../../core/model/failure';
 import { maskSecrets } from '../../core/model/mask';
-import { namesOf } from '../../core/model/node-names';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -9,12 +9,12 @@ import { text } from '../../core/model/text';
 import { AddressMonitor } from '../addresses/address-monitor';
 import { Diagnostics } from '../evidence/diagnostics';
 import { diagnoseTopology } from '../findings/diagnose';
-import type { Surveyed } from '../findings/survey';
-import { type NamespaceEntry, resolvePlace } from './kubectl';
+import type { TopologyHealthSummary } from '../findings/survey';
+import { type NamespaceEntry, resolveKubeTarget } from './kubectl';
 import type { PodSurvey } from './pod-survey';
 
 /** A request that takes this long, and whose login plugin has said something, is waiting for the user. ms */
-const LOGIN_NOTICE_MS = 2000;
+const LOGIN_NOTICE_INTERVAL_MS = 2000;
 
 /** Where to look for pods. What is left out is as kubectl has it. */
 export type PodQuery = { readonly [Field in keyof NamespaceEntry]?: NamespaceEntry[Field] | undefined };
@@ -29,39 +29,42 @@ export async function findPods(
   query: PodQuery,
   { signal, step }: OperationContext,
 ): Promise<PodSurvey> {
-  const place = await resolvePlace(query);
-  const survey = await monitor.surveyPods({
-    ...place,
+  const target = await resolveKubeTarget(query);
+  const survey = await monitor.createPodSurvey({
+    ...target,
     selector: query.selector,
     readsSecrets: query.readsSecrets === true,
   });
   step(text('Checking {0}', survey.name));
-  const showLogin = setInterval(() => {
+  const loginNoticeTimer = setInterval(() => {
     const prompt = maskSecrets(survey.loginPrompt).replace(/\s+/g, ' ');
     if (prompt) step(text('Waiting for your login: {0}', prompt));
-  }, LOGIN_NOTICE_MS);
+  }, LOGIN_NOTICE_INTERVAL_MS);
   try {
     throwIfCancelled(signal);
-    await unlessCancelled(survey.ask(), signal);
-    if (survey.problem) throw survey.problem;
+    await unlessCancelled(survey.poll(), signal);
+    if (survey.listError) throw survey.listError;
     return survey;
   } catch (error) {
     survey.dispose();
     throw error;
   } finally {
-    clearInterval(showLogin);
+    clearInterval(loginNoticeTimer);
   }
 }
 
 /** Why a survey has found nothing. Kubernetes lists a namespace that does not exist as an empty one. */
-export function noServers({ entry: { namespace, context, selector }, podCount }: PodSurvey): Failure {
-  const where = context === undefined ? namespace : `${namespace} (${context})`;
+export function noPodServersFailure({
+  entry: { namespace, context, selector },
+  podCount,
+}: PodSurvey): Failure {
+  const namespaceLabel = context === undefined ? namespace : `${namespace} (${context})`;
   return new Failure(
     podCount === 0
-      ? text('The namespace {0} has no pods, or does not exist', where)
+      ? text('The namespace {0} has no pods, or does not exist', namespaceLabel)
       : selector
-        ? text('No Redis or Valkey pod in the namespace {0} has the labels {1}', where, selector)
-        : text('No pod in the namespace {0} runs Redis or Valkey', where),
+        ? text('No Redis or Valkey pod in the namespace {0} has the labels {1}', namespaceLabel, selector)
+        : text('No pod in the namespace {0} runs Redis or Valkey', namespaceLabel),
     { next: text('Check the namespace and the context.') },
   );
 }
@@ -76,7 +79,7 @@ export class PodTopologies {
     private readonly survey: PodSurvey,
   ) {
     this.app = { ...app, diagnostics: new Diagnostics(monitor) };
-    monitor.show(survey);
+    monitor.watch(survey);
   }
 
   /** Contacts no Docker engine. @throws Failure, also if there are no servers; Cancelled */
@@ -84,20 +87,20 @@ export class PodTopologies {
     app: Application,
     query: PodQuery,
     operation: OperationContext,
-    work: (found: PodTopologies) => Promise<T>,
+    work: (podTopologies: PodTopologies) => Promise<T>,
   ): Promise<T> {
     const monitor = new AddressMonitor({ log: app.log });
-    const found = new PodTopologies(app, monitor, await findPods(monitor, query, operation));
+    const podTopologies = new PodTopologies(app, monitor, await findPods(monitor, query, operation));
     try {
-      if (monitor.store.topologies.length === 0) throw noServers(found.survey);
-      return await work(found);
+      if (monitor.store.topologies.length === 0) throw noPodServersFailure(podTopologies.survey);
+      return await work(podTopologies);
     } finally {
-      found.app.diagnostics.dispose();
+      podTopologies.app.diagnostics.dispose();
       monitor.dispose();
     }
   }
 
-  diagnoseAll(signal: AbortSignal): Promise<Surveyed[]> {
+  diagnoseAll(signal: AbortSignal): Promise<TopologyHealthSummary[]> {
     return Promise.all(
       this.monitor.store.topologies.map(async ({ id }) => {
         const { topology, health, conditions = [] } = await diagnoseTopology(this.app, id, signal);
@@ -107,36 +110,41 @@ export class PodTopologies {
   }
 
   /**
-   * @param wanted the name or id of a topology, or one of its pods; undefined for the only one
+   * @param nameOrId the name or id of a topology, or one of its pods; undefined for the only one
    * @param login goes only to the pods of that topology
    * @throws Failure that lists the existing ones
    */
-  async one(wanted: string | undefined, login?: Login): Promise<TopologySnapshot> {
-    const all = this.monitor.store.topologies;
-    const found =
-      wanted === undefined
-        ? all.length === 1 && all[0]
-        : (all.find(({ id, name }) => id === wanted || name === wanted) ?? this.#around(wanted));
-    const names = namesOf(all);
-    if (!found)
-      throw wanted === undefined
+  async select(nameOrId: string | undefined, login?: Login): Promise<TopologySnapshot> {
+    const topologies = this.monitor.store.topologies;
+    const selected =
+      nameOrId === undefined
+        ? topologies.length === 1 && topologies[0]
+        : (topologies.find(({ id, name }) => id === nameOrId || name === nameOrId) ??
+          this.#findByNodeName(nameOrId));
+    const names = joinNames(topologies);
+    if (!selected)
+      throw nameOrId === undefined
         ? new Failure(text('There are several topologies. Name one: {0}', names))
-        : new Failure(text('There is no topology {0}', wanted), { why: `known: ${names}` });
-    if (!login) return found;
+        : new Failure(text('There is no topology {0}', nameOrId), { why: `known: ${names}` });
+    if (!login) return selected;
     // Servers that let us in lead to further members.
-    const offered = new Set<string>();
-    for (let topology = found; ; topology = existing(this.#around([...offered][0] ?? ''))) {
-      const fresh = topology.nodes.filter(({ name, pod }) => pod && !offered.has(name));
-      if (fresh.length === 0) return topology;
-      for (const { name } of fresh) {
-        offered.add(name);
-        this.survey.routeTo(name)?.offer(login);
+    const triedNames = new Set<string>();
+    for (
+      let topology = selected;
+      ;
+      topology = requireExisting(this.#findByNodeName([...triedNames][0] ?? ''))
+    ) {
+      const untried = topology.nodes.filter(({ name, pod }) => pod && !triedNames.has(name));
+      if (untried.length === 0) return topology;
+      for (const { name } of untried) {
+        triedNames.add(name);
+        this.survey.routeTo(name)?.useLogin(login);
       }
-      await this.monitor.askAll(topology.id);
+      await this.monitor.queryNodes(topology.id);
     }
   }
 
-  #around(nodeName: string): TopologySnapshot | undefined {
+  #findByNodeName(nodeName: string): TopologySnapshot | undefined {
     return this.monitor.store.topologies.find(({ nodes }) => nodes.some(({ name }) => name === nodeName));
   }
 }

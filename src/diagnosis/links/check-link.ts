@@ -1,11 +1,11 @@
-import { someNames } from '../../core/model/node-names';
+import { joinFirstNames } from '../../core/model/node-names';
 import type { Repair, RepairOrAdvice } from '../../core/model/rules/remedy';
-import type { EvidenceLine, Match } from '../../core/model/rules/rule';
-import { recordLines } from '../../core/model/rules/server-records';
+import type { EvidenceLine, RuleMatch } from '../../core/model/rules/rule';
+import { recentRefusalLines } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
-import type { Link, Mismatch } from './ends';
+import type { LinkMismatch, NodeLink } from './ends';
 import {
   loginMismatch,
   modeMismatch,
@@ -18,7 +18,7 @@ import {
 import {
   announcementMismatch,
   bindMismatch,
-  foreignAnnouncement,
+  foreignAnnouncementMismatch,
   namesMismatch,
   networkMismatch,
   portMismatch,
@@ -26,10 +26,10 @@ import {
   sourceMismatch,
 } from './route';
 
-type Check = (link: Link, snapshot: TopologySnapshot) => Mismatch | undefined;
+type LinkCheck = (link: NodeLink, snapshot: TopologySnapshot) => LinkMismatch | undefined;
 
 /** After adding a check, run `npm run search -- --faults`. */
-const CERTAIN: readonly Check[] = [
+const CONCLUSIVE_CHECKS: readonly LinkCheck[] = [
   networkMismatch,
   modeMismatch,
   sourceMismatch,
@@ -46,14 +46,18 @@ const CERTAIN: readonly Check[] = [
   trustMismatch,
 ];
 
-const CHECKS: readonly Check[] = [...CERTAIN, recordedLoginFailure, foreignAnnouncement];
+const ALL_CHECKS: readonly LinkCheck[] = [
+  ...CONCLUSIVE_CHECKS,
+  recordedLoginFailure,
+  foreignAnnouncementMismatch,
+];
 
 /**
  * Why a link is down: compares what its target announces and how it listens with what the other end dials and logs in
  * with. It goes by settings, which stay the same between attempts to connect. Undefined if they agree or are unknown.
  */
-export function checkLink(link: Link, snapshot: TopologySnapshot): Mismatch | undefined {
-  for (const check of CHECKS) {
+export function checkLink(link: NodeLink, snapshot: TopologySnapshot): LinkMismatch | undefined {
+  for (const check of ALL_CHECKS) {
     const mismatch = check(link, snapshot);
     if (mismatch) return mismatch;
   }
@@ -61,23 +65,23 @@ export function checkLink(link: Link, snapshot: TopologySnapshot): Mismatch | un
 }
 
 /** Whether the settings of its two ends keep a link down, so that waiting for it is of no use. */
-export const cannotComeUp = ({ kind, from, to }: Link, snapshot: TopologySnapshot): boolean =>
-  CERTAIN.some((check) => check({ kind, from, to }, snapshot));
+export const cannotComeUp = ({ kind, from, to }: NodeLink, snapshot: TopologySnapshot): boolean =>
+  CONCLUSIVE_CHECKS.some((check) => check({ kind, from, to }, snapshot));
 
-export interface DownLink extends Link {
+export interface DownLink extends NodeLink {
   /** How `from` lists its target. */
   readonly line: EvidenceLine;
 }
 
 /** The links to one node that are down. If the settings show why, only those that are down for that reason. */
-export interface Unreached {
+export interface UnreachedNode {
   readonly to: NodeSnapshot;
   readonly links: readonly [DownLink, ...DownLink[]];
-  readonly mismatch: Mismatch | undefined;
+  readonly mismatch: LinkMismatch | undefined;
 }
 
 /** Whether a node's server is up. What keeps us out, such as its TLS settings, may be what keeps the others out. */
-export const isRunning = ({ answer, evidence }: NodeSnapshot): boolean =>
+export const isServerUp = ({ answer, evidence }: NodeSnapshot): boolean =>
   'server' in answer ||
   (answer.kind === 'unreachable' &&
     answer.reason !== 'cutOff' &&
@@ -85,15 +89,17 @@ export const isRunning = ({ answer, evidence }: NodeSnapshot): boolean =>
     evidence.fatalLine === undefined);
 
 /** Groups links by their target. Those with a known cause come first, and of those the one that most nodes miss. */
-export function unreachedNodes(down: readonly DownLink[], snapshot: TopologySnapshot): Unreached[] {
-  const weight = ({ links, mismatch }: Unreached): number => (mismatch ? links.length : 0);
-  return groupBy(down, ({ to }) => to)
-    .flatMap((all): Unreached[] => {
-      const [{ to }] = all;
-      const mismatches = all.map((link) => checkLink(link, snapshot));
+export function unreachedNodes(downLinks: readonly DownLink[], snapshot: TopologySnapshot): UnreachedNode[] {
+  const weight = ({ links, mismatch }: UnreachedNode): number => (mismatch ? links.length : 0);
+  return groupBy(downLinks, ({ to }) => to)
+    .flatMap((targetLinks): UnreachedNode[] => {
+      const [{ to }] = targetLinks;
+      const mismatches = targetLinks.map((link) => checkLink(link, snapshot));
       const mismatch = mismatches.find(Boolean);
-      const [first = all[0], ...more] = all.filter((_, i) => mismatches[i]?.aspect === mismatch?.aspect);
-      const links = [first, ...more] as const;
+      const [first = targetLinks[0], ...otherLinks] = targetLinks.filter(
+        (_, i) => mismatches[i]?.aspect === mismatch?.aspect,
+      );
+      const links = [first, ...otherLinks] as const;
       return mismatch || 'server' in to.answer
         ? [{ to, links, mismatch: mismatch && { ...mismatch, remedy: sharedRemedy(mismatch, mismatches) } }]
         : [];
@@ -102,15 +108,15 @@ export function unreachedNodes(down: readonly DownLink[], snapshot: TopologySnap
 }
 
 /** The ids of the nodes that are unreached for the same kind of reason, or for no known one. */
-export const alsoUnreached = ({ aspect }: Mismatch, all: readonly Unreached[]): string[] =>
-  all.filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect).map(({ to }) => to.id);
+export const idsUnreachedAlike = ({ aspect }: LinkMismatch, unreached: readonly UnreachedNode[]): string[] =>
+  unreached.filter(({ mismatch }) => !mismatch || mismatch.aspect === aspect).map(({ to }) => to.id);
 
 export function describeUnreached({
   to,
   links,
   mismatch,
-}: Unreached): Pick<Match, 'about' | 'what' | 'nodes' | 'evidence'> {
-  const names = someNames(links.map(({ from }) => from));
+}: UnreachedNode): Pick<RuleMatch, 'about' | 'what' | 'nodes' | 'evidence'> {
+  const names = joinFirstNames(links.map(({ from }) => from));
   const isUntried = !mismatch && links.every(({ dialed }) => dialed === undefined);
   const what = isUntried
     ? text('{1} is not known to {0}', names, to.name)
@@ -119,16 +125,24 @@ export function describeUnreached({
     about: to.id,
     what: mismatch ? text('{0}: {1}', what, mismatch.cause) : what,
     nodes: [to.id],
-    evidence: [...(mismatch?.evidence ?? recordLines(to)), ...links.slice(0, 6).map(({ line }) => line)],
+    evidence: [
+      ...(mismatch?.evidence ?? recentRefusalLines(to)),
+      ...links.slice(0, 6).map(({ line }) => line),
+    ],
   };
 }
 
 /** The remedy of a mismatch, for all the nodes that need the same repair. */
-export function sharedRemedy({ remedy }: Mismatch, all: readonly (Mismatch | undefined)[]): RepairOrAdvice {
+export function sharedRemedy(
+  { remedy }: LinkMismatch,
+  mismatches: readonly (LinkMismatch | undefined)[],
+): RepairOrAdvice {
   if (!('nodes' in remedy)) return remedy;
   const withoutNodes = (repair: Repair): string => JSON.stringify({ ...repair, nodes: [] });
-  const nodes = all.flatMap((one) =>
-    one && 'nodes' in one.remedy && withoutNodes(one.remedy) === withoutNodes(remedy) ? one.remedy.nodes : [],
+  const nodes = mismatches.flatMap((mismatch) =>
+    mismatch && 'nodes' in mismatch.remedy && withoutNodes(mismatch.remedy) === withoutNodes(remedy)
+      ? mismatch.remedy.nodes
+      : [],
   );
   return { ...remedy, nodes: [...new Set(nodes)] };
 }

@@ -1,20 +1,25 @@
 // The links between nodes, and what each end is configured to do.
 
-import { isAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
-import type { LoginFault, SettingName } from '../../core/model/observed/evidence';
+import { isIpAddress, isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
+import type { LoginProblem, SettingName } from '../../core/model/observed/evidence';
 import { isPodHost } from '../../core/model/observed/pod-facts';
 import { networksOf } from '../../core/model/rules/networks';
 import type { RepairOrAdvice } from '../../core/model/rules/remedy';
-import { type EvidenceLine, evidenceLine, type Input, observation } from '../../core/model/rules/rule';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  observationLine,
+  type RuleInput,
+} from '../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { hostOf, isAt, observedRole } from '../../core/model/topology';
+import { hostOf, isNodeAt, observedRole } from '../../core/model/topology';
 
 /** What a rule reads by checking a link. */
-export const LINK_INPUTS: readonly Input[] = ['container', 'config', 'acl', 'file', 'log'];
+export const LINK_INPUTS: readonly RuleInput[] = ['container', 'config', 'acl', 'file', 'log'];
 
 /** A connection that one node should have to another. */
-export interface Link {
+export interface NodeLink {
   /**
    * `replication`: replica to master. `monitoring`: sentinel to data node. `voting`: sentinel to sentinel. `bus`: between
    * cluster nodes. `redirection`: a client that one cluster node sends to another.
@@ -27,7 +32,7 @@ export interface Link {
 }
 
 /** What the two ends of a link disagree about. */
-export interface Mismatch {
+export interface LinkMismatch {
   readonly aspect:
     | 'network'
     | 'mode'
@@ -40,7 +45,7 @@ export interface Mismatch {
     | 'tls'
     | 'protectedMode'
     | 'unwantedPassword'
-    | LoginFault;
+    | LoginProblem;
   /** Follows “A cannot reach B:”, and names the directive. */
   readonly cause: Text;
   /** The user whose password is sent without its name. */
@@ -50,21 +55,21 @@ export interface Mismatch {
   readonly remedy: RepairOrAdvice;
 }
 
-export const BUS_OFFSET = 10_000;
+export const CLUSTER_BUS_PORT_OFFSET = 10_000;
 
 /** Undefined if it is unknown, empty or 0. */
-export function setting({ evidence }: NodeSnapshot, name: SettingName): string | undefined {
+export function settingValueOf({ evidence }: NodeSnapshot, name: SettingName): string | undefined {
   const value = evidence?.settings?.[name];
   return value === '' || value === '0' ? undefined : value;
 }
 
 export function settingLine(node: NodeSnapshot, name: SettingName): EvidenceLine {
   const value = node.evidence?.settings?.[name];
-  return value ? evidenceLine(node, `${name} ${value}`) : observation(node, `${name} is not set`);
+  return value ? evidenceLine(node, `${name} ${value}`) : observationLine(node, `${name} is not set`);
 }
 
-export const hasName = (node: NodeSnapshot, name: string): boolean =>
-  isAt(node, name, node.port) ||
+export const isNodeHostname = (node: NodeSnapshot, name: string): boolean =>
+  isNodeAt(node, name, node.port) ||
   (node.pod !== undefined && isPodHost(node.pod, name)) ||
   node.evidence?.container?.names?.includes(name) === true;
 
@@ -86,85 +91,95 @@ export function isOwnHost(node: NodeSnapshot, host: string): boolean {
 export function isOwnLoopback(node: NodeSnapshot, host: string): boolean {
   if (!isLocalhost(host)) return false;
   const address = host === 'localhost' ? '127.0.0.1' : host;
-  const own = hostOf(node) ?? '';
+  const ownHost = hostOf(node) ?? '';
   if (node.container && node.container.networkName !== 'host')
-    return !isLoopback(own) || [own, '127.0.0.1', '::1'].includes(address);
-  const bound = boundAddresses(node);
-  if (bound.length === 0) return !isLoopback(own) || own === address;
-  return bound.includes(address) || bound.includes(address.includes(':') ? '::' : '0.0.0.0');
+    return !isLoopback(ownHost) || [ownHost, '127.0.0.1', '::1'].includes(address);
+  const bindAddresses = boundAddresses(node);
+  if (bindAddresses.length === 0) return !isLoopback(ownHost) || ownHost === address;
+  return bindAddresses.includes(address) || bindAddresses.includes(address.includes(':') ? '::' : '0.0.0.0');
 }
 
 /** Whether two nodes are known to mean different things by 127.0.0.1. */
-export const haveOwnLoopbacks = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
+export const haveSeparateLoopbacks = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
   a.container?.ip !== b.container?.ip &&
   [a, b].every(({ container }) => container?.ip && !isLoopback(container.ip));
 
-export const tlsDirectiveOf = ({ kind }: Link): SettingName =>
+export const tlsDirectiveOf = ({ kind }: NodeLink): SettingName =>
   kind === 'bus' || kind === 'redirection' ? 'tls-cluster' : 'tls-replication';
 
 /** Undefined if the node's settings are unknown. */
-export const usesTls = (node: NodeSnapshot, link: Link): boolean | undefined =>
-  node.evidence?.settings && setting(node, tlsDirectiveOf(link)) === 'yes';
+export const usesTlsForLink = (node: NodeSnapshot, link: NodeLink): boolean | undefined =>
+  node.evidence?.settings && settingValueOf(node, tlsDirectiveOf(link)) === 'yes';
 
-export interface Listener {
+export interface LinkListener {
   readonly port: number;
   readonly isTls: boolean;
   readonly directive: SettingName;
 }
 
 /** Where the target of a link accepts connections of that kind; empty if that is unknown. */
-export function listenersOf(link: Link): Listener[] {
+export function listenersOf(link: NodeLink): LinkListener[] {
   const { kind, to } = link;
   const settings = to.evidence?.settings;
   if (!settings) return [];
   const tlsPort = Number(settings['tls-port'] ?? 0);
   // A file need not mention the default port.
-  const usual = to.intended === 'sentinel' ? 26_379 : 6379;
-  const port = Number(settings.port ?? (to.port === tlsPort ? usual : to.port));
+  const defaultPort = to.intended === 'sentinel' ? 26_379 : 6379;
+  const port = Number(settings.port ?? (to.port === tlsPort ? defaultPort : to.port));
   if (kind === 'bus') {
-    const isTls = usesTls(to, link) === true;
-    const busPort = Number(setting(to, 'cluster-port') ?? (isTls ? tlsPort : port) + BUS_OFFSET);
+    const isTls = usesTlsForLink(to, link) === true;
+    const busPort = Number(
+      settingValueOf(to, 'cluster-port') ?? (isTls ? tlsPort : port) + CLUSTER_BUS_PORT_OFFSET,
+    );
     return [{ port: busPort, isTls, directive: 'cluster-port' }];
   }
-  const both: Listener[] = [
+  const listeners: LinkListener[] = [
     { port, isTls: false, directive: 'port' },
     { port: tlsPort, isTls: true, directive: 'tls-port' },
   ];
-  return both.filter((listener) => listener.port > 0);
+  return listeners.filter((listener) => listener.port > 0);
 }
 
-export interface Announced {
+export interface AnnouncedSetting {
   readonly directive: SettingName;
   readonly value: string;
 }
 
 /** The host and port that the target of a link tells the other end to use instead of its own. */
-export function announcementOf(link: Link): { host?: Announced | undefined; port?: Announced | undefined } {
+export function announcementOf(link: NodeLink): {
+  host?: AnnouncedSetting | undefined;
+  port?: AnnouncedSetting | undefined;
+} {
   const { kind, from, to } = link;
-  const first = (...directives: SettingName[]): Announced | undefined =>
-    directives.map((directive) => ({ directive, value: setting(to, directive) ?? '' })).find((a) => a.value);
-  const clientPort = (): Announced | undefined =>
-    (usesTls(to, link) ? first('cluster-announce-tls-port') : undefined) ?? first('cluster-announce-port');
+  const firstSet = (...directives: SettingName[]): AnnouncedSetting | undefined =>
+    directives
+      .map((directive) => ({ directive, value: settingValueOf(to, directive) ?? '' }))
+      .find((a) => a.value);
+  const clientPort = (): AnnouncedSetting | undefined =>
+    (usesTlsForLink(to, link) ? firstSet('cluster-announce-tls-port') : undefined) ??
+    firstSet('cluster-announce-port');
   switch (kind) {
     case 'replication':
-      return setting(to, 'cluster-enabled') === 'yes'
-        ? { host: first('cluster-announce-ip'), port: clientPort() }
+      return settingValueOf(to, 'cluster-enabled') === 'yes'
+        ? { host: firstSet('cluster-announce-ip'), port: clientPort() }
         : {};
     case 'monitoring':
       return observedRole(to) === 'master'
         ? {}
-        : { host: first('replica-announce-ip'), port: first('replica-announce-port') };
+        : { host: firstSet('replica-announce-ip'), port: firstSet('replica-announce-port') };
     case 'voting':
-      return { host: first('sentinel announce-ip'), port: first('sentinel announce-port') };
+      return { host: firstSet('sentinel announce-ip'), port: firstSet('sentinel announce-port') };
     case 'bus':
-      return { host: first('cluster-announce-ip'), port: first('cluster-announce-bus-port') };
+      return { host: firstSet('cluster-announce-ip'), port: firstSet('cluster-announce-bus-port') };
     case 'redirection':
       return {
         host:
-          setting(from, 'cluster-preferred-endpoint-type') === 'hostname'
-            ? first('cluster-announce-hostname')
-            : first('cluster-announce-client-ipv4', 'cluster-announce-ip'),
-        port: first(`cluster-announce-client-${usesTls(to, link) ? 'tls-port' : 'port'}`) ?? clientPort(),
+          settingValueOf(from, 'cluster-preferred-endpoint-type') === 'hostname'
+            ? firstSet('cluster-announce-hostname')
+            : firstSet('cluster-announce-client-ipv4', 'cluster-announce-ip'),
+        port:
+          firstSet(`cluster-announce-client-${usesTlsForLink(to, link) ? 'tls-port' : 'port'}`) ??
+          clientPort(),
       };
   }
 }
@@ -172,7 +187,9 @@ export function announcementOf(link: Link): { host?: Announced | undefined; port
 /** The addresses of `bind`, without the dash that marks one as optional. Empty if it has a host name, or is unknown. */
 export function boundAddresses(node: NodeSnapshot): string[] {
   const wildcards: Readonly<Record<string, string>> = { '*': '0.0.0.0', '::*': '::' };
-  const words = (setting(node, 'bind') ?? '').split(' ').map((word) => word.replace(/^-/, ''));
-  if (!words.every((word) => word === '*' || isAddress(word))) return [];
-  return words.map((word) => wildcards[word] ?? word);
+  const addresses = (settingValueOf(node, 'bind') ?? '')
+    .split(' ')
+    .map((address) => address.replace(/^-/, ''));
+  if (!addresses.every((address) => address === '*' || isIpAddress(address))) return [];
+  return addresses.map((address) => wildcards[address] ?? address);
 }

@@ -1,44 +1,45 @@
 // Whether the target of a connection accepts it.
 
 import { latestEntries } from '../../core/logs/log-causes';
-import { isDown } from '../../core/model/answers/peer-reports';
-import { blockingMount } from '../../core/model/config/data-files';
-import { versionOf } from '../../core/model/images/server-version';
+import { hasDownFlag } from '../../core/model/answers/peer-reports';
+import { mountBlockingRewrite } from '../../core/model/config/data-files';
+import { serverVersionOf } from '../../core/model/images/server-version';
 import {
-  entranceWords,
-  loginFault,
-  type ServerAccess,
-  type ShownLogin,
+  describeAuthRules,
+  findLoginProblem,
+  type MaskedLogin,
+  type ServerAuthRules,
 } from '../../core/model/observed/evidence';
 import { adviseRestart } from '../../core/model/rules/restart-advice';
-import { observation } from '../../core/model/rules/rule';
-import { recentRefusals, refusalLine } from '../../core/model/rules/server-records';
+import { observationLine } from '../../core/model/rules/rule';
+import { aclRefusalLine, recentAclRefusals } from '../../core/model/rules/server-records';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { viewsOf } from '../../core/model/topology';
+import { sentinelViewsOf } from '../../core/model/topology';
 import { ALLOW_PLAIN_BUS, protectsBus } from '../../topologies/create/cluster-bus';
 import {
-  haveOwnLoopbacks,
+  haveSeparateLoopbacks,
   isOwnHost,
-  type Link,
+  type LinkMismatch,
   listenersOf,
-  type Mismatch,
-  setting,
+  type NodeLink,
   settingLine,
+  settingValueOf,
   tlsDirectiveOf,
-  usesTls,
+  usesTlsForLink,
 } from './ends';
 
-export function modeMismatch({ kind, to }: Link): Mismatch | undefined {
-  if (kind !== 'bus' || setting(to, 'cluster-enabled') !== 'no') return undefined;
-  const server = 'server' in to.answer ? versionOf(to.answer.server) : undefined;
-  const isProtected = server && protectsBus(server) && setting(to, 'tls-cluster') !== 'yes';
+export function modeMismatch({ kind, to }: NodeLink): LinkMismatch | undefined {
+  if (kind !== 'bus' || settingValueOf(to, 'cluster-enabled') !== 'no') return undefined;
+  const serverVersion = 'server' in to.answer ? serverVersionOf(to.answer.server) : undefined;
+  const isBusProtected =
+    serverVersion && protectsBus(serverVersion) && settingValueOf(to, 'tls-cluster') !== 'yes';
   return {
     aspect: 'mode',
     cause: text('the target node is not in cluster mode (cluster-enabled no)'),
     evidence: [settingLine(to, 'cluster-enabled')],
     remedy: adviseRestart(
-      isProtected
+      isBusProtected
         ? text('Set “{0}” and “{1}” on {2}.', 'cluster-enabled yes', ALLOW_PLAIN_BUS, to.name)
         : text('Set “{0}” on {1}.', 'cluster-enabled yes', to.name),
       [to],
@@ -46,9 +47,9 @@ export function modeMismatch({ kind, to }: Link): Mismatch | undefined {
   };
 }
 
-export function tlsMismatch(link: Link): Mismatch | undefined {
+export function tlsMismatch(link: NodeLink): LinkMismatch | undefined {
   const { kind, from, to, dialed } = link;
-  const isTls = usesTls(from, link);
+  const isTls = usesTlsForLink(from, link);
   const listeners = listenersOf(link);
   const listener =
     listeners.find(({ port }) => port === dialed?.port) ??
@@ -59,12 +60,12 @@ export function tlsMismatch(link: Link): Mismatch | undefined {
   const directive = tlsDirectiveOf(link);
   const evidence = [settingLine(from, directive), settingLine(to, kind === 'bus' ? directive : 'tls-port')];
   if (kind === 'bus' || !isTls) {
-    const [plain, secure] = isTls ? [to, from] : [from, to];
+    const [plainNode, tlsNode] = isTls ? [to, from] : [from, to];
     return {
       aspect: 'tls',
-      cause: text('{0} uses TLS, but {1} lacks “{2} yes”', secure.name, plain.name, directive),
+      cause: text('{0} uses TLS, but {1} lacks “{2} yes”', tlsNode.name, plainNode.name, directive),
       evidence,
-      remedy: adviseRestart(text('Set “{0}” on {1}.', `${directive} yes`, plain.name), [plain]),
+      remedy: adviseRestart(text('Set “{0}” on {1}.', `${directive} yes`, plainNode.name), [plainNode]),
     };
   }
   return {
@@ -85,12 +86,12 @@ export function tlsMismatch(link: Link): Mismatch | undefined {
 }
 
 /** The servers' default. OpenSSL 3 refuses older versions, even if both ends allow them. */
-const PROTOCOLS = ['tlsv1.2', 'tlsv1.3'];
+const TLS_PROTOCOLS = ['tlsv1.2', 'tlsv1.3'];
 
-function protocolMismatch({ from, to }: Link): Mismatch | undefined {
+function protocolMismatch({ from, to }: NodeLink): LinkMismatch | undefined {
   const allows = (node: NodeSnapshot, protocol: string): boolean =>
-    setting(node, 'tls-protocols')?.toLowerCase().includes(protocol) ?? true;
-  if (PROTOCOLS.some((protocol) => allows(from, protocol) && allows(to, protocol))) return undefined;
+    settingValueOf(node, 'tls-protocols')?.toLowerCase().includes(protocol) ?? true;
+  if (TLS_PROTOCOLS.some((protocol) => allows(from, protocol) && allows(to, protocol))) return undefined;
   return {
     aspect: 'tls',
     cause: text('the nodes have no supported TLS version in common (tls-protocols)'),
@@ -100,14 +101,18 @@ function protocolMismatch({ from, to }: Link): Mismatch | undefined {
 }
 
 /** A node that connects to another presents its server certificate, unless it has a second one for that. */
-export function purposeMismatch(link: Link): Mismatch | undefined {
+export function purposeMismatch(link: NodeLink): LinkMismatch | undefined {
   const { kind, from, to } = link;
-  if (kind === 'redirection' || !usesTls(from, link) || !from.evidence?.isCertificateForServersOnly)
+  if (kind === 'redirection' || !usesTlsForLink(from, link) || !from.evidence?.isCertificateForServersOnly)
     return undefined;
-  if (setting(from, 'tls-client-cert-file') || setting(from, 'include') || !to.evidence?.settings)
+  if (
+    settingValueOf(from, 'tls-client-cert-file') ||
+    settingValueOf(from, 'include') ||
+    !to.evidence?.settings
+  )
     return undefined;
   // The cluster bus always verifies certificates, and “optional” verifies those that it is shown.
-  if (kind !== 'bus' && setting(to, 'tls-auth-clients') === 'no') return undefined;
+  if (kind !== 'bus' && settingValueOf(to, 'tls-auth-clients') === 'no') return undefined;
   return {
     aspect: 'tls',
     cause: text(
@@ -115,7 +120,7 @@ export function purposeMismatch(link: Link): Mismatch | undefined {
       from.name,
     ),
     evidence: [
-      observation(from, 'the extendedKeyUsage of its tls-cert-file lacks clientAuth'),
+      observationLine(from, 'the extendedKeyUsage of its tls-cert-file lacks clientAuth'),
       settingLine(from, 'tls-client-cert-file'),
       ...(kind === 'bus' ? [] : [settingLine(to, 'tls-auth-clients')]),
     ],
@@ -125,17 +130,17 @@ export function purposeMismatch(link: Link): Mismatch | undefined {
   };
 }
 
-const DISTRUST =
+const CERTIFICATE_ERROR_PATTERN =
   /certificate verify failed|unknown ca|bad certificate|unsupported certificate|certificate expired/i;
 
-const showsDistrust = ({ answer, evidence }: NodeSnapshot): boolean =>
+const showsCertificateError = ({ answer, evidence }: NodeSnapshot): boolean =>
   (answer.kind === 'unreachable' && answer.reason === 'trust') ||
-  latestEntries(evidence?.log ?? [], 5000).some(({ message }) => DISTRUST.test(message));
+  latestEntries(evidence?.log ?? [], 5000).some(({ message }) => CERTIFICATE_ERROR_PATTERN.test(message));
 
 /** Equal paths may hold different certificates, so only a failed handshake shows this. */
-export function trustMismatch(link: Link): Mismatch | undefined {
+export function trustMismatch(link: NodeLink): LinkMismatch | undefined {
   const ends = [link.from, link.to];
-  if (!usesTls(link.from, link) || !ends.some(showsDistrust)) return undefined;
+  if (!usesTlsForLink(link.from, link) || !ends.some(showsCertificateError)) return undefined;
   return {
     aspect: 'tls',
     cause: text('a certificate is rejected in the TLS handshake'),
@@ -149,25 +154,25 @@ export function trustMismatch(link: Link): Mismatch | undefined {
 }
 
 /** A server that does not let us in cannot list its users, but its file may show that `default` is off. */
-const accessOf = (node: NodeSnapshot): ServerAccess | undefined =>
+const accessOf = (node: NodeSnapshot): ServerAuthRules | undefined =>
   node.evidence?.config?.access ??
   node.evidence?.access ??
-  (setting(node, 'user default') === 'off' ? { unnamed: 'closed', users: undefined } : undefined);
+  (settingValueOf(node, 'user default') === 'off' ? { unnamed: 'closed', users: undefined } : undefined);
 
-export function isProtected(node: NodeSnapshot): boolean {
+export function isInProtectedMode(node: NodeSnapshot): boolean {
   const { answer } = node;
   if (
     !('server' in answer) ||
-    setting(node, 'protected-mode') !== 'yes' ||
+    settingValueOf(node, 'protected-mode') !== 'yes' ||
     accessOf(node)?.unnamed !== 'open'
   )
     return false;
   // Before 7.0, any bind setting turns protected mode off.
-  return Number.parseInt(answer.server.version, 10) >= 7 || !setting(node, 'bind');
+  return Number.parseInt(answer.server.version, 10) >= 7 || !settingValueOf(node, 'bind');
 }
 
-export function protectionMismatch({ kind, from, to }: Link): Mismatch | undefined {
-  if (kind === 'bus' || !isProtected(to) || !haveOwnLoopbacks(from, to)) return undefined;
+export function protectionMismatch({ kind, from, to }: NodeLink): LinkMismatch | undefined {
+  if (kind === 'bus' || !isInProtectedMode(to) || !haveSeparateLoopbacks(from, to)) return undefined;
   return {
     aspect: 'protectedMode',
     cause: text('the target node has “protected-mode yes” and no password'),
@@ -176,15 +181,15 @@ export function protectionMismatch({ kind, from, to }: Link): Mismatch | undefin
   };
 }
 
-interface Credentials {
-  readonly login: ShownLogin | undefined;
+interface LinkCredentials {
+  readonly login: MaskedLogin | undefined;
   /** The directives that set it. */
   readonly user: string;
   readonly password: string;
 }
 
 /** Undefined if they are unknown, or the link needs none. */
-function credentialsOf({ kind, from }: Link): Credentials | undefined {
+function credentialsOf({ kind, from }: NodeLink): LinkCredentials | undefined {
   if (kind === 'bus' || kind === 'redirection') return undefined;
   if (kind === 'replication') {
     const config = from.evidence?.config;
@@ -194,9 +199,10 @@ function credentialsOf({ kind, from }: Link): Credentials | undefined {
   if (!file) return undefined;
   if (kind === 'voting')
     return { login: file.peerLogin, user: 'sentinel-user', password: 'sentinel-pass or requirepass' };
-  const [view] = viewsOf(from);
+  const [view] = sentinelViewsOf(from);
   // What SENTINEL SET changes never reaches such a file, so the master's answers count for more.
-  if (blockingMount(from, file.path) && view?.masterRunId && !isDown(view.flags)) return undefined;
+  if (mountBlockingRewrite(from, file.path) && view?.masterRunId && !hasDownFlag(view.flags))
+    return undefined;
   return {
     login: file.logins.find(({ name }) => name === (view?.masterName ?? '')),
     user: 'auth-user',
@@ -204,12 +210,12 @@ function credentialsOf({ kind, from }: Link): Credentials | undefined {
   };
 }
 
-export const USE_ONE_PASSWORD = text(
+export const SAME_PASSWORD_ADVICE = text(
   'Set the same requirepass and masterauth on every node, or remove both settings from every node.',
 );
 
 /** Needs no attempt, so it also judges the links that a failover would create. */
-export function loginMismatch(link: Link): Mismatch | undefined {
+export function loginMismatch(link: NodeLink): LinkMismatch | undefined {
   const { kind, from, to } = link;
   const credentials = credentialsOf(link);
   const access = credentials && accessOf(to);
@@ -218,19 +224,22 @@ export function loginMismatch(link: Link): Mismatch | undefined {
   const isOpen = access.unnamed === 'open';
   // A sentinel ignores a rejected login, so it works anyway if the server lets everyone in. A replica gives up.
   if (isOpen && kind !== 'replication') return undefined;
-  const aspect = isOpen && login && login.user === undefined ? 'unwantedPassword' : loginFault(access, login);
+  const aspect =
+    isOpen && login && login.user === undefined ? 'unwantedPassword' : findLoginProblem(access, login);
   if (!aspect) return undefined;
-  const words = {
+  const description = {
     noPassword: `${password} is not set`,
     unwantedPassword: `${password} is set`,
     noName: `${password} is set, but ${user} is not`,
     unknownName: `${user} is ${login?.user}`,
     wrongPassword: `${password} is not the password of ${login?.user ?? 'default'} on ${to.name}`,
   }[aspect];
-  const owner = access.passwords?.find(({ fingerprint }) => fingerprint === login?.fingerprint)?.user;
-  const unnamedUser = login?.user === undefined && owner !== 'default' ? owner : undefined;
-  const fault = unnamedUser ? `${password} is the password of ${unnamedUser}, but ${user} is not set` : words;
-  const evidence = [observation(from, fault), observation(to, entranceWords(access))];
+  const passwordOwner = access.passwords?.find(({ fingerprint }) => fingerprint === login?.fingerprint)?.user;
+  const unnamedUser = login?.user === undefined && passwordOwner !== 'default' ? passwordOwner : undefined;
+  const faultDescription = unnamedUser
+    ? `${password} is the password of ${unnamedUser}, but ${user} is not set`
+    : description;
+  const evidence = [observationLine(from, faultDescription), observationLine(to, describeAuthRules(access))];
   const cause =
     aspect === 'unwantedPassword'
       ? text('the replica sends a password, but the master has none')
@@ -242,12 +251,12 @@ export function loginMismatch(link: Link): Mismatch | undefined {
   const remedy =
     kind === 'voting'
       ? text('Use the same requirepass on all sentinels, or set sentinel-user and sentinel-pass on each.')
-      : USE_ONE_PASSWORD;
+      : SAME_PASSWORD_ADVICE;
   return { aspect, cause, evidence, remedy };
 }
 
 /** Whether the target is known to let the other end in. Passwords that could not be compared prove nothing. */
-export function isLoginAccepted(link: Link): boolean {
+export function isLoginAccepted(link: NodeLink): boolean {
   const credentials = credentialsOf(link);
   const access = accessOf(link.to);
   if (!credentials || !access || loginMismatch(link)) return false;
@@ -259,14 +268,14 @@ export function isLoginAccepted(link: Link): boolean {
 }
 
 /** For a login that cannot be read, as by address. The target of the link has recorded that it failed. */
-export function recordedLoginFailure(link: Link, { nodes }: TopologySnapshot): Mismatch | undefined {
+export function recordedLoginFailure(link: NodeLink, { nodes }: TopologySnapshot): LinkMismatch | undefined {
   const { kind, from, to, dialed } = link;
   if (!dialed || kind === 'bus' || kind === 'redirection' || credentialsOf(link)) return undefined;
   // A sentinel ignores a rejected login if the server lets everyone in.
   if (kind !== 'replication' && accessOf(to)?.unnamed === 'open') return undefined;
   // Failed logins with the same user name share an entry, which has the address of the latest.
   const suspects = kind === 'replication' ? [from] : nodes.filter(({ intended }) => intended === 'sentinel');
-  const entry = recentRefusals(to).find(
+  const entry = recentAclRefusals(to).find(
     // A replica tries again every second.
     ({ reason, host, ageSeconds }) =>
       reason === 'auth' &&
@@ -276,11 +285,11 @@ export function recordedLoginFailure(link: Link, { nodes }: TopologySnapshot): M
   if (!entry) return undefined;
   // A sentinel has one login for a master and its replicas. Changing it would lock the sentinel out of the master.
   const view = kind === 'monitoring' && from.answer.kind === 'sentinel' ? from.answer.views[0] : undefined;
-  if (view && !isDown(view.flags))
+  if (view && !hasDownFlag(view.flags))
     return {
       aspect: 'wrongPassword',
       cause: text('that node rejects the login that its master accepts'),
-      evidence: [refusalLine(to, entry)],
+      evidence: [aclRefusalLine(to, entry)],
       remedy: text('Give {0} the same requirepass and users as its master.', to.name),
     };
   const directives = {
@@ -291,7 +300,7 @@ export function recordedLoginFailure(link: Link, { nodes }: TopologySnapshot): M
   return {
     aspect: 'wrongPassword',
     cause: text('that node rejects the user name or password that it is sent'),
-    evidence: [refusalLine(to, entry)],
+    evidence: [aclRefusalLine(to, entry)],
     remedy: text('Correct the login settings on {0} ({1}).', from.name, directives),
   };
 }

@@ -1,85 +1,96 @@
-import { exitReport } from '../../core/docker/containers/logs';
-import { existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { readExitReport } from '../../core/docker/containers/logs';
+import { Failure, requireExisting, throwIfCancelled } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
-import { repairText } from '../../core/model/rules/repair-text';
+import { describeRepair } from '../../core/model/rules/repair-text';
 import type { Finding } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { Diagnoser, TopologyReader } from '../../core/monitor/roles';
-import { rest } from '../../core/wait';
+import { cancelableDelay } from '../../core/wait';
 import { ALL_RULES, evaluateNow } from '../findings/evaluate-rules';
-import { problemsIn, type Recheck, recheck, settlingTime } from '../findings/repairs/remaining';
+import {
+  type RecheckResult,
+  recheckAfterRepair,
+  repairSettleTimeMs,
+  unintendedProblemsIn,
+} from '../findings/repairs/remaining';
 import { mastersIn } from '../findings/roles';
-import { stateOf } from './plans/rounds';
-import type { Condition } from './plans/step-condition';
+import { findingsFingerprint } from './plans/rounds';
+import type { StepCondition } from './plans/step-condition';
 import type { RepairContext, StepContext } from './repair-context';
 
 /** The topology as its nodes report it now. @throws Failure */
-export async function seen(
+export async function refreshExaminedTopology(
   { monitor, diagnostics }: RepairContext,
   topologyId: string,
 ): Promise<TopologySnapshot> {
-  await monitor.askAll(topologyId);
-  return existing(diagnostics.examined(topologyId));
+  await monitor.queryNodes(topologyId);
+  return requireExisting(diagnostics.examinedTopology(topologyId));
 }
 
-const LOOK_MS = 500;
+const CONDITION_POLL_INTERVAL_MS = 500;
 
 /** After this time, the progress says what is in the way: the caller's own time limit may be shorter than ours. ms */
-const EXPLAIN_MS = 10_000;
+const EXPLAIN_INTERVAL_MS = 10_000;
 
 /** @throws Failure with what was last missing and why, or as soon as the step's node has exited; Cancelled */
 export async function waitForCondition(
   context: StepContext,
   { id, name }: NodeRef,
-  { what, lacks, withinMs, repeatsBecause }: Condition,
+  { what, describeUnmet, withinMs, repeatsBecause }: StepCondition,
   repeat: () => Promise<void>,
 ): Promise<void> {
   const { monitor, diagnostics } = context;
   const { signal, step } = context.operation;
   const topologyId = context.topology.id;
-  const explain = async (): Promise<Obstacle> => {
+  const explain = async (): Promise<StepObstacle> => {
     await diagnostics.examine(topologyId);
-    const topology = existing(diagnostics.examined(topologyId));
-    return whyStuck(id, topology, evaluateNow(topology, monitor.now()));
+    const topology = requireExisting(diagnostics.examinedTopology(topologyId));
+    return findObstacle(id, topology, evaluateNow(topology, monitor.now()));
   };
-  const end = performance.now() + withinMs;
-  for (let explainAt = performance.now() + EXPLAIN_MS; ; await rest(LOOK_MS, signal)) {
+  const deadline = performance.now() + withinMs;
+  for (
+    let explainAt = performance.now() + EXPLAIN_INTERVAL_MS;
+    ;
+    await cancelableDelay(CONDITION_POLL_INTERVAL_MS, signal)
+  ) {
     throwIfCancelled(signal);
-    const topology = await seen(context, topologyId);
-    const lacking = lacks(topology);
-    if (lacking === undefined) return;
-    const silent = topology.nodes.find((node) => node.id === id && !observedRole(node));
-    const exit = silent && (await exitReport(await monitor.connect(), containerOf(silent).id, signal));
-    if (exit) throw new Failure(text('{0}: its server exited', name), { why: exit, remedies: ['showLog'] });
-    if (performance.now() >= end) {
+    const topology = await refreshExaminedTopology(context, topologyId);
+    const unmetReason = describeUnmet(topology);
+    if (unmetReason === undefined) return;
+    const silentNode = topology.nodes.find((node) => node.id === id && !observedRole(node));
+    const exitReason =
+      silentNode && (await readExitReport(await monitor.connect(), requireContainer(silentNode).id, signal));
+    if (exitReason)
+      throw new Failure(text('{0}: its server exited', name), { why: exitReason, remedies: ['showLog'] });
+    if (performance.now() >= deadline) {
       const { evidence, next } = await explain();
       throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(withinMs / 1000)), {
-        why: [lacking, ...evidence].join('; '),
+        why: [unmetReason, ...evidence].join('; '),
         next,
         remedies: ['retry', 'showLog'],
       });
     }
     if (performance.now() >= explainAt) {
-      step(text('Still waiting: {0}', repeatsBecause ?? (await explain()).what ?? lacking));
+      step(text('Still waiting: {0}', repeatsBecause ?? (await explain()).what ?? unmetReason));
       if (repeatsBecause) await repeat();
-      explainAt = performance.now() + EXPLAIN_MS;
+      explainAt = performance.now() + EXPLAIN_INTERVAL_MS;
     }
   }
 }
 
-const MAX_LINES = 3;
+const MAX_EVIDENCE_LINES = 3;
 
 /** A line of a log can be of any length. */
-const MAX_LENGTH = 120;
+const MAX_LINE_LENGTH = 120;
 
-const shortened = (line: string): string =>
-  line.length > MAX_LENGTH ? `${line.slice(0, MAX_LENGTH)}…` : line;
+const truncateLine = (line: string): string =>
+  line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line;
 
-interface Obstacle {
+interface StepObstacle {
   /** Undefined if no finding explains it. */
   readonly what?: Text;
   readonly evidence: readonly string[];
@@ -87,14 +98,18 @@ interface Obstacle {
 }
 
 /** Why a step on a node has not had its effect, according to a new diagnosis. */
-function whyStuck(nodeId: string, { nodes }: TopologySnapshot, findings: readonly Finding[]): Obstacle {
-  const problems = problemsIn(findings);
-  const nearest = problems.find((finding) => finding.nodes.includes(nodeId)) ?? problems[0];
-  const cause = findings.find(({ id }) => id === nearest?.causedBy) ?? nearest;
+function findObstacle(
+  nodeId: string,
+  { nodes }: TopologySnapshot,
+  findings: readonly Finding[],
+): StepObstacle {
+  const problems = unintendedProblemsIn(findings);
+  const nearestProblem = problems.find((finding) => finding.nodes.includes(nodeId)) ?? problems[0];
+  const cause = findings.find(({ id }) => id === nearestProblem?.causedBy) ?? nearestProblem;
   if (!cause) {
     const lastEntry = nodes.find(({ id }) => id === nodeId)?.evidence?.log?.at(-1);
     return {
-      evidence: lastEntry ? [shortened(lastEntry.message)] : [],
+      evidence: lastEntry ? [truncateLine(lastEntry.message)] : [],
       next: text(
         'No fault was found, so the node may only need more time. Use {0} to check.',
         userAction('showNodeLogs'),
@@ -104,38 +119,47 @@ function whyStuck(nodeId: string, { nodes }: TopologySnapshot, findings: readonl
   const { what, evidence, remedy } = cause;
   return {
     what,
-    evidence: evidence.slice(0, MAX_LINES).map(({ node, words }) => shortened(`${node}: ${words}`)),
-    next: text('{0}. {1}', what, remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, nodes)),
+    evidence: evidence
+      .slice(0, MAX_EVIDENCE_LINES)
+      .map(({ node, words }) => truncateLine(`${node}: ${words}`)),
+    next: text(
+      '{0}. {1}',
+      what,
+      remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, nodes),
+    ),
   };
 }
 
 interface CheckContext {
-  readonly monitor: Pick<TopologyReader, 'now' | 'askAll' | 'relist'> & {
+  readonly monitor: Pick<TopologyReader, 'now' | 'queryNodes' | 'relist'> & {
     readonly store: Pick<TopologyReader['store'], 'topologies'>;
   };
   readonly diagnostics: Pick<Diagnoser, 'diagnose'>;
 }
 
-const INTERVAL_MS = 1000;
+const RECHECK_INTERVAL_MS = 1000;
 
 /** What a repair has set in motion takes a moment to reach all nodes. ms */
 const MIN_GRACE_MS = 3000;
 
 /** How long a problem has to last after a repair to need one of its own, ms. */
-const graceMs = (rule: string): number =>
+const graceMsOf = (rule: string): number =>
   Math.max(MIN_GRACE_MS, ALL_RULES.find(({ id }) => id === rule)?.afterMs ?? 0);
 
-const mastersOf = (topology: TopologySnapshot): string =>
+const masterIdsKeyOf = (topology: TopologySnapshot): string =>
   mastersIn(topology)
     .map(({ node }) => node.id)
     .join();
 
 /** What comes after a check, which may then end before everything has settled. */
-export interface Sequel {
+export interface RepairFollowUp {
   /** Another repair is planned already, for which it is enough that the repaired findings are gone. */
-  readonly isPlanned?: boolean;
+  readonly isNextRepairPlanned?: boolean;
   /** Whether repairing goes on with one of these problems, which have lasted too long to pass by themselves. */
-  readonly goesOnWith?: (lasting: readonly Finding[], examined: TopologySnapshot) => Promise<boolean>;
+  readonly canContinueWith?: (
+    lastingFindings: readonly Finding[],
+    topology: TopologySnapshot,
+  ) => Promise<boolean>;
 }
 
 /**
@@ -144,56 +168,62 @@ export interface Sequel {
  */
 export async function checkRepair(
   { monitor, diagnostics }: CheckContext,
-  before: TopologySnapshot,
+  topologyBefore: TopologySnapshot,
   repaired: readonly Finding[],
-  { isPlanned, goesOnWith }: Sequel,
+  { isNextRepairPlanned, canContinueWith }: RepairFollowUp,
   { signal, step }: OperationContext,
-): Promise<Recheck> {
+): Promise<RecheckResult> {
   step(text('Checking the result'));
-  const start = monitor.now();
-  const unrelated = evaluateNow(before, start).filter(
+  const startedAt = monitor.now();
+  const unrelated = evaluateNow(topologyBefore, startedAt).filter(
     ({ id, causedBy }) => !repaired.some((one) => [id, causedBy].includes(one.id)),
   );
   let firstSeen = new Map<string, number>();
-  let offered = '';
+  let offeredKey = '';
   let firstMasters: string | undefined;
   let failoverAt: number | undefined;
-  let reported: string | undefined;
+  let reportedKey: string | undefined;
   for (;;) {
-    await Promise.all(homesOf(before, monitor.store.topologies).map((id) => monitor.askAll(id)));
+    await Promise.all(
+      topologyIdsHoldingNodesOf(topologyBefore, monitor.store.topologies).map((id) => monitor.queryNodes(id)),
+    );
     // The new answers decide which nodes still belong together.
     await monitor.relist();
-    const now = existing(await diagnostics.diagnose(before.id, signal));
-    const result = recheck(before, now.topology, now.findings, repaired);
-    const areGone = !result.remaining.some(({ id }) => repaired.some((one) => one.id === id));
-    const isDone = isPlanned ? areGone : result.resolved;
+    const examination = requireExisting(await diagnostics.diagnose(topologyBefore.id, signal));
+    const result = recheckAfterRepair(topologyBefore, examination.topology, examination.findings, repaired);
+    const areRepairedGone = !result.remaining.some(({ id }) => repaired.some((one) => one.id === id));
+    const isDone = isNextRepairPlanned ? areRepairedGone : result.resolved;
     // Sentinels that leave TILT mode may still fail over, which then needs its own time to settle.
-    firstMasters ??= mastersOf(now.topology);
-    if (mastersOf(now.topology) !== firstMasters) failoverAt ??= monitor.now();
-    if (isDone || monitor.now() - (failoverAt ?? start) >= settlingTime(result, unrelated)) return result;
-    const at = monitor.now();
-    const earlier = firstSeen;
-    firstSeen = new Map(result.remaining.map(({ id }) => [id, earlier.get(id) ?? at]));
-    const lasting = result.remaining.filter(
-      ({ id, rule }) => at - (firstSeen.get(id) ?? at) >= graceMs(rule),
+    firstMasters ??= masterIdsKeyOf(examination.topology);
+    if (masterIdsKeyOf(examination.topology) !== firstMasters) failoverAt ??= monitor.now();
+    if (isDone || monitor.now() - (failoverAt ?? startedAt) >= repairSettleTimeMs(result, unrelated))
+      return result;
+    const now = monitor.now();
+    const previousFirstSeen = firstSeen;
+    firstSeen = new Map(result.remaining.map(({ id }) => [id, previousFirstSeen.get(id) ?? now]));
+    const lastingFindings = result.remaining.filter(
+      ({ id, rule }) => now - (firstSeen.get(id) ?? now) >= graceMsOf(rule),
     );
-    if (goesOnWith && areGone && stateOf(lasting) !== offered) {
-      offered = stateOf(lasting);
-      if (await goesOnWith(lasting, now.topology)) return result;
+    if (canContinueWith && areRepairedGone && findingsFingerprint(lastingFindings) !== offeredKey) {
+      offeredKey = findingsFingerprint(lastingFindings);
+      if (await canContinueWith(lastingFindings, examination.topology)) return result;
     }
     const obstacle = result.remaining[0]?.what ?? result.unchecked[0];
-    if (obstacle && obstacle.key !== reported) step(text('Still waiting: {0}', obstacle));
-    reported = obstacle?.key;
-    await rest(INTERVAL_MS, signal);
+    if (obstacle && obstacle.key !== reportedKey) step(text('Still waiting: {0}', obstacle));
+    reportedKey = obstacle?.key;
+    await cancelableDelay(RECHECK_INTERVAL_MS, signal);
   }
 }
 
 /** The topology, and those to which its nodes have strayed, like a sentinel that was looked at before it knew its master. */
-function homesOf(before: TopologySnapshot, all: readonly TopologySnapshot[]): string[] {
-  const containersOf = (topology: TopologySnapshot | undefined): string[] =>
+function topologyIdsHoldingNodesOf(
+  topologyBefore: TopologySnapshot,
+  topologies: readonly TopologySnapshot[],
+): string[] {
+  const containerIdsOf = (topology: TopologySnapshot | undefined): string[] =>
     topology?.nodes.flatMap(({ container }) => container?.id ?? []) ?? [];
-  const kept = containersOf(all.find(({ id }) => id === before.id));
-  const strayed = containersOf(before).filter((id) => !kept.includes(id));
-  const others = all.filter((one) => containersOf(one).some((id) => strayed.includes(id)));
-  return [before.id, ...others.map(({ id }) => id)];
+  const remainingIds = containerIdsOf(topologies.find(({ id }) => id === topologyBefore.id));
+  const movedIds = containerIdsOf(topologyBefore).filter((id) => !remainingIds.includes(id));
+  const otherTopologies = topologies.filter((one) => containerIdsOf(one).some((id) => movedIds.includes(id)));
+  return [topologyBefore.id, ...otherTopologies.map(({ id }) => id)];
 }

@@ -1,57 +1,71 @@
-import { saveObstacle, type Unsaved, unsavedPassword, unsavedRemarks } from '../../core/model/config/saving';
+import {
+  findSaveObstacle,
+  type UnsavedChange,
+  unsavedPasswordRemark,
+  unsavedRemarks,
+} from '../../core/model/config/saving';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, onlyMaster, replicationOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { nodeByRef, REWRITE, type RedisCommand } from '../../topologies/failover/failover-plan';
-import { type NodeStart, readStartConfigs } from '../../topologies/nodes/start-config';
-import { type LinkLogins, readLinkLogins } from './link-logins';
+import { nodeByRef, REWRITE_COMMAND, type RedisCommand } from '../../topologies/failover/failover-plan';
+import { type NodeStartConfig, readStartConfigs } from '../../topologies/nodes/start-config';
+import { type LoginFactsLookup, readLinkLogins } from './link-logins';
 import { chooseLogin, chooseSentinelLogin, isPartOfSetup, type LoginFacts } from './plans/choose-login';
 import {
   type ManualStep,
   mapPlans,
-  type NoRepair,
-  noRepair,
-  type Planned,
   plansIn,
   type RepairPlan,
+  type RepairPlanResult,
+  type RepairRefusal,
+  refuseRepair,
   withRemarks,
 } from './plans/repair-plan';
-import { type CommandStep, changesOf, PASSWORD, type RepairStep } from './plans/repair-step';
+import {
+  type CommandStep,
+  PASSWORD_PLACEHOLDER,
+  type RepairStep,
+  settingChangesOf,
+} from './plans/repair-step';
 
-const commandsOf = (step: RepairStep): RedisCommand[] =>
+const commandsOfStep = (step: RepairStep): RedisCommand[] =>
   step.kind === 'command' ? [...step.commands, ...(step.withPassword ?? [])] : [];
 
-const hasPassword = (command: RedisCommand): boolean => command.includes(PASSWORD);
+const hasPassword = (command: RedisCommand): boolean => command.includes(PASSWORD_PLACEHOLDER);
 
-const configures = (step: RepairStep): step is CommandStep =>
-  step.kind === 'command' && changesOf(step.commands).length > 0;
+const changesConfig = (step: RepairStep): step is CommandStep =>
+  step.kind === 'command' && settingChangesOf(step.commands).length > 0;
 
 /**
  * Fits plans to servers that were created elsewhere: links get the setup's own logins, only the changed lines are
  * saved, and the plan says what a restart would undo.
  * @throws Failure, and connection errors
  */
-export async function fitToSetup(
+export async function fitPlanToServers(
   monitor: NodeControl,
   topology: TopologySnapshot,
-  planned: Planned,
-): Promise<Planned> {
+  planned: RepairPlanResult,
+): Promise<RepairPlanResult> {
   const steps = plansIn(planned).flatMap((plan) => plan.steps);
-  if (topology.origin !== 'discovered' || !steps.some(configures)) return planned;
-  const starts = await readStartConfigs(monitor, topology);
-  const needsLogins = steps.flatMap(commandsOf).some(hasPassword);
-  const logins = needsLogins ? await readLinkLogins(monitor, topology, starts) : undefined;
+  if (topology.origin !== 'discovered' || !steps.some(changesConfig)) return planned;
+  const startConfigs = await readStartConfigs(monitor, topology);
+  const needsLogins = steps.flatMap(commandsOfStep).some(hasPassword);
+  const logins = needsLogins ? await readLinkLogins(monitor, topology, startConfigs) : undefined;
   return mapPlans(planned, (plan) => {
     const fitted = logins ? withLogins(plan, topology, logins) : plan;
-    return fitted.kind === 'cannot' ? fitted : withSaving(fitted, starts);
+    return fitted.kind === 'cannot' ? fitted : withConfigSaving(fitted, startConfigs);
   });
 }
 
-function withLogins(plan: RepairPlan, topology: TopologySnapshot, logins: LinkLogins): RepairPlan | NoRepair {
+function withLogins(
+  plan: RepairPlan,
+  topology: TopologySnapshot,
+  logins: LoginFactsLookup,
+): RepairPlan | RepairRefusal {
   const steps: RepairStep[] = [];
-  const unwritten: string[] = [];
-  const storing = new Set<string>();
+  const unsavedNodeNames: string[] = [];
+  const storingSentinelNames = new Set<string>();
   for (const step of plan.steps) {
     const node = nodeByRef(topology, step.node);
     const fitted =
@@ -59,33 +73,34 @@ function withLogins(plan: RepairPlan, topology: TopologySnapshot, logins: LinkLo
         ? withLogin(step, node, loginTarget(node, plan, topology), topology, logins)
         : step;
     if (fitted.kind === 'cannot') return fitted;
-    if (commandsOf(step).includes(REWRITE) && !commandsOf(fitted).includes(REWRITE))
-      unwritten.push(step.node.name);
-    if ('storesLogin' in fitted) storing.add(step.node.name);
+    if (commandsOfStep(step).includes(REWRITE_COMMAND) && !commandsOfStep(fitted).includes(REWRITE_COMMAND))
+      unsavedNodeNames.push(step.node.name);
+    if ('storesLogin' in fitted) storingSentinelNames.add(step.node.name);
     steps.push(fitted);
   }
-  const remark = unsavedPassword(unwritten.join(', '));
+  const remark = unsavedPasswordRemark(unsavedNodeNames.join(', '));
   const warning = text(
     'These sentinels store the password as plain text in their configuration files: {0}. No other login is available to them.',
-    [...storing].join(', '),
+    [...storingSentinelNames].join(', '),
   );
-  return withRemarks({ ...plan, steps, routine: [...(plan.routine ?? []), remark] }, [
-    ...(unwritten.length > 0 ? [remark] : []),
-    ...(storing.size > 0 ? [warning] : []),
+  return withRemarks({ ...plan, steps, routineCosts: [...(plan.routineCosts ?? []), remark] }, [
+    ...(unsavedNodeNames.length > 0 ? [remark] : []),
+    ...(storingSentinelNames.size > 0 ? [warning] : []),
   ]);
 }
 
-const isOpen = ({ evidence }: NodeSnapshot): boolean => evidence?.config?.access.unnamed === 'open';
+const needsNoLogin = ({ evidence }: NodeSnapshot): boolean => evidence?.config?.access.unnamed === 'open';
 
 /** The server to which a node has to log in: its master, or one that may become that. */
 function loginTarget(node: NodeSnapshot, { repair }: RepairPlan, topology: TopologySnapshot): NodeSnapshot {
-  const data = topology.nodes.filter(({ answer }) => answer.kind === 'data');
-  const wanted =
+  const dataNodes = topology.nodes.filter(({ answer }) => answer.kind === 'data');
+  const masterId =
     repair.kind === 'repoint' ? repair.master : (masterOf(node, topology) ?? onlyMaster(topology))?.id;
-  const master = data.find((other) => other.id === wanted && other !== node);
-  const link = replicationOf(node);
-  if (master && (!isOpen(master) || (link?.role === 'replica' && link.link === 'down'))) return master;
-  return data.find((other) => other !== node && !isOpen(other)) ?? master ?? node;
+  const master = dataNodes.find((other) => other.id === masterId && other !== node);
+  const replication = replicationOf(node);
+  if (master && (!needsNoLogin(master) || (replication?.role === 'replica' && replication.link === 'down')))
+    return master;
+  return dataNodes.find((other) => other !== node && !needsNoLogin(other)) ?? master ?? node;
 }
 
 function withLogin(
@@ -93,56 +108,58 @@ function withLogin(
   node: NodeSnapshot,
   master: NodeSnapshot,
   { shape }: TopologySnapshot,
-  logins: LinkLogins,
-): (CommandStep & { readonly storesLogin?: boolean }) | NoRepair {
-  const set = commandsOf(step).find(hasPassword)?.slice(0, -2);
-  if (!set) return step;
-  const [, , masterName] = set;
+  logins: LoginFactsLookup,
+): (CommandStep & { readonly storesLogin?: boolean }) | RepairRefusal {
+  const setCommandPrefix = commandsOfStep(step).find(hasPassword)?.slice(0, -2);
+  if (!setCommandPrefix) return step;
+  const [, , masterName] = setCommandPrefix;
   const isSentinel = masterName !== undefined;
   const [userOption, passwordOption] = isSentinel ? ['auth-user', 'auth-pass'] : ['masteruser', 'masterauth'];
-  const facts = logins(node, master, masterName);
-  const choice = isSentinel ? chooseSentinelLogin(facts) : chooseLogin(facts);
-  const isKept = choice !== undefined && choice.secret.password === facts.current.password;
+  const loginFacts = logins(node, master, masterName);
+  const choice = isSentinel ? chooseSentinelLogin(loginFacts) : chooseLogin(loginFacts);
+  const isPasswordUnchanged = choice !== undefined && choice.secret.password === loginFacts.current.password;
   const user = choice?.user === 'default' ? undefined : choice?.user;
   // A sentinel does not tell its login, and forgets it with its master.
-  const setsUser = user !== facts.current.user || (isSentinel && user !== undefined);
-  const keepsPassword = isKept && (setsUser || isSentinel);
-  const mayBeSaved = !choice || keepsPassword || (choice.isMeant && choice.secret.source === 'file');
-  const isForeign = !mayBeSaved && !isPartOfSetup(choice);
+  const setsUser = user !== loginFacts.current.user || (isSentinel && user !== undefined);
+  const keepsPassword = isPasswordUnchanged && (setsUser || isSentinel);
+  const mayBeSaved = !choice || keepsPassword || (choice.isMeantForLinks && choice.secret.source === 'file');
+  const isFromOutsideSetup = !mayBeSaved && !isPartOfSetup(choice);
   // At a failover, sentinels make data nodes save all settings, requirepass included.
-  const wouldLeak = isForeign && !isSentinel && shape === 'sentinel' && user !== undefined;
-  const needsLogin = !isOpen(master) && facts.users.some(({ hashes }) => hashes.length > 0);
-  if (wouldLeak || (!choice && (needsLogin || (!isOpen(master) && !step.withPassword))))
-    return noRepair(
+  const wouldLeak = isFromOutsideSetup && !isSentinel && shape === 'sentinel' && user !== undefined;
+  const needsLogin = !needsNoLogin(master) && loginFacts.users.some(({ hashes }) => hashes.length > 0);
+  if (wouldLeak || (!choice && (needsLogin || (!needsNoLogin(master) && !step.withPassword))))
+    return refuseRepair(
       text(
         'No configuration file has credentials with which {0} could log in to {1}',
         node.name,
         master.name,
       ),
       text('Set {0} and {1} in the configuration of {2}.', userOption, passwordOption, node.name),
-      loginSteps(node, set, [userOption, passwordOption], facts),
+      manualLoginSteps(node, setCommandPrefix, [userOption, passwordOption], loginFacts),
     );
-  const login = [
-    ...(setsUser ? [[...set, userOption, user ?? '']] : []),
-    ...(isKept && setsUser && !isSentinel ? [] : [[...set, passwordOption, choice ? PASSWORD : '']]),
+  const loginCommands = [
+    ...(setsUser ? [[...setCommandPrefix, userOption, user ?? '']] : []),
+    ...(isPasswordUnchanged && setsUser && !isSentinel
+      ? []
+      : [[...setCommandPrefix, passwordOption, choice ? PASSWORD_PLACEHOLDER : '']]),
   ];
-  const others = step.commands.filter(
+  const otherCommands = step.commands.filter(
     (command) =>
-      !hasPassword(command) && command.at(-2) !== userOption && (mayBeSaved || command !== REWRITE),
+      !hasPassword(command) && command.at(-2) !== userOption && (mayBeSaved || command !== REWRITE_COMMAND),
   );
   return {
     ...step,
-    commands: [...others, ...login],
+    commands: [...otherCommands, ...loginCommands],
     withPassword: [],
-    ...(isForeign && isSentinel && { storesLogin: true }),
+    ...(isFromOutsideSetup && isSentinel && { storesLogin: true }),
     ...(choice && { password: () => choice.secret.password }),
   };
 }
 
 /** Sets a login whose password the user types: that of the node's own user if the master has it, else of the least powerful. */
-function loginSteps(
+function manualLoginSteps(
   { id }: NodeSnapshot,
-  set: RedisCommand,
+  setCommandPrefix: RedisCommand,
   [userOption, passwordOption]: readonly [string, string],
   { users, current }: LoginFacts,
 ): ManualStep[] {
@@ -152,29 +169,35 @@ function loginSteps(
     users[0] ??
     {};
   return [
-    { kind: 'send', node: id, command: [...set, userOption, name === 'default' ? '' : name] },
-    { kind: 'send', node: id, command: [...set, passwordOption, PASSWORD], passwordOf: name },
+    { kind: 'send', node: id, command: [...setCommandPrefix, userOption, name === 'default' ? '' : name] },
+    {
+      kind: 'send',
+      node: id,
+      command: [...setCommandPrefix, passwordOption, PASSWORD_PLACEHOLDER],
+      passwordUser: name,
+    },
   ];
 }
 
-function withSaving(plan: RepairPlan, starts: ReadonlyMap<string, NodeStart>): RepairPlan {
-  const unsaved: Unsaved[] = [];
-  const written = new Set<string>();
+function withConfigSaving(plan: RepairPlan, startConfigs: ReadonlyMap<string, NodeStartConfig>): RepairPlan {
+  const unsaved: UnsavedChange[] = [];
+  const writtenNodeNames = new Set<string>();
   const steps = plan.steps.map((step): RepairStep => {
-    const start = starts.get(step.node.id);
-    if (!start || !configures(step)) return step;
-    const commands = step.commands.filter((command) => command !== REWRITE);
-    const rewrites = commands.length < step.commands.length;
-    if (!rewrites && commands[0]?.[0] !== 'SENTINEL') return step;
-    const obstacle = saveObstacle(start, changesOf(commands, step.password?.()));
+    const startConfig = startConfigs.get(step.node.id);
+    if (!startConfig || !changesConfig(step)) return step;
+    const commands = step.commands.filter((command) => command !== REWRITE_COMMAND);
+    const hasRewrite = commands.length < step.commands.length;
+    if (!hasRewrite && commands[0]?.[0] !== 'SENTINEL') return step;
+    const obstacle = findSaveObstacle(startConfig, settingChangesOf(commands, step.password?.()));
     if (obstacle) unsaved.push({ node: step.node.name, obstacle });
-    const writes = rewrites && start.path !== undefined && (obstacle ?? 'uncertain') === 'uncertain';
-    if (!obstacle && start.path !== undefined) written.add(step.node.name);
-    return { ...step, commands, obstacle, ...(writes && { savesTo: start.path }) };
+    const writesFile =
+      hasRewrite && startConfig.path !== undefined && (obstacle ?? 'uncertain') === 'uncertain';
+    if (!obstacle && startConfig.path !== undefined) writtenNodeNames.add(step.node.name);
+    return { ...step, commands, obstacle, ...(writesFile && { savesTo: startConfig.path }) };
   });
-  const notice = text('This is written to the configuration file of {0}.', [...written].join(', '));
-  const givesUp = [...plan.givesUp, ...(written.size > 0 ? [notice] : [])];
+  const notice = text('This is written to the configuration file of {0}.', [...writtenNodeNames].join(', '));
+  const givesUp = [...plan.costs, ...(writtenNodeNames.size > 0 ? [notice] : [])];
   const remarks = unsavedRemarks(unsaved);
-  const routine = [...(plan.routine ?? []), notice, ...remarks];
-  return withRemarks({ ...plan, steps, givesUp, routine }, remarks);
+  const routine = [...(plan.routineCosts ?? []), notice, ...remarks];
+  return withRemarks({ ...plan, steps, costs: givesUp, routineCosts: routine }, remarks);
 }

@@ -5,9 +5,9 @@ import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { readPlainFile } from '../../core/docker/files/files';
-import { mountAt, sourceOf } from '../../core/model/config/data-files';
-import { directivesIn } from '../../core/model/config/directives';
-import { Failure, withCause } from '../../core/model/failure';
+import { findMountOf, mountSourcePath } from '../../core/model/config/data-files';
+import { parseDirectives } from '../../core/model/config/directives';
+import { describeWithCause, Failure } from '../../core/model/failure';
 import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
@@ -15,15 +15,15 @@ import { firstOfEach } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from '../../topologies/nodes/wait';
-import { mountsOf } from '../evidence/container-evidence';
-import { passwordsIn } from './link-logins';
+import { inspectedMountsOf } from '../evidence/container-evidence';
+import { passwordsInDirective } from './link-logins';
 
 /** A file that a server may write to, and that is mounted from the engine's host. Contains secrets. */
 interface MountedFile {
   /** On the engine's host. */
   readonly source: string;
   /** By its container's name, which a recreated one keeps. */
-  readonly container: string;
+  readonly containerName: string;
   readonly path: string;
   /** Undefined if it does not exist. */
   readonly content: string | undefined;
@@ -35,55 +35,63 @@ interface ChangedFiles {
   readonly remarks: readonly Text[];
 }
 
-export const noChanges = async (): Promise<ChangedFiles> => ({ paths: [], remarks: [] });
+export const noChangedFiles = async (): Promise<ChangedFiles> => ({ paths: [], remarks: [] });
 
 /**
  * Reads the configuration and cluster files of servers that were created elsewhere.
  * @returns what finds those that have changed since this call
  * @throws Failure
  */
-export async function watchFiles(monitor: NodeControl, { origin, nodes }: TopologySnapshot) {
-  if (origin !== 'discovered') return noChanges;
+export async function trackMountedFiles(monitor: NodeControl, { origin, nodes }: TopologySnapshot) {
+  if (origin !== 'discovered') return noChangedFiles;
   const engine = await monitor.connect();
-  const there = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
-  const files = await settleAll(there.map((node) => filesOf(engine, node)));
-  const distinct = firstOfEach(files.flat(), ({ source }) => source);
-  return () => changedSince(engine, distinct);
+  const availableNodes = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
+  const files = await settleAll(availableNodes.map((node) => readMountedFiles(engine, node)));
+  const distinctFiles = firstOfEach(files.flat(), ({ source }) => source);
+  return () => findChangedFiles(engine, distinctFiles);
 }
 
-async function filesOf(engine: Engine, { container, evidence }: ContainerNode): Promise<MountedFile[]> {
-  const mounts = evidence?.container?.mounts ?? mountsOf(await inspectContainer(engine, container.id));
+async function readMountedFiles(
+  engine: Engine,
+  { container, evidence }: ContainerNode,
+): Promise<MountedFile[]> {
+  const mounts =
+    evidence?.container?.mounts ?? inspectedMountsOf(await inspectContainer(engine, container.id));
   if (!mounts.some(({ type, writable }) => type === 'bind' && writable)) return [];
   const { configFile, clusterFile } = await readStartup(engine, container.id);
   const files: MountedFile[] = [];
   // A server that runs knows its file, whatever its start script does.
-  for (const named of [evidence?.configFile || evidence?.file?.path || configFile, clusterFile]) {
-    const path = named && posix.normalize(named);
-    const mount = path ? mountAt(path, mounts) : undefined;
+  for (const configuredPath of [evidence?.configFile || evidence?.file?.path || configFile, clusterFile]) {
+    const path = configuredPath && posix.normalize(configuredPath);
+    const mount = path ? findMountOf(path, mounts) : undefined;
     if (!path || mount?.type !== 'bind' || !mount.writable) continue;
-    const content = await contentOf(engine, container.name, path);
-    files.push({ source: sourceOf(path, mount), container: container.name, path, content });
+    const content = await readContent(engine, container.name, path);
+    files.push({ source: mountSourcePath(path, mount), containerName: container.name, path, content });
   }
   return files;
 }
 
-const contentOf = async (engine: Engine, container: string, path: string): Promise<string | undefined> =>
-  (await readPlainFile(engine, container, path))?.content.toString('utf8');
+const readContent = async (
+  engine: Engine,
+  containerName: string,
+  path: string,
+): Promise<string | undefined> =>
+  (await readPlainFile(engine, containerName, path))?.content.toString('utf8');
 
 /** Which of these files have changed since they were read. One that cannot be read again is named as unchecked. */
-async function changedSince(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
+async function findChangedFiles(engine: Engine, files: readonly MountedFile[]): Promise<ChangedFiles> {
   const paths: string[] = [];
   const remarks: Text[] = [];
-  for (const { source, container, path, content } of files) {
-    const now = await contentOf(engine, container, path).catch((error: unknown) => {
+  for (const { source, containerName, path, content } of files) {
+    const currentContent = await readContent(engine, containerName, path).catch((error: unknown) => {
       if (!(error instanceof Failure)) throw error;
-      remarks.push(text('It is not known whether {0} has changed: {1}', source, withCause(error)));
+      remarks.push(text('It is not known whether {0} has changed: {1}', source, describeWithCause(error)));
     });
     // A container that was recreated may no longer mount it.
-    if (now === undefined || now === content) continue;
+    if (currentContent === undefined || currentContent === content) continue;
     paths.push(source);
-    const known = passwordsOf(content ?? '');
-    if (passwordsOf(now).some((password) => !known.includes(password)))
+    const previousPasswords = passwordsOf(content ?? '');
+    if (passwordsOf(currentContent).some((password) => !previousPasswords.includes(password)))
       remarks.push(
         text(
           '{0} now contains a password that it did not contain before. Check it before you share it.',
@@ -91,8 +99,9 @@ async function changedSince(engine: Engine, files: readonly MountedFile[]): Prom
         ),
       );
   }
-  const list = text('These files have changed during the repair of the servers: {0}', paths.join(', '));
-  return { paths, remarks: paths.length > 0 ? [list, ...remarks] : remarks };
+  const summary = text('These files have changed during the repair of the servers: {0}', paths.join(', '));
+  return { paths, remarks: paths.length > 0 ? [summary, ...remarks] : remarks };
 }
 
-const passwordsOf = (content: string): string[] => directivesIn(content).flatMap(passwordsIn).filter(Boolean);
+const passwordsOf = (content: string): string[] =>
+  parseDirectives(content).flatMap(passwordsInDirective).filter(Boolean);

@@ -1,94 +1,96 @@
 import { allowsFixedAddress } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { existing, Failure, withCause } from '../../core/model/failure';
+import { describeWithCause, Failure, requireExisting } from '../../core/model/failure';
 import type { Repair, RepairKind } from '../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { isAt, mastersOf } from '../../core/model/topology';
+import { isNodeAt, mastersOf } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
-import { assertAllSentinels } from '../../topologies/failover/find-sentinels';
+import { assertAllSentinelsKnown } from '../../topologies/failover/find-sentinels';
 import { assertUnlocked } from '../../topologies/failover/unaccounted';
-import { countKeys } from '../../topologies/slots/count-keys';
-import { checkOnNodes, type MigrationNodes } from '../../topologies/slots/migration-node';
-import { outdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
+import { countKeysInSlots } from '../../topologies/slots/count-keys';
+import { checkWithMigrationNodes, type MigrationNodes } from '../../topologies/slots/migration-node';
+import { findOutdatedMasters } from '../../topologies/start-stop/newest-copy/prepare-starts';
 import { mastersIn } from '../findings/roles';
-import { fitToSetup } from './fit-to-servers';
-import { commandsOf } from './plans/by-hand';
+import { fitPlanToServers } from './fit-to-servers';
+import { manualCommandsOf } from './plans/by-hand';
 import { planRepair } from './plans/plan-repair';
-import { type NoRepair, noRepair, type Planned } from './plans/repair-plan';
+import { type RepairPlanResult, type RepairRefusal, refuseRepair } from './plans/repair-plan';
 import { type KeyCounts, slotsToCount } from './plans/settle-slots';
 import type { RepairContext } from './repair-context';
 
 /** Slots counted per pipeline. A server answers this many within a few milliseconds. */
-const AT_ONCE = 2000;
+const SLOTS_PER_PIPELINE = 2000;
 
 /** Plans a repair from the current state of a topology. Changes nothing. @throws Failure */
 export async function prepareRepair(
-  means: Pick<RepairContext, 'monitor' | 'diagnostics'>,
+  context: Pick<RepairContext, 'monitor' | 'diagnostics'>,
   topologyId: string,
   repair: Repair,
-): Promise<Planned> {
-  const { monitor, diagnostics } = means;
+): Promise<RepairPlanResult> {
+  const { monitor, diagnostics } = context;
   const engine = await monitor.connect();
-  await monitor.askAll(topologyId);
+  await monitor.queryNodes(topologyId);
   await diagnostics.examine(topologyId);
-  const topology = existing(diagnostics.examined(topologyId));
-  return checkOnNodes(monitor, topology, async (nodes) => {
+  const topology = requireExisting(diagnostics.examinedTopology(topologyId));
+  return checkWithMigrationNodes(monitor, topology, async (nodes) => {
     const planned = planRepair(
       repair,
       topology,
-      await keyCounts(nodes, topology, slotsToCount(repair, topology)),
-      repair.kind === 'fixAddress' ? await unfixableNetworks(engine, topology, repair.nodes) : [],
-      repair.kind === 'startNodes' ? await outdatedMasters(monitor, topology, repair.nodes) : [],
+      await countKeysPerSlot(nodes, topology, slotsToCount(repair, topology)),
+      repair.kind === 'fixAddress'
+        ? await findNetworksWithoutFixedAddresses(engine, topology, repair.nodes)
+        : [],
+      repair.kind === 'startNodes' ? await findOutdatedMasters(monitor, topology, repair.nodes) : [],
     );
-    const refusal = await refusalForUnasked(monitor, topology, repair);
-    const fitted = refusal ?? (await fitToSetup(monitor, topology, planned));
-    return fitted.kind === 'cannot' ? { ...fitted, commands: commandsOf(fitted, topology) } : fitted;
+    const refusal = await refuseIfNodesUnqueried(monitor, topology, repair);
+    const fitted = refusal ?? (await fitPlanToServers(monitor, topology, planned));
+    return fitted.kind === 'cannot' ? { ...fitted, commands: manualCommandsOf(fitted, topology) } : fitted;
   });
 }
 
 /** The networks of these nodes in which the engine allows no fixed addresses. @throws Failure */
-async function unfixableNetworks(
+async function findNetworksWithoutFixedAddresses(
   engine: Engine,
   { nodes }: TopologySnapshot,
-  ids: readonly string[],
+  nodeIds: readonly string[],
 ): Promise<readonly string[]> {
   const containers = nodes.flatMap(({ id, evidence }) =>
-    ids.includes(id) ? (evidence?.container ?? []) : [],
+    nodeIds.includes(id) ? (evidence?.container ?? []) : [],
   );
-  const places = new Map(
+  const networksByName = new Map(
     containers.flatMap(({ imageId, networks }) =>
       networks.filter(({ address }) => address !== '').map((network) => [network.name, { imageId, network }]),
     ),
   );
-  const asked = [...places.values()].map(async ({ imageId, network }) =>
+  const checks = [...networksByName.values()].map(async ({ imageId, network }) =>
     (await allowsFixedAddress(engine, imageId, network)) ? [] : [network.name],
   );
-  return (await Promise.all(asked)).flat();
+  return (await Promise.all(checks)).flat();
 }
 
-async function keyCounts(
+async function countKeysPerSlot(
   nodes: MigrationNodes,
   topology: TopologySnapshot,
   slots: readonly number[],
 ): Promise<KeyCounts> {
   const masters = slots.length > 0 ? mastersOf(topology) : [];
-  const counted = masters.map(async ({ id }) => {
-    const held = new Map<number, number>();
-    for (let i = 0; i < slots.length; i += AT_ONCE) {
-      const some = slots.slice(i, i + AT_ONCE);
-      const counts = await countKeys(nodes.of(id), some);
-      for (const [n, slot] of some.entries()) if (counts[n]) held.set(slot, counts[n]);
+  const countsPerMaster = masters.map(async ({ id }) => {
+    const keysBySlot = new Map<number, number>();
+    for (let i = 0; i < slots.length; i += SLOTS_PER_PIPELINE) {
+      const batch = slots.slice(i, i + SLOTS_PER_PIPELINE);
+      const counts = await countKeysInSlots(nodes.of(id), batch);
+      for (const [index, slot] of batch.entries()) if (counts[index]) keysBySlot.set(slot, counts[index]);
     }
-    return [id, held] as const;
+    return [id, keysBySlot] as const;
   });
-  return new Map(await Promise.all(counted));
+  return new Map(await Promise.all(countsPerMaster));
 }
 
 /** Repairs that decide who is master. */
-const ROLES: readonly RepairKind[] = ['repoint', 'takeOver', 'monitorMaster'];
+const ROLE_REPAIRS: readonly RepairKind[] = ['repoint', 'takeOver', 'monitorMaster'];
 
 /** Repairs that decide who belongs to a cluster, or owns a slot. */
-const MEMBERSHIP: readonly RepairKind[] = [
+const MEMBERSHIP_REPAIRS: readonly RepairKind[] = [
   'createCluster',
   'forgetNodes',
   'separateTwins',
@@ -99,15 +101,17 @@ const MEMBERSHIP: readonly RepairKind[] = [
 ];
 
 const isListedAsReplica = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
-  mastersIn(topology).some(({ facts }) => facts.replicas.some(({ ip, port }) => isAt(node, ip, port)));
+  mastersIn(topology).some(({ replication }) =>
+    replication.replicas.some(({ ip, port }) => isNodeAt(node, ip, port)),
+  );
 
 /** Refuses a repair if somebody who has a say in it cannot be asked. @throws NoRoute, NoReply */
-async function refusalForUnasked(
+async function refuseIfNodesUnqueried(
   monitor: ServerAccess,
   topology: TopologySnapshot,
   repair: Repair,
-): Promise<NoRepair | undefined> {
-  if (![...ROLES, ...MEMBERSHIP].includes(repair.kind)) return undefined;
+): Promise<RepairRefusal | undefined> {
+  if (![...ROLE_REPAIRS, ...MEMBERSHIP_REPAIRS].includes(repair.kind)) return undefined;
   const mayBeMaster = (node: NodeSnapshot): boolean =>
     node.intended !== 'sentinel' && !isListedAsReplica(node, topology);
   // Pointing a replica at the only master is nothing that a sentinel would undo, so not all sentinels have to answer.
@@ -115,10 +119,10 @@ async function refusalForUnasked(
   const keepsMaster = repair.kind === 'repoint' && masters.length === 1;
   try {
     assertUnlocked(topology.nodes.filter(mayBeMaster));
-    if (ROLES.includes(repair.kind) && !keepsMaster) await assertAllSentinels(monitor, topology);
+    if (ROLE_REPAIRS.includes(repair.kind) && !keepsMaster) await assertAllSentinelsKnown(monitor, topology);
     return undefined;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return noRepair(withCause(error), error.next);
+    return refuseRepair(describeWithCause(error), error.next);
   }
 }

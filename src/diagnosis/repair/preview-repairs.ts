@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
 import { assertFindingsShown } from '../../core/model/conditions';
-import { existing, Failure, withAdvice, withCause } from '../../core/model/failure';
+import { describeWithCause, Failure, requireExisting, withAdvice } from '../../core/model/failure';
 import type { NextStart } from '../../core/model/observed/next-start';
 import { isOwnersChoice } from '../../core/model/rules/owners-choice';
 import {
@@ -16,29 +16,29 @@ import { hasContainer } from '../../core/model/topology';
 import { groupBy } from '../../core/model/util/collections';
 import { readStartup } from '../../core/startup/read-startup';
 import type { FailoverStep } from '../../topologies/failover/failover-plan';
-import { problemsIn } from '../findings/repairs/remaining';
+import { unintendedProblemsIn } from '../findings/repairs/remaining';
 import { adviceWithCommands } from './plans/by-hand';
 import { findingIdOf, findingName } from './plans/finding-name';
-import { type LastingEdit, lastingEdits, withoutOverruled } from './plans/lasting-edits';
-import type { RepairPlan, Strategy } from './plans/repair-plan';
-import { shownStep } from './plans/repair-step';
+import { type LastingEdit, lastingEdits, withoutOverruledEdits } from './plans/lasting-edits';
+import type { RepairPlan, RepairStrategy } from './plans/repair-plan';
+import { formatStepCommands } from './plans/repair-step';
 import { findingsToRepair } from './plans/rounds';
 import { chooseStrategy, type StrategyChoice, StrategyNeeded, strategiesOf } from './plans/strategy';
 import { prepareRepair } from './prepare-repair';
-import { presentNetwork } from './present-network';
+import { readNetworkAddressesEntry } from './present-network';
 
 /** A plan's steps, as shown before anything is sent. */
-export const shownSteps = ({ steps }: RepairPlan): FailoverStep[] =>
-  steps.map((step) => ({ what: step.what, node: step.node.name, commands: shownStep(step) }));
+export const previewStepsOf = ({ steps }: RepairPlan): FailoverStep[] =>
+  steps.map((step) => ({ what: step.what, node: step.node.name, commands: formatStepCommands(step) }));
 
 /** A finding, and how it would be repaired now. */
 export interface FindingPlan {
   /** Includes the evidence that the finding is based on. */
-  readonly examined: TopologySnapshot;
+  readonly examinedTopology: TopologySnapshot;
   readonly finding: RepairableFinding;
   readonly plan: RepairPlan;
   /** Empty if there is nothing to choose. */
-  readonly strategies: readonly Strategy[];
+  readonly strategies: readonly RepairStrategy[];
   /** What to change in the user's own files or commands, as far as the containers show. See {@link guessedEdits}. */
   readonly edits: readonly LastingEdit[];
 }
@@ -54,7 +54,7 @@ export interface RepairRequest {
 }
 
 export interface RepairPreview {
-  readonly examined: TopologySnapshot;
+  readonly examinedTopology: TopologySnapshot;
   readonly plans: readonly FindingPlan[];
   /** The problems that these plans do not address. */
   readonly remaining: readonly Finding[];
@@ -74,42 +74,47 @@ export async function planRepairs(
   topologyId: string,
   { finding, strategy, patchesFiles, ignore }: RepairRequest,
 ): Promise<RepairPreview> {
-  const { topology, findings } = await examine(app, topologyId);
-  const wanted =
+  const { topology, findings } = await examineForRepair(app, topologyId);
+  const selectedFindings =
     finding === undefined ? findingsToRepair(findings) : [getRepairableFinding(findings, finding)];
-  const attempts = await Promise.all(wanted.map((one) => tryPlan(app, topology, one, strategy)));
-  const isUnaskedAdvice = (one: Finding | undefined) => finding === undefined && one?.severity === 'info';
-  const possible = attempts.flatMap((attempt) => (attempt instanceof Failure ? [] : attempt));
-  const drastic = possible.filter(
-    (one) => isUnaskedAdvice(one.finding) && one.plan.steps.some(({ kind }) => kind === 'recreate'),
+  const attempts = await Promise.all(
+    selectedFindings.map((one) => tryPlanFinding(app, topology, one, strategy)),
   );
-  const plans = possible.filter((one) => !drastic.includes(one));
-  const refusal = attempts.find((attempt, i) => attempt instanceof Failure && !isUnaskedAdvice(wanted[i]));
+  const isUnrequestedAdvice = (one: Finding | undefined) => finding === undefined && one?.severity === 'info';
+  const possiblePlans = attempts.flatMap((attempt) => (attempt instanceof Failure ? [] : attempt));
+  const recreatingPlans = possiblePlans.filter(
+    (one) => isUnrequestedAdvice(one.finding) && one.plan.steps.some(({ kind }) => kind === 'recreate'),
+  );
+  const plans = possiblePlans.filter((one) => !recreatingPlans.includes(one));
+  const refusal = attempts.find(
+    (attempt, i) => attempt instanceof Failure && !isUnrequestedAdvice(selectedFindings[i]),
+  );
   const nextStart = await app.features.nextStartOf(
     app,
     { topology, findings },
-    finding === undefined ? [] : wanted,
+    finding === undefined ? [] : selectedFindings,
     ignore,
   );
-  const isStuck = plans.length === 0 && refusal instanceof Failure;
-  if (isStuck && refusal instanceof StrategyNeeded) throw refusal;
-  if (isStuck && !(patchesFiles && nextStart?.problems.length)) throw withLossWarning(refusal, nextStart);
+  const isAllRefused = plans.length === 0 && refusal instanceof Failure;
+  if (isAllRefused && refusal instanceof StrategyNeeded) throw refusal;
+  if (isAllRefused && !(patchesFiles && nextStart?.problems.length))
+    throw withLossWarning(refusal, nextStart);
   const remarks = [
-    ...drastic.map((one) => drasticRemark(one.finding)),
+    ...recreatingPlans.map((one) => recreationRemark(one.finding)),
     ...(finding === undefined ? choiceRemarks(findings) : []),
   ];
   const isAddressed = ({ id, causedBy }: Finding) =>
     plans.some((one) => [id, causedBy].includes(one.finding.id));
   return {
-    examined: topology,
+    examinedTopology: topology,
     plans,
-    remarks: isStuck ? [withCause(refusal), ...remarks] : remarks,
+    remarks: isAllRefused ? [describeWithCause(refusal), ...remarks] : remarks,
     nextStart,
-    remaining: problemsIn(findings).filter((one) => !isAddressed(one)),
+    remaining: unintendedProblemsIn(findings).filter((one) => !isAddressed(one)),
   };
 }
 
-const drasticRemark = (advice: Finding): Text =>
+const recreationRemark = (advice: Finding): Text =>
   inEditor(
     text(
       '{0}. This finding is only advice, and its repair recreates containers, so it is repaired only if you specify it by name: {1}',
@@ -126,15 +131,15 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
   findings
     .filter((one) => isOwnersChoice(one) && findingToRepair(findings, one.id))
     .map((choice) => {
-      const byName = text(
+      const cliMessage = text(
         '{0}. This is left as you configured it. To change it, repair it by name: {1}',
         choice.what,
         findingName(choice),
       );
       // The dashboard has no button for a repair that is withheld.
-      if (choice.withheld) return inEditor(byName, text('{0}. This is left as you configured it.'));
+      if (choice.withheld) return inEditor(cliMessage, text('{0}. This is left as you configured it.'));
       return inEditor(
-        byName,
+        cliMessage,
         text(
           '{0}. This is left as you configured it. To change it, choose Repair… on this finding in the dashboard.',
         ),
@@ -142,16 +147,19 @@ export const choiceRemarks = (findings: readonly Finding[]): Text[] =>
     });
 
 /** Who is refused a repair often tries `down` and `up` next. */
-function withLossWarning(failure: Failure, start: NextStart | undefined): Failure {
-  const loss = start?.problems.find(({ losesData }) => losesData);
+function withLossWarning(failure: Failure, nextStart: NextStart | undefined): Failure {
+  const loss = nextStart?.problems.find(({ losesData }) => losesData);
   return loss ? withMoreAdvice(failure, [text('At the next start: {0}', loss.what)], ' ') : failure;
 }
 
-export const withMoreAdvice = (failure: Failure, more: readonly Text[], separator: string): Failure =>
-  withAdvice(failure, joinTexts([failure.next ?? [], more].flat(), separator));
+export const withMoreAdvice = (failure: Failure, extraAdvice: readonly Text[], separator: string): Failure =>
+  withAdvice(failure, joinTexts([failure.next ?? [], extraAdvice].flat(), separator));
 
-export async function examine({ diagnostics }: Application, topologyId: string): Promise<Examination> {
-  const examination = existing(await diagnostics.diagnose(topologyId));
+export async function examineForRepair(
+  { diagnostics }: Application,
+  topologyId: string,
+): Promise<Examination> {
+  const examination = requireExisting(await diagnostics.diagnose(topologyId));
   assertFindingsShown(examination.topology);
   return examination;
 }
@@ -169,21 +177,21 @@ function getRepairableFinding(findings: readonly Finding[], nameOrId: string): R
   });
 }
 
-export async function tryPlan(
+export async function tryPlanFinding(
   app: Application,
-  examined: TopologySnapshot,
+  examinedTopology: TopologySnapshot,
   finding: RepairableFinding,
   strategy: StrategyChoice,
 ): Promise<FindingPlan | Failure> {
-  const planned = await prepareRepair(app, examined.id, finding.remedy.repair);
+  const planned = await prepareRepair(app, examinedTopology.id, finding.remedy.repair);
   const plan = chooseStrategy(planned, strategy);
   if (plan instanceof Failure) return plan;
-  const edits = await editsFor(app, examined, plan);
-  return { examined, finding, plan, strategies: strategiesOf(planned), edits };
+  const edits = await readLastingEdits(app, examinedTopology, plan);
+  return { examinedTopology, finding, plan, strategies: strategiesOf(planned), edits };
 }
 
 /** Must be called before the repair, which may rewrite the files. */
-export async function editsFor(
+export async function readLastingEdits(
   { monitor, log }: Application,
   topology: TopologySnapshot,
   plan: RepairPlan,
@@ -200,23 +208,23 @@ export async function editsFor(
       .flatMap(({ evidence }) => evidence?.container?.networks ?? [])
       .flatMap(({ name, address, isFixed }) => (address && !isFixed ? name : [])),
   );
-  const subnets = [...networks].map((name) => presentNetwork(engine, name, log));
-  const [read, found] = await Promise.all([Promise.all(sources), Promise.all(subnets)]);
-  return lastingEdits(plan, topology, new Map(read), new Map(found.flat()));
+  const subnets = [...networks].map((name) => readNetworkAddressesEntry(engine, name, log));
+  const [sourceEntries, subnetEntries] = await Promise.all([Promise.all(sources), Promise.all(subnets)]);
+  return lastingEdits(plan, topology, new Map(sourceEntries), new Map(subnetEntries.flat()));
 }
 
 /** The preview of a plan that the user has chosen. @throws Failure */
-export async function previewOf(
+export async function previewChosenPlan(
   app: Application,
-  examined: TopologySnapshot,
+  examinedTopology: TopologySnapshot,
   finding: RepairableFinding,
   plan: RepairPlan,
 ): Promise<RepairPreview> {
-  const edits = await editsFor(app, examined, plan);
+  const edits = await readLastingEdits(app, examinedTopology, plan);
   return {
-    examined,
+    examinedTopology,
     nextStart: undefined,
-    plans: [{ examined, finding, plan, strategies: [], edits }],
+    plans: [{ examinedTopology, finding, plan, strategies: [], edits }],
     remaining: [],
     remarks: [],
   };
@@ -225,11 +233,11 @@ export async function previewOf(
 /** The edits for nodes whose files could not be read. */
 export const guessedEdits = (
   plans: readonly Pick<FindingPlan, 'edits'>[],
-  next: NextStart | undefined,
+  nextStart: NextStart | undefined,
 ): Text[] =>
   groupBy(
-    withoutOverruled(plans.flatMap(({ edits }) => edits)).filter(
-      ({ nodeIds }) => !nodeIds.every((id) => next?.readNodeIds.includes(id)),
+    withoutOverruledEdits(plans.flatMap(({ edits }) => edits)).filter(
+      ({ nodeIds }) => !nodeIds.every((id) => nextStart?.readNodeIds.includes(id)),
     ),
     ({ what }) => JSON.stringify(what),
   ).map(([{ what }]) => what);

@@ -1,27 +1,27 @@
 import type { Application } from '../../core/application';
-import { repairText } from '../../core/model/rules/repair-text';
+import { describeRepair } from '../../core/model/rules/repair-text';
 import { text } from '../../core/model/text';
 import { stepLines } from '../../topologies/failover/failover-plan';
 import type { Proposal } from '../../topologies/proposal';
-import type { ResolveConflict } from './plans/repair-plan';
-import { type RepairPreview, type RepairRequest, shownSteps } from './preview-repairs';
-import { type RepairResult, runRepairs } from './repair';
+import type { KeyConflictResolver } from './plans/repair-plan';
+import { previewStepsOf, type RepairPreview, type RepairRequest } from './preview-repairs';
+import { type RepairOutcome, runRepairs } from './repair';
 
-/** @param decide chooses which of two values of a key to keep; by default, both are kept */
+/** @param resolveConflict chooses which of two values of a key to keep; by default, both are kept */
 export function proposeRepair(
   app: Application,
   preview: RepairPreview,
   request: RepairRequest,
-  decide?: ResolveConflict,
-): Proposal<RepairResult> {
-  const { examined, plans } = preview;
+  resolveConflict?: KeyConflictResolver,
+): Proposal<RepairOutcome> {
+  const { examinedTopology, plans } = preview;
   const [first, second] = plans;
-  const recreates = plans.some(({ plan }) => plan.steps.some(({ kind }) => kind === 'recreate'));
+  const recreatesContainers = plans.some(({ plan }) => plan.steps.some(({ kind }) => kind === 'recreate'));
   return {
-    title: first && !second ? first.finding.what : text('Repair all problems of {0}?', examined.name),
+    title: first && !second ? first.finding.what : text('Repair all problems of {0}?', examinedTopology.name),
     remarks: [
-      ...plans.flatMap(({ plan }) => [repairText(plan.repair, examined.nodes), ...plan.givesUp]),
-      ...(recreates ? [text('Containers are recreated for this.')] : []),
+      ...plans.flatMap(({ plan }) => [describeRepair(plan.repair, examinedTopology.nodes), ...plan.costs]),
+      ...(recreatesContainers ? [text('Containers are recreated for this.')] : []),
       ...(request.finding === undefined
         ? [
             text(
@@ -30,7 +30,7 @@ export function proposeRepair(
           ]
         : []),
     ],
-    lines: stepLines(plans.flatMap(({ plan }) => shownSteps(plan))),
-    run: (operation) => runRepairs(app, preview, request, operation, decide),
+    lines: stepLines(plans.flatMap(({ plan }) => previewStepsOf(plan))),
+    run: (operation) => runRepairs(app, preview, request, operation, resolveConflict),
   };
 }

@@ -4,7 +4,7 @@ import { errorMessage } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { openClient } from '../../core/redis/open-client';
-import { READ_CERTIFICATES } from '../../topologies/create/tls';
+import { RELOAD_CERTIFICATES_COMMAND } from '../../topologies/create/tls';
 import { targetOf } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
@@ -21,15 +21,15 @@ import { sendCommands } from './send-commands';
 export async function renewCertificate(context: StepContext, step: RenewCertificatesStep): Promise<void> {
   const { monitor, topology, operation } = context;
   const node = nodeOfStep(topology, step);
-  const issued = await issueCertificate(context, node);
+  const certificate = await issueCertificate(context, node);
   if (step.how === 'restart') await restartNodes(monitor, [node.id], operation);
   if (step.how === 'reload')
-    await sendCommands(context, { ...step, kind: 'command', commands: [READ_CERTIFICATES] });
-  if (issued && step.how !== 'atNextStart') await waitUntilServed(context, node, issued);
+    await sendCommands(context, { ...step, kind: 'command', commands: [RELOAD_CERTIFICATES_COMMAND] });
+  if (certificate && step.how !== 'atNextStart') await waitUntilServed(context, node, certificate);
 }
 
 /** How long a restarted sentinel may take to accept connections, ms. */
-const SERVED_MS = 15_000;
+const CERTIFICATE_SERVED_TIMEOUT_MS = 15_000;
 
 /** Findings judge the file, but clients get what the server has loaded. @throws Failure, Cancelled */
 async function waitUntilServed(
@@ -37,20 +37,24 @@ async function waitUntilServed(
   { id, name }: NodeSnapshot,
   certificate: string,
 ): Promise<void> {
-  const wanted = new X509Certificate(certificate).fingerprint256;
-  const look = async (): Promise<true | NotYet> => {
+  const expectedFingerprint = new X509Certificate(certificate).fingerprint256;
+  const checkCertificate = async (): Promise<true | NotYet> => {
     const target = targetOf(monitor, { id, name });
-    const client = await openClient(target, SERVED_MS).catch(
+    const client = await openClient(target, CERTIFICATE_SERVED_TIMEOUT_MS).catch(
       (error: unknown) => new NotYet(errorMessage(error)),
     );
     if (client instanceof NotYet) return client;
-    const served = client.stream instanceof TLSSocket ? client.stream.getPeerCertificate() : undefined;
+    const servedCertificate =
+      client.stream instanceof TLSSocket ? client.stream.getPeerCertificate() : undefined;
     client.redis.disconnect();
-    return served?.fingerprint256 === wanted || new NotYet('it presents another certificate');
+    return (
+      servedCertificate?.fingerprint256 === expectedFingerprint ||
+      new NotYet('it presents another certificate')
+    );
   };
-  await waitUntil(text('waiting for {0} to present its new certificate', name), look, {
+  await waitUntil(text('waiting for {0} to present its new certificate', name), checkCertificate, {
     signal,
-    timeoutMs: SERVED_MS,
+    timeoutMs: CERTIFICATE_SERVED_TIMEOUT_MS,
     everyMs: 250,
   });
 }

@@ -1,4 +1,4 @@
-import type { Migrations } from '../../core/activity/running-migrations';
+import type { MigrationRegistry } from '../../core/activity/running-migrations';
 import { Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -6,15 +6,15 @@ import { type Text, text } from '../../core/model/text';
 import type { Diagnoser, Provisioner } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
 import type { WriteBlocks } from '../../topologies/nodes/write-blocks';
-import type { ResolveConflict } from './plans/repair-plan';
+import type { KeyConflictResolver } from './plans/repair-plan';
 import type { RepairStep } from './plans/repair-step';
 
 export interface RepairContext {
   readonly monitor: Provisioner;
-  readonly migrations: Migrations;
-  readonly diagnostics: Pick<Diagnoser, 'diagnose' | 'examine' | 'examined'>;
+  readonly migrations: MigrationRegistry;
+  readonly diagnostics: Pick<Diagnoser, 'diagnose' | 'examine' | 'examinedTopology'>;
   /** Asks the user to resolve conflicts that only the user can decide. */
-  readonly decide: ResolveConflict;
+  readonly resolveConflict: KeyConflictResolver;
 }
 
 /** A repair whose steps are being carried out. */
@@ -25,7 +25,7 @@ export interface RunningRepair extends RepairContext {
   /** About the keys whose two values both stay. They fail the repair at its end. */
   readonly conflicts: Failure[];
   /** Keeps writes from the nodes whose data the repair replaces. */
-  readonly blocks: WriteBlocks;
+  readonly writeBlocks: WriteBlocks;
 }
 
 export interface StepContext extends RunningRepair {
@@ -35,7 +35,7 @@ export interface StepContext extends RunningRepair {
 
 /** @throws Failure */
 export function nodeOfStep(topology: TopologySnapshot, { node }: RepairStep): NodeSnapshot {
-  const found = nodeByRef(topology, node);
-  if (!found) throw new Failure(text('Node {0} no longer exists.', node.name));
-  return found;
+  const snapshot = nodeByRef(topology, node);
+  if (!snapshot) throw new Failure(text('Node {0} no longer exists.', node.name));
+  return snapshot;
 }

@@ -2,7 +2,7 @@ import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles, readPlainFile } from '../../core/docker/files/files';
-import { debugOf, isFailure } from '../../core/model/failure';
+import { debugOnError, isFailure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, runIdOf } from '../../core/model/topology';
 import { plannedSettings } from './plans/planned-settings';
@@ -14,7 +14,7 @@ import type { RepairPlan } from './plans/repair-plan';
  */
 const REPAIRS_FILE = '.topology-lab-repairs';
 
-export async function recordedLines(engine: Engine, containerId: string): Promise<string[]> {
+export async function readRepairLines(engine: Engine, containerId: string): Promise<string[]> {
   const file = await readPlainFile(engine, containerId, `/${REPAIRS_FILE}`);
   return file?.content.toString('utf8').split('\n').filter(Boolean) ?? [];
 }
@@ -35,17 +35,17 @@ export async function recordRepair(
   const settings = plannedSettings(plan);
   for (const node of nodes.filter(hasContainer)) {
     const runId = runIdOf(node);
-    const added = settings
+    const newLines = settings
       .filter(({ nodeId }) => nodeId === node.id)
       .map(({ name }) => `${runId} ${reason} ${name}`);
-    if (runId === undefined || added.length === 0) continue;
+    if (runId === undefined || newLines.length === 0) continue;
     const write = async (): Promise<void> => {
       const { Config } = await inspectContainer(engine, node.container.id);
       if (!Config.Labels?.['com.docker.compose.project.config_files']) return;
-      const lines = new Set([...(await recordedLines(engine, node.container.id)), ...added]);
+      const lines = new Set([...(await readRepairLines(engine, node.container.id)), ...newLines]);
       const file = { path: REPAIRS_FILE, content: `${[...lines].join('\n')}\n`, mode: 0o644, uid: 0, gid: 0 };
       await putFiles(engine, node.container.id, '/', [file]);
     };
-    await write().catch(debugOf(log, `record of the repair of ${node.name}`, isFailure));
+    await write().catch(debugOnError(log, `record of the repair of ${node.name}`, isFailure));
   }
 }

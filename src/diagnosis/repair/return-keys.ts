@@ -1,40 +1,45 @@
 import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
-import { eachSlot, slotsInBoth } from '../../core/model/slot-ranges';
+import { eachSlot, intersectSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { type BytesReply, type Command, ServerError } from '../../core/redis/reply';
+import { type BytesReply, type RedisCommand, ServerError } from '../../core/redis/reply';
 import {
   copyWithProtection,
   hasProtectedKeys,
-  lostProtection,
+  lostProtectionRemark,
 } from '../../topologies/backup/restore/eviction-protection';
-import { carry, planForMoves } from '../../topologies/slots/carry-beside-keys';
-import { countByDatabase, countKeys } from '../../topologies/slots/count-keys';
-import { askingOf, sendTo } from '../../topologies/slots/key-by-key';
-import { awaitGossip } from '../../topologies/slots/late-gossip';
-import { listKeys } from '../../topologies/slots/list-keys';
-import { differs, migrateAuth, printableKey, sameValue } from '../../topologies/slots/migrate-keys';
-import { type MigrationNode, MigrationNodes, setSlots } from '../../topologies/slots/migration-node';
-import { AVOID_RULE_LOSS, lostRulesOfSlot } from '../../topologies/slots/time-series-rules';
-import { seen } from './await-effect';
-import { type Clustered, clusterMasters } from './plans/cluster';
-import type { ConflictChoice } from './plans/repair-plan';
+import { copyNonKeyData, planNonKeyDataCopy } from '../../topologies/slots/carry-beside-keys';
+import { countByDatabase, countKeysInSlots } from '../../topologies/slots/count-keys';
+import { sendTo, sendWithAsking } from '../../topologies/slots/key-by-key';
+import { waitForGossip } from '../../topologies/slots/late-gossip';
+import { listSlotKeys } from '../../topologies/slots/list-keys';
+import {
+  haveSameValue,
+  keyConflictFailure,
+  migrateAuthArgs,
+  printableKey,
+} from '../../topologies/slots/migrate-keys';
+import { type MigrationNode, MigrationNodes, setSlotStates } from '../../topologies/slots/migration-node';
+import { describeRuleLossOfSlot, RULE_LOSS_ADVICE } from '../../topologies/slots/time-series-rules';
+import { refreshExaminedTopology } from './await-effect';
+import { type AddressedClusterMember, clusterMasters } from './plans/cluster';
+import type { KeyConflictChoice } from './plans/repair-plan';
 import type { ReturnKeysStep } from './plans/repair-step';
 import type { RepairContext, StepContext } from './repair-context';
 
-const AT_ONCE = 100;
+const KEYS_PER_MIGRATE = 100;
 
-const SILENCE_MS = 5000;
+const MIGRATE_IDLE_TIMEOUT_MS = 5000;
 
-const RETURN_MS = 30_000;
+const REPLY_TIMEOUT_MS = 30_000;
 
 /** Slots searched per pipeline. */
-const SEARCHED_AT_ONCE = 500;
+const SLOTS_PER_PIPELINE = 500;
 
-interface KeyReturn {
+interface KeyReturnContext {
   readonly from: MigrationNode;
   readonly owner: MigrationNode;
   readonly slot: number;
@@ -44,9 +49,9 @@ interface KeyReturn {
   readonly context: RepairContext;
   readonly operation: OperationContext;
   /** Set if keys are protected from eviction. Called with the error if that may be lost. */
-  readonly unprotected: ((why: string) => void) | undefined;
+  readonly onProtectionLost: ((why: string) => void) | undefined;
   /** The keys of all slots whose two values both stay. */
-  readonly undecided: Buffer[];
+  readonly undecidedKeys: Buffer[];
   /** The accepted loss of compaction rules, once one was found. */
   readonly lostRules: Text[];
 }
@@ -67,25 +72,36 @@ export async function returnKeys(context: StepContext, step: ReturnKeysStep): Pr
   const owner = nodes.of(step.owner.id);
   assertNotReplaced(step, topology);
   // An earlier step may have just given these slots to the owner.
-  await awaitGossip(owner, from, operation.signal);
-  const carrying = await planForMoves(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
-  const carried = await carry(nodes, carrying, operation);
+  await waitForGossip(owner, from, operation.signal);
+  const carryPlan = await planNonKeyDataCopy(nodes, [{ from: from.id, to: owner.id }], 'keyByKey');
+  const carryRemarks = await copyNonKeyData(nodes, carryPlan, operation);
   const remarks: Text[] = [];
-  const note = (why: string): void => {
-    remarks[0] ??= lostProtection(owner.name, why);
+  const addProtectionRemark = (why: string): void => {
+    remarks[0] ??= lostProtectionRemark(owner.name, why);
   };
-  const unprotected = (await hasProtectedKeys(from.control)) ? note : undefined;
-  const undecided: Buffer[] = [];
+  const onProtectionLost = (await hasProtectedKeys(from.control)) ? addProtectionRemark : undefined;
+  const undecidedKeys: Buffer[] = [];
   const lostRules: Text[] = [];
   await operation.proveLock?.();
   const slots = [...eachSlot(step.slots)];
-  for (const slot of step.areHidden ? await slotsWithKeys(from, owner, slots, operation) : slots) {
+  for (const slot of step.areHidden ? await findSlotsWithKeys(from, owner, slots, operation) : slots) {
     throwIfCancelled(operation.signal);
-    await returnSlot({ from, owner, slot, login, context, operation, unprotected, undecided, lostRules });
+    await returnSlot({
+      from,
+      owner,
+      slot,
+      login,
+      context,
+      operation,
+      onProtectionLost,
+      undecidedKeys,
+      lostRules,
+    });
   }
-  assertNotReplaced(step, await seen(context, topology.id));
-  context.remarks.push(...carried, ...remarks, ...lostRules);
-  if (undecided[0]) context.conflicts.push(differs({ source: owner, target: from }, undecided[0]));
+  assertNotReplaced(step, await refreshExaminedTopology(context, topology.id));
+  context.remarks.push(...carryRemarks, ...remarks, ...lostRules);
+  if (undecidedKeys[0])
+    context.conflicts.push(keyConflictFailure({ source: owner, target: from }, undecidedKeys[0]));
 }
 
 /**
@@ -93,15 +109,15 @@ export async function returnKeys(context: StepContext, step: ReturnKeysStep): Pr
  * not been moved by then and, on Redis, does not know that their slots were open.
  * @throws Failure
  */
-function assertNotReplaced({ node, owner }: ReturnKeysStep, now: TopologySnapshot): void {
-  const masters = clusterMasters(now);
+function assertNotReplaced({ node, owner }: ReturnKeysStep, topology: TopologySnapshot): void {
+  const masters = clusterMasters(topology);
   for (const { id, name } of [node, owner]) {
-    const own = masters.find((master) => master.node.id === id)?.self;
-    const isRival = ({ self }: Clustered): boolean =>
-      own !== undefined &&
-      self.configEpoch > own.configEpoch &&
-      slotsInBoth(self.slots, own.slots).length > 0;
-    if (!own || masters.some(isRival))
+    const selfEntry = masters.find((master) => master.node.id === id)?.self;
+    const isRival = ({ self }: AddressedClusterMember): boolean =>
+      selfEntry !== undefined &&
+      self.configEpoch > selfEntry.configEpoch &&
+      intersectSlots(self.slots, selfEntry.slots).length > 0;
+    if (!selfEntry || masters.some(isRival))
       throw new Failure(text('{0} no longer responds as a master, so some keys may not be back yet', name), {
         next: text('Use {0} again to see the current plan.', userAction('repair')),
         remedies: ['retry'],
@@ -110,144 +126,158 @@ function assertNotReplaced({ node, owner }: ReturnKeysStep, now: TopologySnapsho
 }
 
 /** Opens each slot for just as long as it takes to count its keys, so that an interruption leaves at most one open. */
-async function slotsWithKeys(
+async function findSlotsWithKeys(
   from: MigrationNode,
   owner: MigrationNode,
   slots: readonly number[],
   operation: OperationContext,
 ): Promise<number[]> {
-  const found: number[] = [];
-  for (let i = 0; i < slots.length; i += SEARCHED_AT_ONCE) {
+  const nonEmptySlots: number[] = [];
+  for (let i = 0; i < slots.length; i += SLOTS_PER_PIPELINE) {
     throwIfCancelled(operation.signal);
     await operation.proveLock?.();
-    const some = slots.slice(i, i + SEARCHED_AT_ONCE);
+    const batch = slots.slice(i, i + SLOTS_PER_PIPELINE);
     const replies = await from.control.runAll(
-      some.map(String).flatMap((slot) => [
+      batch.map(String).flatMap((slot) => [
         ['CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.clusterId],
         ['CLUSTER', 'COUNTKEYSINSLOT', slot],
         ['CLUSTER', 'SETSLOT', slot, 'STABLE'],
       ]),
-      RETURN_MS,
+      REPLY_TIMEOUT_MS,
     );
-    found.push(...some.filter((_, n) => replies[3 * n + 1] !== 0));
+    nonEmptySlots.push(...batch.filter((_, n) => replies[3 * n + 1] !== 0));
   }
-  return found;
+  return nonEmptySlots;
 }
 
-async function returnSlot(returning: Omit<KeyReturn, 'database'>): Promise<void> {
-  const { from, owner, slot, undecided, lostRules, operation } = returning;
-  const before = undecided.length;
+async function returnSlot(keyReturn: Omit<KeyReturnContext, 'database'>): Promise<void> {
+  const { from, owner, slot, undecidedKeys, lostRules, operation } = keyReturn;
+  const undecidedCountBefore = undecidedKeys.length;
   // A client that was redirected here earlier may create a key just before the slot is closed.
   do {
-    await setSlots(from, [slot], { state: 'importing', peer: owner.clusterId });
+    await setSlotStates(from, [slot], { state: 'importing', peer: owner.clusterId });
     // Only now does the node answer for these keys.
-    if (lostRules.length === 0) lostRules.push(...(await lostRulesOfSlot(from, slot)));
-    refuseLoss(operation, lostRules, AVOID_RULE_LOSS);
+    if (lostRules.length === 0) lostRules.push(...(await describeRuleLossOfSlot(from, slot)));
+    refuseLoss(operation, lostRules, RULE_LOSS_ADVICE);
     for (const [database, [keys]] of await countByDatabase(from, [slot]))
-      if (keys !== 0) await emptySlot({ ...returning, database });
-    if (undecided.length > before) return;
-    await setSlots(from, [slot], { state: 'stable' });
-  } while ((await countKeys(from, [slot]))[0] !== 0);
+      if (keys !== 0) await emptySlot({ ...keyReturn, database });
+    if (undecidedKeys.length > undecidedCountBefore) return;
+    await setSlotStates(from, [slot], { state: 'stable' });
+  } while ((await countKeysInSlots(from, [slot]))[0] !== 0);
 }
 
 /** Runs commands in a database. @returns the reply to the last one @throws ServerError if there is no such database */
-async function runIn(
+async function runInDatabase(
   { control }: MigrationNode,
   database: number,
-  ...commands: readonly Command[]
+  ...commands: readonly RedisCommand[]
 ): Promise<BytesReply | ServerError | undefined> {
-  if (database === 0) return (await control.batchBytes(commands, RETURN_MS)).at(-1);
+  if (database === 0) return (await control.batchBytes(commands, REPLY_TIMEOUT_MS)).at(-1);
   const select = ['SELECT', String(database)];
   // Asked alone first, because the commands would otherwise run in database 0 after a refusal.
-  const [selected] = await control.batch([select, ['SELECT', '0']], RETURN_MS);
-  if (selected instanceof ServerError) throw selected;
-  return (await control.batchBytes([select, ...commands, ['SELECT', '0']], RETURN_MS)).at(-2);
+  const [selectReply] = await control.batch([select, ['SELECT', '0']], REPLY_TIMEOUT_MS);
+  if (selectReply instanceof ServerError) throw selectReply;
+  return (await control.batchBytes([select, ...commands, ['SELECT', '0']], REPLY_TIMEOUT_MS)).at(-2);
 }
 
-async function emptySlot(returning: KeyReturn): Promise<void> {
-  const { undecided, operation } = returning;
-  const left = new Set<string>();
+async function emptySlot(keyReturn: KeyReturnContext): Promise<void> {
+  const { undecidedKeys, operation } = keyReturn;
+  const skippedKeys = new Set<string>();
   for (;;) {
     throwIfCancelled(operation.signal);
-    const listed = (await keysOfSlot(returning, AT_ONCE + left.size)).filter(
-      (key) => !left.has(key.toString('latin1')),
+    const keys = (await listKeysOfSlot(keyReturn, KEYS_PER_MIGRATE + skippedKeys.size)).filter(
+      (key) => !skippedKeys.has(key.toString('latin1')),
     );
-    if (listed.length === 0) return;
-    const error = await migrate(returning, listed, false);
+    if (keys.length === 0) return;
+    const error = await migrate(keyReturn, keys, false);
     if (!error) continue;
-    if (!/BUSYKEY/.test(error.message)) throw refused(returning, error);
-    for (const key of listed) {
-      if (await carryOne(returning, key)) continue;
-      left.add(key.toString('latin1'));
-      undecided.push(key);
+    if (!/BUSYKEY/.test(error.message)) throw migrateFailure(keyReturn, error);
+    for (const key of keys) {
+      if (await moveOneKey(keyReturn, key)) continue;
+      skippedKeys.add(key.toString('latin1'));
+      undecidedKeys.push(key);
     }
   }
 }
 
 /** @returns false if the key stays on both nodes */
-async function carryOne(returning: KeyReturn, key: Buffer): Promise<boolean> {
-  const error = await migrate(returning, [key], false);
+async function moveOneKey(keyReturn: KeyReturnContext, key: Buffer): Promise<boolean> {
+  const error = await migrate(keyReturn, [key], false);
   if (!error) return true;
-  if (!/BUSYKEY/.test(error.message)) throw refused(returning, error);
-  const choice = (await isSame(returning, key)) ? 'owner' : await ask(returning, key);
+  if (!/BUSYKEY/.test(error.message)) throw migrateFailure(keyReturn, error);
+  const choice = (await hasSameValue(keyReturn, key)) ? 'owner' : await askWhichToKeep(keyReturn, key);
   if (choice === 'leave') return false;
   // Comparing and asking take time. If another operation has moved the slot meanwhile, this may be the only copy.
-  await returning.operation.proveLock?.();
+  await keyReturn.operation.proveLock?.();
   const reply =
     choice === 'other'
-      ? await migrate(returning, [key], true)
-      : await runIn(returning.from, returning.database, ['ASKING'], ['DEL', key]);
-  if (reply instanceof ServerError) throw refused(returning, reply);
+      ? await migrate(keyReturn, [key], true)
+      : await runInDatabase(keyReturn.from, keyReturn.database, ['ASKING'], ['DEL', key]);
+  if (reply instanceof ServerError) throw migrateFailure(keyReturn, reply);
   return true;
 }
 
-async function isSame({ from, owner, database }: KeyReturn, key: Buffer): Promise<boolean> {
-  if (database === 0) return sameValue(owner, from, key);
-  const [ours, theirs] = await Promise.all(
-    [owner, from].map((node) => runIn(node, database, ['ASKING'], ['DUMP', key])),
+async function hasSameValue({ from, owner, database }: KeyReturnContext, key: Buffer): Promise<boolean> {
+  if (database === 0) return haveSameValue(owner, from, key);
+  const [ownerDump, sourceDump] = await Promise.all(
+    [owner, from].map((node) => runInDatabase(node, database, ['ASKING'], ['DUMP', key])),
   );
-  return Buffer.isBuffer(ours) && Buffer.isBuffer(theirs) && ours.equals(theirs);
+  return Buffer.isBuffer(ownerDump) && Buffer.isBuffer(sourceDump) && ownerDump.equals(sourceDump);
 }
 
-async function ask(returning: KeyReturn, key: Buffer): Promise<ConflictChoice> {
-  const { from, owner, slot, database, context, undecided } = returning;
+async function askWhichToKeep(keyReturn: KeyReturnContext, key: Buffer): Promise<KeyConflictChoice> {
+  const { from, owner, slot, database, context, undecidedKeys } = keyReturn;
   // Somebody who has declined to decide is not asked about every further key.
-  if (undecided.length > 0) return 'leave';
-  const [ours, theirs] = await Promise.all([heldValue(owner, database, key), heldValue(from, database, key)]);
-  return context.decide({
+  if (undecidedKeys.length > 0) return 'leave';
+  const [ownerValue, sourceValue] = await Promise.all([
+    readValuePreview(owner, database, key),
+    readValuePreview(from, database, key),
+  ]);
+  return context.resolveConflict({
     key: printableKey(key),
     slot,
-    owner: { node: owner.name, value: ours },
-    other: { node: from.name, value: theirs },
+    owner: { node: owner.name, value: ownerValue },
+    other: { node: from.name, value: sourceValue },
   });
 }
 
 /** @returns the node's error, if any */
 function migrate(
-  { from, owner, database, login, unprotected }: KeyReturn,
+  { from, owner, database, login, onProtectionLost }: KeyReturnContext,
   keys: readonly Buffer[],
   replace: boolean,
 ): Promise<ServerError | undefined> {
-  const target = [owner.address, String(owner.port), '', String(database), String(SILENCE_MS)];
-  const options = [...(replace ? ['REPLACE'] : []), ...migrateAuth(login)];
+  const target = [owner.address, String(owner.port), '', String(database), String(MIGRATE_IDLE_TIMEOUT_MS)];
+  const options = [...(replace ? ['REPLACE'] : []), ...migrateAuthArgs(login)];
   const copy = async (): Promise<ServerError | undefined> => {
-    const reply = await runIn(from, database, ['MIGRATE', ...target, ...options, 'KEYS', ...keys]);
+    const reply = await runInDatabase(from, database, ['MIGRATE', ...target, ...options, 'KEYS', ...keys]);
     return reply instanceof ServerError ? reply : undefined;
   };
-  if (!unprotected) return copy();
-  return copyWithProtection(keys, { source: askingOf(from), target: sendTo(owner) }, copy, unprotected);
+  if (!onProtectionLost) return copy();
+  return copyWithProtection(
+    keys,
+    { source: sendWithAsking(from), target: sendTo(owner) },
+    copy,
+    onProtectionLost,
+  );
 }
 
-async function keysOfSlot(returning: KeyReturn, most: number): Promise<readonly Buffer[]> {
-  const { from, slot, database } = returning;
+async function listKeysOfSlot(keyReturn: KeyReturnContext, maxKeys: number): Promise<readonly Buffer[]> {
+  const { from, slot, database } = keyReturn;
   // This also shortens an expiry with which the owner would drop a key, but only sees database 0.
-  if (database === 0) return (await listKeys(from, [slot], most, Number.MAX_SAFE_INTEGER))[0]?.keys ?? [];
-  const keys = await runIn(from, database, ['CLUSTER', 'GETKEYSINSLOT', String(slot), String(most)]);
-  if (keys instanceof ServerError) throw refused(returning, keys);
+  if (database === 0)
+    return (await listSlotKeys(from, [slot], maxKeys, Number.MAX_SAFE_INTEGER))[0]?.keys ?? [];
+  const keys = await runInDatabase(from, database, [
+    'CLUSTER',
+    'GETKEYSINSLOT',
+    String(slot),
+    String(maxKeys),
+  ]);
+  if (keys instanceof ServerError) throw migrateFailure(keyReturn, keys);
   return Array.isArray(keys) ? keys.filter(Buffer.isBuffer) : [];
 }
 
-const refused = ({ from, owner, slot }: KeyReturn, error: ServerError) =>
+const migrateFailure = ({ from, owner, slot }: KeyReturnContext, error: ServerError) =>
   new Failure(text('{0} could not send keys of slot {1} to {2}', from.name, slot, owner.name), {
     why: error.message,
     remedies: ['retry', 'showLog'],
@@ -255,7 +285,7 @@ const refused = ({ from, owner, slot }: KeyReturn, error: ServerError) =>
   });
 
 /** The command that reads the beginning of a value of each type. */
-const BEGINNING: Readonly<Record<string, (key: Buffer) => (string | Buffer)[]>> = {
+const PREVIEW_COMMANDS: Readonly<Record<string, (key: Buffer) => (string | Buffer)[]>> = {
   string: (key) => ['GETRANGE', key, '0', '199'],
   list: (key) => ['LRANGE', key, '0', '9'],
   set: (key) => ['SSCAN', key, '0', 'COUNT', '10'],
@@ -265,16 +295,16 @@ const BEGINNING: Readonly<Record<string, (key: Buffer) => (string | Buffer)[]>> 
 };
 
 /** A short, readable form of a value, on a node that owns or imports its slot. @throws NoRoute, NoReply */
-async function heldValue(node: MigrationNode, database: number, key: Buffer): Promise<string> {
-  const ask = (...command: Command) => runIn(node, database, ['ASKING'], command);
-  const type = String(await ask('TYPE', key));
-  const beginning = await ask(...(BEGINNING[type]?.(key) ?? ['TYPE', key]));
-  const ttl = await ask('PTTL', key);
-  const lives = Number(ttl) > 0 ? `, ${Math.ceil(Number(ttl) / 1000)} s to live` : '';
-  return `${type} ${readable(beginning)}${lives}`;
+async function readValuePreview(node: MigrationNode, database: number, key: Buffer): Promise<string> {
+  const run = (...command: RedisCommand) => runInDatabase(node, database, ['ASKING'], command);
+  const type = String(await run('TYPE', key));
+  const preview = await run(...(PREVIEW_COMMANDS[type]?.(key) ?? ['TYPE', key]));
+  const ttl = await run('PTTL', key);
+  const ttlSuffix = Number(ttl) > 0 ? `, ${Math.ceil(Number(ttl) / 1000)} s to live` : '';
+  return `${type} ${formatReply(preview)}${ttlSuffix}`;
 }
 
-function readable(reply: BytesReply | ServerError | undefined): string {
-  if (Array.isArray(reply)) return `[${reply.map(readable).join(', ')}]`;
+function formatReply(reply: BytesReply | ServerError | undefined): string {
+  if (Array.isArray(reply)) return `[${reply.map(formatReply).join(', ')}]`;
   return Buffer.isBuffer(reply) ? `"${printableKey(reply)}"` : String(reply);
 }

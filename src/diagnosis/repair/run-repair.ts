@@ -4,27 +4,27 @@ import { connectNetwork } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
 import { unsavedRemarks } from '../../core/model/config/saving';
 import {
-  afterChanges,
+  addChangesToFailure,
   Cancelled,
-  existing,
   Failure,
   nothingChanged,
+  requireExisting,
   throwIfCancelled,
 } from '../../core/model/failure';
-import { isAbsent } from '../../core/model/node-presence';
+import { isPausedOrCutOff } from '../../core/model/node-presence';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, findNodeByName } from '../../core/model/topology';
+import { findNodeByName, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
-import { rest } from '../../core/wait';
+import { cancelableDelay } from '../../core/wait';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
-import { keepOverwritten } from '../../topologies/failover/keep-overwritten';
-import { promotions, shardFor } from '../../topologies/failover/plan-failover';
-import { promote } from '../../topologies/failover/promote';
+import { backUpOverwrittenNodes } from '../../topologies/failover/keep-overwritten';
+import { planPromotions, shardFor } from '../../topologies/failover/plan-failover';
+import { runPromotion } from '../../topologies/failover/promote';
 import { runFailover } from '../../topologies/failover/run-failover';
-import { explained } from '../../topologies/nodes/node-handle';
+import { wrapServerError } from '../../topologies/nodes/node-handle';
 import { WriteBlocks } from '../../topologies/nodes/write-blocks';
 import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
 import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
@@ -33,12 +33,18 @@ import { reconnectNode, restartNodes, startNodes, unpauseNodes } from '../../top
 import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
 import { releaseHolds } from '../../topologies/start-stop/release-holds';
 import { confirmStarted } from '../../topologies/verify/node-states';
-import { awaitDiscards } from './await-discards';
-import { seen, waitForCondition } from './await-effect';
-import { type Planned, plansIn, type RepairPlan } from './plans/repair-plan';
-import { type JoinStep, type PromoteStep, type RepairStep, shownStep, writesFile } from './plans/repair-step';
+import { waitForDiscards } from './await-discards';
+import { refreshExaminedTopology, waitForCondition } from './await-effect';
+import { plansIn, type RepairPlan, type RepairPlanResult } from './plans/repair-plan';
+import {
+  formatStepCommands,
+  type JoinNetworkStep,
+  type PromoteStep,
+  type RepairStep,
+  writesConfigFile,
+} from './plans/repair-step';
 import { prepareRepair } from './prepare-repair';
-import { recreateNode, settleNode } from './recreate-node';
+import { recreateNode, settleInterruptedRecreation } from './recreate-node';
 import { renewCertificate } from './renew-certificate';
 import { nodeOfStep, type RepairContext, type RunningRepair, type StepContext } from './repair-context';
 import { returnKeys } from './return-keys';
@@ -53,96 +59,108 @@ import { sendCommands } from './send-commands';
 export async function runRepair(
   context: RepairContext,
   topologyId: string,
-  agreed: RepairPlan,
+  agreedPlan: RepairPlan,
   operation: OperationContext,
 ): Promise<Text[]> {
   try {
-    const plan = findSamePlan(agreed, await prepareRepair(context, topologyId, agreed.repair));
+    const plan = findSamePlan(agreedPlan, await prepareRepair(context, topologyId, agreedPlan.repair));
     if (!plan)
       throw new Failure(text('The topology has changed since the plan was shown'), {
         next: nothingChanged(text('Use {0} again to see the current plan.', userAction('repair'))),
         remedies: ['retry'],
       });
-    const topology = existing(context.diagnostics.examined(topologyId));
+    const topology = requireExisting(context.diagnostics.examinedTopology(topologyId));
     refuseLoss(
       operation,
       plan.losses ?? [],
       nothingChanged(text('If you go on, data that would be lost is backed up first.')),
     );
     const task = { ...context, topology, operation };
-    await using blocks = new WriteBlocks(task);
-    const remarks = await keepOverwritten(task, plan.overwrites ?? [], blocks);
+    await using writeBlocks = new WriteBlocks(task);
+    const remarks = await backUpOverwrittenNodes(task, plan.overwrites ?? [], writeBlocks);
     const conflicts: Failure[] = [];
-    const repair = { ...context, operation, remarks, conflicts, blocks };
+    const repair = { ...context, operation, remarks, conflicts, writeBlocks };
     for (const [i, step] of plan.steps.entries()) {
       throwIfCancelled(operation.signal);
       // Keys that belong to other masters still return, but a slot with two values of a key has to stay open.
       if (conflicts[0] && step.kind !== 'returnKeys') break;
       operation.step(text('{0} of {1}: {2}', i + 1, plan.steps.length, step.what));
       await runStep(repair, topologyId, step).catch((error: unknown) => {
-        const failure = explained(text('The repair failed on {0}', step.node.name), error);
-        throw midway(failure, i, plan.steps.length, remarks);
+        const failure = wrapServerError(text('The repair failed on {0}', step.node.name), error);
+        throw withProgress(failure, i, plan.steps.length, remarks);
       });
     }
     if (conflicts[0]) throw conflicts[0];
-    await awaitDiscards(repair, topologyId, plan.overwrites ?? []);
+    await waitForDiscards(repair, topologyId, plan.overwrites ?? []);
     // Say the plan already warns that a node cannot save its config file,
     // and another step on that node runs into the same obstacle. The user is told only once.
-    const known = plan.steps.flatMap((step) =>
+    const plannedWarnings = plan.steps.flatMap((step) =>
       step.kind === 'command' && step.obstacle
         ? unsavedRemarks([{ node: step.node.name, obstacle: step.obstacle }])
         : [],
     );
     return [
-      ...remarks.filter((one) => !known.some((other) => deepEqual(one, other))),
+      ...remarks.filter((one) => !plannedWarnings.some((other) => deepEqual(one, other))),
       ...(plan.remarks ?? []),
     ];
   } finally {
-    await context.monitor.askAll(topologyId);
+    await context.monitor.queryNodes(topologyId);
   }
 }
 
 async function runStep(repair: RunningRepair, topologyId: string, step: RepairStep): Promise<void> {
   const { operation } = repair;
-  const context = { ...repair, topology: await seen(repair, topologyId) };
-  const hindrance = step.unless?.(context.topology);
-  if (hindrance) throw new Failure(hindrance);
-  const act = async (): Promise<void> => {
+  const context = { ...repair, topology: await refreshExaminedTopology(repair, topologyId) };
+  const refusal = step.unless?.(context.topology);
+  if (refusal) throw new Failure(refusal);
+  const perform = async (): Promise<void> => {
     await operation.proveLock?.();
-    repair.blocks.confirm();
-    await doStep(context, step);
+    repair.writeBlocks.assertUnbroken();
+    await executeStep(context, step);
   };
-  await act();
-  if (step.until) await waitForCondition(context, step.node, step.until, act);
-  if (step.restMs) await rest(step.restMs, operation.signal);
+  await perform();
+  if (step.until) await waitForCondition(context, step.node, step.until, perform);
+  if (step.restMs) await cancelableDelay(step.restMs, operation.signal);
 }
 
 /** Adds to a failure how many steps were completed. */
-function midway(error: unknown, done: number, of: number, remarks: readonly Text[]): unknown {
-  if (!(error instanceof Failure) || done + remarks.length === 0) return error;
-  const how = text('{0} of {1} steps are done. Use {2} again to continue.', done, of, userAction('repair'));
+function withProgress(
+  error: unknown,
+  doneSteps: number,
+  totalSteps: number,
+  remarks: readonly Text[],
+): unknown {
+  if (!(error instanceof Failure) || doneSteps + remarks.length === 0) return error;
+  const progress = text(
+    '{0} of {1} steps are done. Use {2} again to continue.',
+    doneSteps,
+    totalSteps,
+    userAction('repair'),
+  );
   // Each step on a node makes the same remark.
-  const distinct = remarks.filter((one, i) => remarks.findIndex((other) => deepEqual(one, other)) === i);
+  const distinctRemarks = remarks.filter(
+    (one, i) => remarks.findIndex((other) => deepEqual(one, other)) === i,
+  );
   const { what, why, next, remedies } = error;
   const failure =
     remedies.length > 0
       ? error
       : new Failure(what, { why, next, remedies: ['retry', 'showLog'], cause: error });
-  return afterChanges(failure, [...distinct, how]);
+  return addChangesToFailure(failure, [...distinctRemarks, progress]);
 }
 
 /** How long a failover that is under way may delay the end of a hold, ms. */
-const RELEASED_MS = 20_000;
+const HOLD_RELEASE_TIMEOUT_MS = 20_000;
 
 /** Executes one step of a repair, and adds to the remarks. @throws Failure, Cancelled */
-async function doStep(context: StepContext, step: RepairStep): Promise<void> {
+async function executeStep(context: StepContext, step: RepairStep): Promise<void> {
   const { monitor, migrations, topology, operation, remarks } = context;
   switch (step.kind) {
     case 'command': {
       const obstacle = await sendCommands(context, step);
       if (obstacle && obstacle !== step.obstacle)
         remarks.push(...unsavedRemarks([{ node: step.node.name, obstacle }]));
-      else if (!step.obstacle && topology.origin === 'discovered' && writesFile(step))
+      else if (!step.obstacle && topology.origin === 'discovered' && writesConfigFile(step))
         remarks.push(text('Saved in the configuration file of {0}.', step.node.name));
       return;
     }
@@ -154,9 +172,14 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
       await runFailover(monitor, topology.id, step.node.id, operation);
       return;
     case 'endMoves': {
-      const end = step.how === 'finish' ? finishMigration : undoMigration;
-      const { outcome, remarks: said } = await end(monitor, migrations, topology.id, operation);
-      remarks.push(...said);
+      const endMigration = step.how === 'finish' ? finishMigration : undoMigration;
+      const { outcome, remarks: migrationRemarks } = await endMigration(
+        monitor,
+        migrations,
+        topology.id,
+        operation,
+      );
+      remarks.push(...migrationRemarks);
       // A migration that was cancelled returns normally, but the repair must stop.
       if (outcome === 'cancelled') throw new Cancelled();
       return;
@@ -170,10 +193,10 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
     case 'renewSentinelId':
       return renewSentinelId(context, findNodeByName(topology, step.node.id), step.path);
     case 'settle':
-      return settleNode(context, step);
+      return settleInterruptedRecreation(context, step);
     case 'release': {
-      const [held] = await releaseHolds(context, topology.id, { waitMs: RELEASED_MS });
-      if (held) throw new Failure(held.what);
+      const [remainingHold] = await releaseHolds(context, topology.id, { waitMs: HOLD_RELEASE_TIMEOUT_MS });
+      if (remainingHold) throw new Failure(remainingHold.what);
       return;
     }
     case 'finishCreation':
@@ -189,12 +212,16 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
       return;
     }
     case 'start': {
-      const resumed =
+      const resumeRemarks =
         step.how === 'start' ? [] : await resumeSentinels(monitor, topology.id, operation, [step.node.id]);
-      const wake = step.how === 'start' ? startNodes : unpauseNodes;
-      const said = await wake(monitor, [step.node.id], operation);
+      const startOrUnpause = step.how === 'start' ? startNodes : unpauseNodes;
+      const startRemarks = await startOrUnpause(monitor, [step.node.id], operation);
       // Later steps change the roles that other remarks are about.
-      remarks.push(...[...resumed, ...said].filter(({ isAboutData }) => isAboutData).map(({ what }) => what));
+      remarks.push(
+        ...[...resumeRemarks, ...startRemarks]
+          .filter(({ isAboutData }) => isAboutData)
+          .map(({ what }) => what),
+      );
     }
   }
 }
@@ -203,16 +230,16 @@ async function doStep(context: StepContext, step: RepairStep): Promise<void> {
  * The current plan that matches what the user agreed to: the same commands for the same nodes in the same order, and no
  * further loss.
  */
-function findSamePlan(agreed: RepairPlan, now: Planned): RepairPlan | undefined {
-  const ways = plansIn(now);
-  const losesNoMore = ({ discards = [] }: RepairPlan) =>
-    discards.every((id) => agreed.discards?.includes(id));
-  return ways.find((way) => wording(way) === wording(agreed) && losesNoMore(way));
+function findSamePlan(agreedPlan: RepairPlan, planned: RepairPlanResult): RepairPlan | undefined {
+  const currentPlans = plansIn(planned);
+  const losesNoMore = ({ replicasLosingKeys = [] }: RepairPlan) =>
+    replicasLosingKeys.every((id) => agreedPlan.replicasLosingKeys?.includes(id));
+  return currentPlans.find((plan) => stepsKeyOf(plan) === stepsKeyOf(agreedPlan) && losesNoMore(plan));
 }
 
-const wording = ({ steps }: RepairPlan): string =>
+const stepsKeyOf = ({ steps }: RepairPlan): string =>
   JSON.stringify(
-    steps.map((step) => [step.kind, step.node.id, 'how' in step ? step.how : '', shownStep(step)]),
+    steps.map((step) => [step.kind, step.node.id, 'how' in step ? step.how : '', formatStepCommands(step)]),
   );
 
 /**
@@ -224,34 +251,38 @@ async function takeOver(context: StepContext, { node: to, kills, isForStart }: P
   const { monitor, topology, operation, remarks } = context;
   const shard = shardFor(topology, to.id);
   const node = nodeByRef(topology, to);
-  const [way] = shard && node ? promotions(topology, shard, node) : [];
-  if (!way) throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', to.name));
-  if (way.fenced && way.fenced.id !== kills)
+  const [promotion] = shard && node ? planPromotions(topology, shard, node) : [];
+  if (!promotion)
+    throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', to.name));
+  if (promotion.fenced && promotion.fenced.id !== kills)
     throw new Failure(
-      text('{0} is still running and may be serving clients, so it is not replaced', way.fenced.name),
+      text('{0} is still running and may be serving clients, so it is not replaced', promotion.fenced.name),
     );
-  const promoted = await promote(monitor, topology.id, to.id, way.method, operation, { isForStart });
-  remarks.push(...(promoted.remarks ?? []));
+  const result = await runPromotion(monitor, topology.id, to.id, promotion.method, operation, { isForStart });
+  remarks.push(...(result.remarks ?? []));
 }
 
 /** Connects a node's running container to a network. @throws LossRefused, Failure, Cancelled */
-async function joinNetwork(context: StepContext, step: JoinStep): Promise<void> {
+async function joinNetwork(context: StepContext, step: JoinNetworkStep): Promise<void> {
   const { monitor, topology, operation, remarks } = context;
   const { network, address } = step;
   const node = nodeOfStep(topology, step);
   const engine = await monitor.connect();
-  const connect = () => connectNetwork(engine, containerOf(node).id, network, { address }, operation.signal);
+  const connect = () =>
+    connectNetwork(engine, requireContainer(node).id, network, { address }, operation.signal);
   // The plan has protected the data of a node that could be asked.
-  const said = isAbsent(node) ? await reconnectNode(monitor, node, operation, connect) : await connect();
+  const reconnectRemarks = isPausedOrCutOff(node)
+    ? await reconnectNode(monitor, node, operation, connect)
+    : await connect();
   await monitor.relist();
-  remarks.push(...(said ?? []).map(({ what }) => what));
+  remarks.push(...(reconnectRemarks ?? []).map(({ what }) => what));
 }
 
 /** Restarts a sentinel without the id in its file, so that it picks a new one. @throws Failure, Cancelled */
 async function renewSentinelId(context: StepContext, node: NodeSnapshot, path: string): Promise<void> {
   const { monitor, operation } = context;
   const engine = await monitor.connect();
-  const containerId = containerOf(node).id;
+  const containerId = requireContainer(node).id;
   const file = await readPlainFile(engine, containerId, path, operation.signal);
   if (!file)
     throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });

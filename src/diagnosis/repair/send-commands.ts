@@ -2,8 +2,8 @@ import { isSaveError, type SaveObstacle } from '../../core/model/config/saving';
 import { hasAllKeysOf } from '../../core/model/copies/compare-replies';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { maskSecrets } from '../../core/model/mask';
-import { parseInfo, replicationFacts, serverFacts } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { parseInfo, parseReplicationFacts, parseServerFacts } from '../../core/model/parse/info';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { Login } from '../../core/model/secrets';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -11,12 +11,21 @@ import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
+import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { FOLLOW_NOBODY, PROMOTE, type RedisCommand } from '../../topologies/failover/failover-plan';
-import { retryable } from '../../topologies/nodes/node-handle';
+import {
+  FOLLOW_NOBODY_COMMAND,
+  PROMOTE_COMMAND,
+  type RedisCommand,
+} from '../../topologies/failover/failover-plan';
+import { retryableFailure } from '../../topologies/nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
-import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-step';
+import {
+  type CommandStep,
+  formatRepairCommand,
+  PASSWORD_PLACEHOLDER,
+  settingChangesOf,
+} from './plans/repair-step';
 import type { StepContext } from './repair-context';
 
 /**
@@ -28,52 +37,58 @@ export async function sendCommands(
   context: StepContext,
   step: CommandStep,
 ): Promise<SaveObstacle | undefined> {
-  const { monitor, topology, blocks } = context;
+  const { monitor, topology, writeBlocks } = context;
   const logins = await loginsFor(monitor, topology, step);
-  const wanted = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
-  const commands = wanted.map((command) => {
-    const full = withLogin(command, logins);
-    if (!full) throw unknownPassword(step);
-    return full;
+  const plannedCommands = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
+  const commands = plannedCommands.map((command) => {
+    const completeCommand = fillInLogin(command, logins);
+    if (!completeCommand) throw unknownPasswordFailure(step);
+    return completeCommand;
   });
-  const start = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
+  const startConfig = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
   await stepDown(connection, step, topology);
-  const [before, after] = commands.some(([name]) => name === 'FLUSHALL')
-    ? blocks.exemption(step.node)
+  const [prefixCommands, suffixCommands] = commands.some(([name]) => name === 'FLUSHALL')
+    ? writeBlocks.exemptionCommands(step.node)
     : [[], []];
-  const sent = connection.batch([...before, ...commands, ...after], timeLimits.batchReply);
-  const replies = await sent
-    .then((all) => all.slice(before.length, all.length - after.length))
+  const pendingReplies = connection.batch(
+    [...prefixCommands, ...commands, ...suffixCommands],
+    timeLimits.batchReply,
+  );
+  const replies = await pendingReplies
+    .then((allReplies) => allReplies.slice(prefixCommands.length, allReplies.length - suffixCommands.length))
     .catch(async (error: unknown) => {
       if (await areInEffect(connection, commands)) return [];
       const what =
         error instanceof NoReply
           ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
           : text('Commands could not be sent to {0}', step.node.name);
-      throw retryable(what, error);
+      throw retryableFailure(what, error);
     });
-  const errors = replies.map(refusal);
+  const errors = replies.map(errorInReply);
   let obstacle: SaveObstacle | undefined;
-  for (const [i, words] of errors.entries()) {
-    if (words === undefined || step.forgives?.some((beginning) => words.startsWith(beginning))) continue;
-    monitor.log.warn(`${step.node.name}: ${maskSecrets(words)}`);
-    if (isSaveError(words)) obstacle = 'readOnly';
+  for (const [i, message] of errors.entries()) {
+    if (message === undefined || step.forgives?.some((beginning) => message.startsWith(beginning))) continue;
+    monitor.log.warn(`${step.node.name}: ${maskSecrets(message)}`);
+    if (isSaveError(message)) obstacle = 'readOnly';
     else if (!(await areInEffect(connection, commands.slice(i, i + 1)))) {
       // The server has gone on with the rest of the pipeline.
-      const done = wanted
+      const executedCommands = plannedCommands
         .filter((command, n) => replies[n] === 'OK' && command[0] !== 'MULTI')
-        .map(shownCommand);
-      throw new Failure(text('{0} rejects {1}', step.node.name, shownCommand(wanted[i] ?? [])), {
-        why: words,
-        ...(done.length > 0 && {
-          next: text('The node has already executed these commands: {0}.', done.join('; ')),
-        }),
-        remedies: ['retry', 'showLog'],
-      });
+        .map(formatRepairCommand);
+      throw new Failure(
+        text('{0} rejects {1}', step.node.name, formatRepairCommand(plannedCommands[i] ?? [])),
+        {
+          why: message,
+          ...(executedCommands.length > 0 && {
+            next: text('The node has already executed these commands: {0}.', executedCommands.join('; ')),
+          }),
+          remedies: ['retry', 'showLog'],
+        },
+      );
     }
   }
-  return start ? saveSettings(monitor, start, changesOf(commands)) : obstacle;
+  return startConfig ? saveSettings(monitor, startConfig, settingChangesOf(commands)) : obstacle;
 }
 
 /** Servers that were created elsewhere get only the password that the plan has chosen. */
@@ -81,96 +96,103 @@ async function loginsFor(
   { credentials }: NodeControl,
   { id, origin, spec }: TopologySnapshot,
   step: CommandStep,
-): Promise<Logins> {
-  const chosen = step.password && { password: step.password() };
-  if (origin !== 'created') return { replication: chosen, sentinel: chosen };
+): Promise<InternalLogins> {
+  const chosenLogin = step.password && { password: step.password() };
+  if (origin !== 'created') return { replication: chosenLogin, sentinel: chosenLogin };
   // A master without a password rejects a replica that sends one.
-  const none = spec?.auth === 'none' ? { password: '' } : undefined;
+  const emptyLogin = spec?.auth === 'none' ? { password: '' } : undefined;
   return {
-    replication: (await credentials.loginOf(id, 'replication')) ?? none,
+    replication: (await credentials.loginOf(id, 'replication')) ?? emptyLogin,
     sentinel: await credentials.loginOf(id, 'sentinel'),
   };
 }
 
 /** Whether a server reports the settings that these commands were to make. False if that cannot be told. */
 async function areInEffect(connection: NodeConnection, commands: readonly RedisCommand[]): Promise<boolean> {
-  const changes = changesOf(commands);
+  const changes = settingChangesOf(commands);
   if (changes.length < commands.length) return false;
   // The caller reports the first error, which says more than this one.
   const replies = await connection.batch(changes.map(({ name }) => ['CONFIG', 'GET', name])).catch(() => []);
-  return changes.every(({ name, value }, i) => fieldsOf(replies[i])?.get(name) === value);
+  return changes.every(({ name, value }, i) => flatReplyToMap(replies[i])?.get(name) === value);
 }
 
 /** The error in a reply. A transaction returns the errors of its commands inside its reply. */
-function refusal(reply: Reply | ServerError): string | undefined {
+function errorInReply(reply: RedisReply | ServerError): string | undefined {
   if (reply instanceof ServerError) return reply.message;
   const inner = Array.isArray(reply) ? reply.find((part: unknown) => part instanceof Error) : undefined;
   return inner === undefined ? undefined : errorMessage(inner);
 }
 
-const unknownPassword = (step: CommandStep) =>
+const unknownPasswordFailure = (step: CommandStep) =>
   new Failure(text('The password of {0} is unknown', step.node.name), {
     next: text('Enter it first, then use {0} again.', userAction('repair')),
     remedies: ['enterPassword'],
   });
 
 /** How servers log in to each other. */
-interface Logins {
+interface InternalLogins {
   readonly replication: Login | undefined;
   readonly sentinel: Login | undefined;
 }
 
 /** For each option that takes a password: whose password it is, and the option for the user name. */
-const OPTIONS: Readonly<Record<string, { readonly as: keyof Logins; readonly userOption: string }>> = {
-  masterauth: { as: 'replication', userOption: 'masteruser' },
-  'auth-pass': { as: 'sentinel', userOption: 'auth-user' },
+const PASSWORD_OPTIONS: Readonly<
+  Record<string, { readonly loginKind: keyof InternalLogins; readonly userOption: string }>
+> = {
+  masterauth: { loginKind: 'replication', userOption: 'masteruser' },
+  'auth-pass': { loginKind: 'sentinel', userOption: 'auth-user' },
 };
 
 /**
  * Replaces the password placeholder of a command, and adds the user name if there is one.
  * @returns undefined when the login is unknown
  */
-export function withLogin(command: RedisCommand, logins: Logins): RedisCommand | undefined {
-  const at = command.indexOf(PASSWORD);
-  if (at < 0) return command;
-  const option = OPTIONS[command[at - 1] ?? ''];
-  const login = option && logins[option.as];
+export function fillInLogin(command: RedisCommand, logins: InternalLogins): RedisCommand | undefined {
+  const passwordIndex = command.indexOf(PASSWORD_PLACEHOLDER);
+  if (passwordIndex < 0) return command;
+  const option = PASSWORD_OPTIONS[command[passwordIndex - 1] ?? ''];
+  const login = option && logins[option.loginKind];
   if (!login) return undefined;
-  const user = login.user === undefined ? [] : [option.userOption, login.user];
-  return command.with(at, login.password).toSpliced(at - 1, 0, ...user);
+  const userArgs = login.user === undefined ? [] : [option.userOption, login.user];
+  return command.with(passwordIndex, login.password).toSpliced(passwordIndex - 1, 0, ...userArgs);
 }
 
 /**
  * Ends the writes on a master that a step is about to make a replica because it has no data of its own, and checks that
  * this is still true. As a replica of nobody, it rejects writes for as long as it takes; a pause could expire between the
  * check and the step. A master whose data the user has given up is left to the step.
- * @param checked the topology in which the step was found to be safe
+ * @param checkedTopology the topology in which the step was found to be safe
  * @throws Failure if a client has written to it, after making it a master again; NoRoute, NoReply
  */
 async function stepDown(
   connection: NodeConnection,
   step: CommandStep,
-  checked: TopologySnapshot,
+  checkedTopology: TopologySnapshot,
 ): Promise<void> {
-  const [node, master] = [step.node.id, step.follows].map((id) => checked.nodes.find((n) => n.id === id));
+  const [node, master] = [step.node.id, step.follows].map((id) =>
+    checkedTopology.nodes.find((n) => n.id === id),
+  );
   if (!master || node?.answer.kind !== 'data' || observedRole(node) !== 'master') return;
   if (!hasAllKeysOf(master, node)) return;
-  const [refusal, reply] = await connection.batch([FOLLOW_NOBODY, ['INFO']], timeLimits.batchReply);
-  if (refusal instanceof ServerError)
+  const [followReply, reply] = await connection.batch(
+    [FOLLOW_NOBODY_COMMAND, ['INFO']],
+    timeLimits.batchReply,
+  );
+  if (followReply instanceof ServerError)
     throw new Failure(text('{0} rejects {1}', node.name, 'REPLICAOF'), {
-      why: refusal.message,
+      why: followReply.message,
       remedies: ['retry', 'showLog'],
     });
   const info = parseInfo(String(reply));
-  const replication = replicationFacts(info);
+  const replication = parseReplicationFacts(info);
   // It has been a replica for only this one command, so no client has written to it as one.
   const answer = replication && {
     ...node.answer,
-    server: serverFacts(info),
+    server: parseServerFacts(info),
     replication: { ...replication, readOnly: true },
   };
   if (answer && hasAllKeysOf(master, { ...node, answer })) return;
-  await connection.run(PROMOTE, timeLimits.batchReply);
+  await connection.run(PROMOTE_COMMAND, timeLimits.batchReply);
   throw new Failure(
     text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),
     {

@@ -1,5 +1,5 @@
-import { note, type Section, type SectionPart } from '../../core/document';
-import { numberIn, usualName } from '../../core/model/config/directives';
+import { notePart, type ReportSection, type SectionPart } from '../../core/document';
+import { canonicalDirectiveName, parseConfigNumber } from '../../core/model/config/directives';
 import { maskSecrets, maskValue } from '../../core/model/mask';
 import { text } from '../../core/model/text';
 
@@ -13,14 +13,14 @@ interface ConfigDifference {
 }
 
 /** The effective lines of a configuration file: no comments, secrets masked. */
-export function linesThatSay(file: string): string[] {
-  return meaningful(file).map((line) => {
+export function maskedConfigLines(content: string): string[] {
+  return effectiveLines(content).map((line) => {
     // In a file, even a value that reads like prose ("requirepass failed") is a password.
-    const [, start = '', name = '', value = ''] =
+    const [, prefix = '', name = '', value = ''] =
       /^(sentinel\s+(auth-pass)\s+\S+\s+)(.*)$/is.exec(line) ??
       /^((?:sentinel\s+)?(\S+)\s*)(.*)$/is.exec(line) ??
       [];
-    return maskSecrets(start + maskValue(name, value));
+    return maskSecrets(prefix + maskValue(name, value));
   });
 }
 
@@ -29,40 +29,59 @@ export function linesThatSay(file: string): string[] {
  * default if the file does not set them and the default is known. Skips directives that may occur several times, or for
  * which the server reports more than the file says.
  */
-export function changedSince(file: string, running: ReadonlyMap<string, string>): ConfigDifference[] {
-  const inFile = new Map<string, string | undefined>();
-  for (const line of meaningful(file)) {
+export function findRuntimeChanges(
+  content: string,
+  running: ReadonlyMap<string, string>,
+): ConfigDifference[] {
+  const fileValues = new Map<string, string | undefined>();
+  for (const line of effectiveLines(content)) {
     const [, directive = '', value = ''] = /^(\S+)\s*(.*)$/.exec(line) ?? [];
     const name = directive.toLowerCase();
-    inFile.set(name, inFile.has(name) || SEVERAL.has(name) ? undefined : value);
+    fileValues.set(name, fileValues.has(name) || REPEATABLE_DIRECTIVES.has(name) ? undefined : value);
   }
-  const named = new Set([...inFile.keys()].map(usualName));
-  const defaults = [...knownDefaults].filter(([name]) => inFile.has(name) || !named.has(name));
-  return [...new Map([...defaults, ...inFile])].flatMap(([directive, value]) => {
-    const answer = running.get(directive);
-    if (value === undefined || answer === undefined || normal(value) === normal(answer)) return [];
-    const shown = (one: string): string => maskValue(directive, one) || '""';
-    return { directive, inFile: inFile.has(directive), expected: shown(value), running: shown(answer) };
+  const namesInFile = new Set([...fileValues.keys()].map(canonicalDirectiveName));
+  const defaults = [...KNOWN_DEFAULTS].filter(([name]) => fileValues.has(name) || !namesInFile.has(name));
+  return [...new Map([...defaults, ...fileValues])].flatMap(([directive, value]) => {
+    const runningValue = running.get(directive);
+    if (
+      value === undefined ||
+      runningValue === undefined ||
+      normalizeValue(value) === normalizeValue(runningValue)
+    )
+      return [];
+    const formatValue = (rawValue: string): string => maskValue(directive, rawValue) || '""';
+    return {
+      directive,
+      inFile: fileValues.has(directive),
+      expected: formatValue(value),
+      running: formatValue(runningValue),
+    };
   });
 }
 
-const SEVERAL = new Set(['client-output-buffer-limit', 'user', 'rename-command', 'include', 'loadmodule']);
+const REPEATABLE_DIRECTIVES = new Set([
+  'client-output-buffer-limit',
+  'user',
+  'rename-command',
+  'include',
+  'loadmodule',
+]);
 
-function meaningful(file: string): string[] {
-  return file
+function effectiveLines(content: string): string[] {
+  return content
     .split(/\r?\n/)
     .map((line) => line.trim())
     .filter((line) => line !== '' && !line.startsWith('#'));
 }
 
 /** A value as the server would report it: unquoted, memory sizes in bytes. */
-function normal(value: string): string {
-  const bare = value.trim().replace(/^(["'])(.*)\1$/, '$2');
-  return String(numberIn(bare) ?? bare.replace(/\s+/g, ' ').toLowerCase());
+function normalizeValue(value: string): string {
+  const unquoted = value.trim().replace(/^(["'])(.*)\1$/, '$2');
+  return String(parseConfigNumber(unquoted) ?? unquoted.replace(/\s+/g, ' ').toLowerCase());
 }
 
 /** A node's configuration file; `content` is undefined if it does not exist or cannot be read. */
-export interface ConfigFile {
+export interface NodeConfigFile {
   readonly path: string;
   readonly content: string | undefined;
 }
@@ -72,26 +91,27 @@ export interface ConfigFile {
  * are masked.
  */
 export function configSection(
-  file: ConfigFile | undefined,
+  file: NodeConfigFile | undefined,
   running: ReadonlyMap<string, string> | undefined,
-): Section {
+): ReportSection {
   const title = text('Configuration that differs from the default');
-  if (!file) return { title, parts: [note(text('The server was started without a configuration file.'))] };
+  if (!file)
+    return { title, parts: [notePart(text('The server was started without a configuration file.'))] };
   const { path, content } = file;
-  if (content === undefined) return { title, parts: [note(text('{0} could not be read.', path))] };
+  if (content === undefined) return { title, parts: [notePart(text('{0} could not be read.', path))] };
   const parts: SectionPart[] = [
-    note(text('Set by {0}:', path)),
-    { kind: 'lines', lines: linesThatSay(content) },
+    notePart(text('Set by {0}:', path)),
+    { kind: 'lines', lines: maskedConfigLines(content) },
   ];
-  const changed = running ? changedSince(content, running) : [];
-  if (changed.length > 0)
-    parts.push(note(text('Changed at runtime:')), {
+  const changes = running ? findRuntimeChanges(content, running) : [];
+  if (changes.length > 0)
+    parts.push(notePart(text('Changed at runtime:')), {
       kind: 'table',
       head: [text('Directive'), text('Before'), text('Now')],
-      rows: changed.map((c) => [
-        c.directive,
-        c.inFile ? c.expected : text('{0} (default)', c.expected),
-        c.running,
+      rows: changes.map((change) => [
+        change.directive,
+        change.inFile ? change.expected : text('{0} (default)', change.expected),
+        change.running,
       ]),
     });
   return { title, parts };
@@ -101,7 +121,7 @@ export function configSection(
  * Defaults shared by Redis 6.2 to 8.0 and Valkey 8.1 to 9.1, for directives that are often changed at run time. They
  * reveal a change even if the file does not set the directive.
  */
-const knownDefaults: ReadonlyMap<string, string> = new Map([
+const KNOWN_DEFAULTS: ReadonlyMap<string, string> = new Map([
   ['maxmemory', '0'],
   ['maxmemory-policy', 'noeviction'],
   ['maxclients', '10000'],

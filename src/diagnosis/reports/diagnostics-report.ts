@@ -1,30 +1,47 @@
 import type { Application } from '../../core/application';
-import { type Document, markdownText, note, rows, type Section, type SectionPart } from '../../core/document';
+import {
+  notePart,
+  type ReportDocument,
+  type ReportSection,
+  renderMarkdown,
+  rowsPart,
+  type SectionPart,
+} from '../../core/document';
 import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeNode, describeShape } from '../../core/model/health/describe';
 import { diagnosedHealth } from '../../core/model/health/topology-health';
-import { CLIENT_PLACES, type ClientAccess, type ClientPlace } from '../../core/model/observed/client-access';
-import { repairText } from '../../core/model/rules/repair-text';
+import {
+  CLIENT_ORIGINS,
+  type ClientAccess,
+  type ClientOrigin,
+} from '../../core/model/observed/client-access';
+import { describeRepair } from '../../core/model/rules/repair-text';
 import type { Finding, FindingSeverity } from '../../core/model/rules/rule';
-import { groupWithSymptoms, sayOnce } from '../../core/model/rules/symptoms';
+import { describeFindingGroup, groupWithSymptoms } from '../../core/model/rules/symptoms';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sourceCan } from '../../core/model/sources';
 import { render, type Text, type Translate, text } from '../../core/model/text';
-import { hostOf, viewsOf } from '../../core/model/topology';
+import { hostOf, sentinelViewsOf } from '../../core/model/topology';
 import { getOrCreate, groupBy } from '../../core/model/util/collections';
-import { accessStatement, CURE_FOR, cureParts, failingPlace, SHUT_OUT } from '../client-access/client-access';
+import {
+  accessFixSections,
+  CANNOT_CONNECT_MESSAGES,
+  describeClientAccess,
+  FIX_HEADINGS,
+  findFailingLocation,
+} from '../client-access/client-access';
 import type { Diagnosis } from '../findings/diagnose';
 import { describeGaps } from '../findings/inputs';
 import { conditionSections } from './verify-report';
 
 /** When and with what a diagnosis was made. */
-interface DiagnosedAt extends Partial<Pick<Diagnosis, 'gaps' | 'conditions' | 'access'>> {
+interface DiagnosisReportContext extends Partial<Pick<Diagnosis, 'gaps' | 'conditions' | 'access'>> {
   /** ms since 1970. */
   readonly now: number;
   readonly engine: string;
-  readonly extension: string;
+  readonly extensionVersion: string;
   /** Where the user's client is, if they have said so. */
-  readonly client?: ClientPlace | undefined;
+  readonly client?: ClientOrigin | undefined;
 }
 
 /**
@@ -34,73 +51,87 @@ interface DiagnosedAt extends Partial<Pick<Diagnosis, 'gaps' | 'conditions' | 'a
 export function diagnosticsReport(
   snapshot: TopologySnapshot,
   findings: readonly Finding[],
-  at: DiagnosedAt,
+  context: DiagnosisReportContext,
   translate?: Translate,
 ): string {
-  const made = `${new Date(at.now).toISOString()} · ${at.engine} · Topology Lab ${at.extension}`;
-  const found = groupWithSymptoms(findings, snapshot.nodes)
+  const byline = `${new Date(context.now).toISOString()} · ${context.engine} · Topology Lab ${context.extensionVersion}`;
+  const findingsParts = groupWithSymptoms(findings, snapshot.nodes)
     .flatMap(({ causes, symptoms }) => [causes, ...symptoms])
-    .flatMap((alike) => findingParts(alike, snapshot));
-  const notChecked = describeGaps(at.gaps ?? []);
+    .flatMap((similarFindings) => findingParts(similarFindings, snapshot));
+  const notChecked = describeGaps(context.gaps ?? []);
   const { sentence } = diagnosedHealth(snapshot, findings);
-  const failing = failingPlace(at.access, at.client);
-  const none = hidesFindings(snapshot)
+  const failingLocation = findFailingLocation(context.access, context.client);
+  const noFindingsText = hidesFindings(snapshot)
     ? text('Findings are hidden in this exercise')
     : text('Nothing found.');
-  const document: Document = {
+  const document: ReportDocument = {
     heading: snapshot.name,
     lead: [
-      text('{0} · {1}', describeShape(snapshot), made),
-      failing ? text('{0}; {1}', sentence, SHUT_OUT[failing]) : sentence,
+      text('{0} · {1}', describeShape(snapshot), byline),
+      failingLocation ? text('{0}; {1}', sentence, CANNOT_CONNECT_MESSAGES[failingLocation]) : sentence,
       ...(notChecked ? [notChecked] : []),
     ],
     sections: [
-      { title: text('Findings'), parts: found.length > 0 ? found : [note(none)] },
-      ...(at.access ? accessSections(at.access, at.client) : []),
-      ...conditionSections(at.conditions),
+      {
+        title: text('Findings'),
+        parts: findingsParts.length > 0 ? findingsParts : [notePart(noFindingsText)],
+      },
+      ...(context.access ? accessSections(context.access, context.client) : []),
+      ...conditionSections(context.conditions),
       { title: text('Nodes'), parts: [nodeTable(snapshot)] },
       ...sentinelSections(snapshot),
       ...clusterSections(snapshot),
     ],
   };
-  return markdownText(document, (words) => render(words, translate));
+  return renderMarkdown(document, (message) => render(message, translate));
 }
 
-const SIGNS: Readonly<Record<FindingSeverity, string>> = { error: '✖', warning: '▲', info: '•' };
+const SEVERITY_ICONS: Readonly<Record<FindingSeverity, string>> = { error: '✖', warning: '▲', info: '•' };
 
-const verbatim = (words: string | number): Text => text('{0}', words);
+const verbatim = (value: string | number): Text => text('{0}', value);
 
-function findingParts(alike: readonly [Finding, ...Finding[]], { nodes }: TopologySnapshot): SectionPart[] {
-  const [{ severity, why, rule, causedBy }] = alike;
-  const remedies = alike.map(({ remedy, commands }): SectionPart[] => [
-    note(text('{0} {1}', '→', remedy.kind === 'advice' ? remedy.text : repairText(remedy.repair, nodes))),
+function findingParts(
+  similarFindings: readonly [Finding, ...Finding[]],
+  { nodes }: TopologySnapshot,
+): SectionPart[] {
+  const [{ severity, why, rule, causedBy }] = similarFindings;
+  const remedies = similarFindings.map(({ remedy, commands }): SectionPart[] => [
+    notePart(
+      text('{0} {1}', '→', remedy.kind === 'advice' ? remedy.text : describeRepair(remedy.repair, nodes)),
+    ),
     ...(commands ? [{ kind: 'lines', lines: commands } as const] : []),
   ]);
   return [
     {
       kind: 'heading',
-      title: text('{0} {1}', causedBy === undefined ? SIGNS[severity] : '↳', sayOnce(alike, nodes)),
+      title: text(
+        '{0} {1}',
+        causedBy === undefined ? SEVERITY_ICONS[severity] : '↳',
+        describeFindingGroup(similarFindings, nodes),
+      ),
     },
-    note(text('{0} ({1})', why, rule)),
-    rows(
-      ...alike.flatMap(({ evidence }) => evidence).map(({ node, words }) => [verbatim(node), words] as const),
+    notePart(text('{0} ({1})', why, rule)),
+    rowsPart(
+      ...similarFindings
+        .flatMap(({ evidence }) => evidence)
+        .map(({ node, words }) => [verbatim(node), words] as const),
     ),
     ...groupBy(remedies, (parts) => JSON.stringify(parts)).flatMap(([parts]) => parts),
   ];
 }
 
-function accessSections(access: ClientAccess, named: ClientPlace | undefined): Section[] {
-  const answers = {
+function accessSections(access: ClientAccess, clientLocation: ClientOrigin | undefined): ReportSection[] {
+  const accessSection = {
     title: text('Can a client connect?'),
-    parts: CLIENT_PLACES.map((place) => note(accessStatement(access, place))),
+    parts: CLIENT_ORIGINS.map((location) => notePart(describeClientAccess(access, location))),
   };
-  const place = named ?? failingPlace(access);
-  const cure = place && access[place].cure;
-  if (!cure) return [answers];
-  const parts = cureParts(cure).flatMap(({ what, lines }): SectionPart[] =>
-    lines.length > 0 ? [note(what), { kind: 'lines', lines }] : [note(what)],
+  const place = clientLocation ?? findFailingLocation(access);
+  const fix = place && access[place].cure;
+  if (!fix) return [accessSection];
+  const parts = accessFixSections(fix).flatMap(({ what, lines }): SectionPart[] =>
+    lines.length > 0 ? [notePart(what), { kind: 'lines', lines }] : [notePart(what)],
   );
-  return [answers, { title: CURE_FOR[place], parts }];
+  return [accessSection, { title: FIX_HEADINGS[place], parts }];
 }
 
 const nodeTable = (snapshot: TopologySnapshot): SectionPart => ({
@@ -117,27 +148,27 @@ const nodeTable = (snapshot: TopologySnapshot): SectionPart => ({
   rows: snapshot.nodes.map((node) => {
     const { status = '–', image = '–' } = node.container ?? node.pod ?? {};
     const publishedPort = node.container?.publishedPort ?? '–';
-    const facts = [server(node), `${hostOf(node) ?? '–'}:${node.port}`, publishedPort, status, image];
-    return [verbatim(node.name), describeNode(node, snapshot), ...facts.map(verbatim)];
+    const cells = [describeServer(node), `${hostOf(node) ?? '–'}:${node.port}`, publishedPort, status, image];
+    return [verbatim(node.name), describeNode(node, snapshot), ...cells.map(verbatim)];
   }),
 });
 
-const replySection = (command: string, lines: readonly string[]): Section => ({
+const replySection = (command: string, lines: readonly string[]): ReportSection => ({
   title: verbatim(command),
   parts: [{ kind: 'lines', lines }],
 });
 
-function server({ answer }: NodeSnapshot): string {
+function describeServer({ answer }: NodeSnapshot): string {
   return 'server' in answer ? `${answer.server.product} ${answer.server.version}` : '–';
 }
 
-function sentinelSections({ nodes }: TopologySnapshot): Section[] {
+function sentinelSections({ nodes }: TopologySnapshot): ReportSection[] {
   const lines = nodes.flatMap((node) =>
-    viewsOf(node).map((v) =>
+    sentinelViewsOf(node).map((view) =>
       [
-        `${node.name}: ${v.masterName} ${v.masterIp}:${v.masterPort} ${v.flags.join(',')}`,
-        `quorum ${v.quorum}, epoch ${v.configEpoch}, replicas ${v.replicas.length}`,
-        `sentinels ${v.otherSentinels.length + 1}; ${v.quorumVerdict}`,
+        `${node.name}: ${view.masterName} ${view.masterIp}:${view.masterPort} ${view.flags.join(',')}`,
+        `quorum ${view.quorum}, epoch ${view.configEpoch}, replicas ${view.replicas.length}`,
+        `sentinels ${view.otherSentinels.length + 1}; ${view.quorumVerdict}`,
       ].join('; '),
     ),
   );
@@ -145,52 +176,62 @@ function sentinelSections({ nodes }: TopologySnapshot): Section[] {
 }
 
 /** CLUSTER NODES as each node reports it. Nodes with the same view share a block. */
-function clusterSections({ nodes }: TopologySnapshot): Section[] {
-  const sayings = new Map<string, string[]>();
+function clusterSections({ nodes }: TopologySnapshot): ReportSection[] {
+  const nodesByReply = new Map<string, string[]>();
   for (const { name, answer } of nodes) {
     const view = answer.kind === 'data' ? answer.cluster : undefined;
     if (!view) continue;
-    const open = view.open.map((o) => `[${o.slot}-${o.kind === 'migrating' ? '>' : '<'}-${o.peerId}]`);
-    const lines = view.peers.map((p) => peerLine(p, p.id === view.myId ? open : []));
-    getOrCreate(sayings, lines.sort().join('\n'), () => []).push(`${name}: cluster_state:${view.state}`);
+    const openSlotMarkers = view.open.map(
+      (o) => `[${o.slot}-${o.kind === 'migrating' ? '>' : '<'}-${o.peerId}]`,
+    );
+    const lines = view.peers.map((p) => peerLine(p, p.id === view.myId ? openSlotMarkers : []));
+    getOrCreate(nodesByReply, lines.sort().join('\n'), () => []).push(`${name}: cluster_state:${view.state}`);
   }
-  return [...sayings].map(([said, names]) =>
-    replySection(`CLUSTER NODES (${names.join(', ')})`, said.split('\n')),
+  return [...nodesByReply].map(([reply, names]) =>
+    replySection(`CLUSTER NODES (${names.join(', ')})`, reply.split('\n')),
   );
 }
 
-function peerLine(p: ClusterPeer, open: readonly string[]): string {
-  const flags = p.flags.filter((f) => f !== 'myself').join(',');
-  const slots = p.slots.map(([a, b]) => (a === b ? `${a}` : `${a}-${b}`));
-  const host = p.hostname === undefined ? '' : `,${p.hostname}`;
-  const link = p.linkConnected ? 'connected' : 'disconnected';
+function peerLine(peer: ClusterPeer, openSlotMarkers: readonly string[]): string {
+  const flags = peer.flags.filter((f) => f !== 'myself').join(',');
+  const slots = peer.slots.map(([a, b]) => (a === b ? `${a}` : `${a}-${b}`));
+  const host = peer.hostname === undefined ? '' : `,${peer.hostname}`;
+  const link = peer.linkConnected ? 'connected' : 'disconnected';
   return [
-    `${p.id} ${p.ip}:${p.port}@${p.busPort}${host}`,
+    `${peer.id} ${peer.ip}:${peer.port}@${peer.busPort}${host}`,
     flags,
-    p.masterId ?? '-',
-    p.configEpoch,
+    peer.masterId ?? '-',
+    peer.configEpoch,
     link,
     ...slots,
-    ...open,
+    ...openSlotMarkers,
   ].join(' ');
 }
 
 /** Everything that somebody who helps needs to know, as Markdown without secrets. */
-export function reportOf(
+export function buildDiagnosisReport(
   { monitor, version }: Application,
   { topology, findings, gaps, conditions, access }: Diagnosis,
   translate?: Translate,
-  client?: ClientPlace,
+  client?: ClientOrigin,
 ): string {
   const { engine } = monitor.store;
   const namespace = topology.nodes.find(({ pod }) => pod)?.pod?.namespace;
-  const on = !sourceCan(topology, 'containers')
+  const engineDescription = !sourceCan(topology, 'containers')
     ? namespace
       ? `Kubernetes, namespace ${namespace}`
       : 'watched by address'
     : engine.kind === 'ready'
       ? `Docker ${engine.version} (${engine.name})`
       : '';
-  const at = { now: monitor.now(), engine: on, extension: version, gaps, conditions, access, client };
-  return diagnosticsReport(topology, findings, at, translate);
+  const context = {
+    now: monitor.now(),
+    engine: engineDescription,
+    extensionVersion: version,
+    gaps,
+    conditions,
+    access,
+    client,
+  };
+  return diagnosticsReport(topology, findings, context, translate);
 }

@@ -1,33 +1,39 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
-import { type Document, note, type Section, stamp, when } from '../../core/document';
+import { readContainerFile } from '../../core/docker/files/files';
+import {
+  formatEngineTime,
+  formatTimestamp,
+  notePart,
+  type ReportDocument,
+  type ReportSection,
+} from '../../core/document';
 import { withoutRelay } from '../../core/model/config/loopback-relay';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { errorMessage, Failure, withCause } from '../../core/model/failure';
+import { describeWithCause, errorMessage, Failure } from '../../core/model/failure';
 import { shortId } from '../../core/model/format';
 import { maskCommand } from '../../core/model/mask';
-import { clusterView } from '../../core/model/parse/cluster-nodes';
+import { parseClusterView } from '../../core/model/parse/cluster-nodes';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
+import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentinel';
 import type { ClusterView, NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, nodeAt } from '../../core/model/topology';
+import { findNodeAt, requireContainer } from '../../core/model/topology';
 import type { TopologySource } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import type { Inspected } from '../evidence/container-evidence';
-import { type ConfigFile, configSection } from './config-section';
+import type { InspectedContainer } from '../evidence/container-evidence';
+import { configSection, type NodeConfigFile } from './config-section';
 import {
   clusterSection,
-  type Given,
   keyspaceSection,
   memorySection,
-  type NameOf,
+  type NodeNameLookup,
+  type OptionalRow,
   persistenceSection,
   replicationSection,
   rowSection,
-  type SentinelFound,
+  type SentinelDetails,
   sentinelSections,
   serverSection,
 } from './server-sections';
@@ -36,20 +42,20 @@ import {
 export function nodeDocument(
   node: NodeSnapshot,
   topology: TopologySnapshot,
-  { at, container, server, file }: NodeFindings,
-): Document {
-  const nameOf: NameOf = (ip, port) => nodeAt(topology, ip, port)?.name;
+  { at, container, server, file }: NodeDetails,
+): ReportDocument {
+  const nameOf: NodeNameLookup = (ip, port) => findNodeAt(topology, ip, port)?.name;
   const running = server.kind === 'known' && server.value.kind === 'data' ? server.value.config : undefined;
   return {
     heading: node.container?.name ?? node.name,
-    lead: [...tlsLead(node, topology), text('As of {0}.', stamp(at))],
+    lead: [...tlsLead(node, topology), text('As of {0}.', formatTimestamp(at))],
     sections: [
       ...(server.kind === 'known'
         ? serverSections(server.value, nameOf)
-        : [{ title: text('Server'), parts: [note(server.why)] }]),
+        : [{ title: text('Server'), parts: [notePart(server.why)] }]),
       ...(container.kind === 'known' ? containerSections(container.value, node.port) : []),
       ...(node.container && container.kind !== 'known'
-        ? [{ title: text('Container'), parts: [note(container.why)] }]
+        ? [{ title: text('Container'), parts: [notePart(container.why)] }]
         : []),
       ...(node.container ? [configSection(file, running)] : []),
     ],
@@ -62,13 +68,13 @@ function tlsLead(node: NodeSnapshot, { spec }: TopologySnapshot): Text[] {
       text('Accepts TLS connections only, with a certificate from the topology’s own certificate authority.'),
     ];
   if (node.tls === undefined || !node.container) return [];
-  const known = text(
+  const tlsNote = text(
     'Accessed over TLS, with the certificates that are specified in the node’s configuration.',
   );
-  return node.tls === 'mutual' ? [known, text('It also requires client certificates.')] : [known];
+  return node.tls === 'mutual' ? [tlsNote, text('It also requires client certificates.')] : [tlsNote];
 }
 
-function serverSections(server: ServerFound, nameOf: NameOf): Section[] {
+function serverSections(server: ServerDetails, nameOf: NodeNameLookup): ReportSection[] {
   const { info } = server;
   if (server.kind === 'sentinel') return [...sentinelSections(server, nameOf), serverSection(info)];
   return [
@@ -85,7 +91,7 @@ function serverSections(server: ServerFound, nameOf: NameOf): Section[] {
 type ReadResult<T> =
   { readonly kind: 'known'; readonly value: T } | { readonly kind: 'unknown'; readonly why: Text };
 
-interface DataNodeFound {
+interface DataNodeDetails {
   readonly kind: 'data';
   readonly info: ReadonlyMap<string, string>;
   /** Result of CONFIG GET; undefined if the server refuses the command. */
@@ -93,62 +99,64 @@ interface DataNodeFound {
   readonly cluster: ClusterView | undefined;
 }
 
-export type ServerFound = DataNodeFound | SentinelFound;
+export type ServerDetails = DataNodeDetails | SentinelDetails;
 
 /** Everything that was read about a node at one time. */
-export interface NodeFindings {
+export interface NodeDetails {
   /** ms since 1970. */
   readonly at: number;
-  readonly container: ReadResult<Inspected>;
-  readonly server: ReadResult<ServerFound>;
+  readonly container: ReadResult<InspectedContainer>;
+  readonly server: ReadResult<ServerDetails>;
   /** Undefined if the node has none. */
-  readonly file: ConfigFile | undefined;
+  readonly file: NodeConfigFile | undefined;
 }
 
 /**
  * Reads everything about a node now. Queries that fail are part of the result, with the cause.
  * @throws Failure only if the engine itself is unavailable
  */
-export async function readNode(
+export async function readNodeDetails(
   monitor: TopologySource & { connect?(): Promise<Engine> },
   node: NodeSnapshot,
-): Promise<NodeFindings> {
+): Promise<NodeDetails> {
   const engine = await monitor.connect?.();
   if (!engine) {
     const why = text('{0} has no container on this engine', node.name);
     const container = { kind: 'unknown', why } as const;
-    return { at: monitor.now(), container, server: await askNode(monitor, node), file: undefined };
+    return { at: monitor.now(), container, server: await queryServer(monitor, node), file: undefined };
   }
   const [container, server] = await Promise.all([
-    found(inspectContainer(engine, containerOf(node).id)),
-    askNode(monitor, node),
+    toReadResult(inspectContainer(engine, requireContainer(node).id)),
+    queryServer(monitor, node),
   ]);
-  return { at: monitor.now(), container, server, file: await configFile(monitor, engine, node, server) };
+  return { at: monitor.now(), container, server, file: await readConfigFile(monitor, engine, node, server) };
 }
 
-async function askNode(monitor: TopologySource, node: NodeSnapshot): Promise<ReadResult<ServerFound>> {
+async function queryServer(monitor: TopologySource, node: NodeSnapshot): Promise<ReadResult<ServerDetails>> {
   const { state = 'running', status = '' } = node.container ?? {};
   // A paused server would not answer before the timeout, and a stopped one has no address.
   if (state !== 'running')
     return { kind: 'unknown', why: text('Not queried: the container is {0} ({1}).', state, status) };
-  const asking = monitor
+  const query = monitor
     .connectionTo(node.id)
-    .then((connection) => (node.intended === 'sentinel' ? askSentinel(connection) : askDataNode(connection)));
-  return found(asking);
+    .then((connection) =>
+      node.intended === 'sentinel' ? querySentinel(connection) : queryDataNode(connection),
+    );
+  return toReadResult(query);
 }
 
 /** The file named by the server; if that is not responding, the path that this extension would have used. */
-async function configFile(
+async function readConfigFile(
   monitor: TopologySource,
   engine: Engine,
   node: NodeSnapshot,
-  server: ReadResult<ServerFound>,
-): Promise<ConfigFile | undefined> {
-  const usual = `${DATA_DIR}/${node.intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf'}`;
-  const path = server.kind === 'known' ? (server.value.info.get('config_file') ?? '') : usual;
+  server: ReadResult<ServerDetails>,
+): Promise<NodeConfigFile | undefined> {
+  const defaultPath = `${DATA_DIR}/${node.intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf'}`;
+  const path = server.kind === 'known' ? (server.value.info.get('config_file') ?? '') : defaultPath;
   if (path === '') return undefined;
   try {
-    const content = await readFile(engine, containerOf(node).id, path);
+    const content = await readContainerFile(engine, requireContainer(node).id, path);
     return { path, content: content?.toString('utf8') };
   } catch (error) {
     monitor.log.debug(`${node.name}: ${path} could not be read: ${errorMessage(error)}`);
@@ -156,18 +164,20 @@ async function configFile(
   }
 }
 
-async function found<T>(asking: Promise<T>): Promise<ReadResult<T>> {
+async function toReadResult<T>(query: Promise<T>): Promise<ReadResult<T>> {
   try {
-    return { kind: 'known', value: await asking };
+    return { kind: 'known', value: await query };
   } catch (error) {
     const why =
-      error instanceof Failure ? withCause(error) : text('It is not responding: {0}', errorMessage(error));
+      error instanceof Failure
+        ? describeWithCause(error)
+        : text('It is not responding: {0}', errorMessage(error));
     return { kind: 'unknown', why };
   }
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-async function askDataNode(connection: NodeConnection): Promise<ServerFound> {
+async function queryDataNode(connection: NodeConnection): Promise<ServerDetails> {
   const [info, config, nodes, clusterInfo] = await connection.batch([
     ['INFO', 'everything'],
     ['CONFIG', 'GET', '*'],
@@ -177,44 +187,44 @@ async function askDataNode(connection: NodeConnection): Promise<ServerFound> {
   if (info instanceof ServerError) throw info;
   const cluster =
     typeof nodes === 'string' && typeof clusterInfo === 'string'
-      ? clusterView(nodes, clusterInfo)
+      ? parseClusterView(nodes, clusterInfo)
       : undefined;
-  return { kind: 'data', info: parseInfo(String(info)), config: fieldsOf(config), cluster };
+  return { kind: 'data', info: parseInfo(String(info)), config: flatReplyToMap(config), cluster };
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-async function askSentinel(connection: NodeConnection): Promise<ServerFound> {
+async function querySentinel(connection: NodeConnection): Promise<ServerDetails> {
   const [info, myId, masters] = await connection.batch([
     ['INFO'],
     ['SENTINEL', 'MYID'],
     ['SENTINEL', 'MASTERS'],
   ]);
   if (info instanceof ServerError) throw info;
-  const monitored = (Array.isArray(masters) ? masters : []).flatMap((reply) => fieldsOf(reply) ?? []);
+  const monitored = (Array.isArray(masters) ? masters : []).flatMap((reply) => flatReplyToMap(reply) ?? []);
   return {
     kind: 'sentinel',
     info: parseInfo(String(info)),
     myId: typeof myId === 'string' ? myId : '',
-    views: await Promise.all(monitored.map((master) => askAbout(connection, master))),
+    views: await Promise.all(monitored.map((master) => querySentinelView(connection, master))),
   };
 }
 
-async function askAbout(
+async function querySentinelView(
   connection: NodeConnection,
   master: ReadonlyMap<string, string>,
 ): Promise<SentinelView> {
   const name = master.get('name') ?? '';
-  const about = ['REPLICAS', 'SENTINELS', 'CKQUORUM'].map((what) => ['SENTINEL', what, name]);
-  const [replicas, sentinels, verdict] = await connection.batch(about);
+  const commands = ['REPLICAS', 'SENTINELS', 'CKQUORUM'].map((subcommand) => ['SENTINEL', subcommand, name]);
+  const [replicas, sentinels, verdict] = await connection.batch(commands);
   // NOQUORUM arrives as an error, but it is the verdict.
-  const words = verdict instanceof ServerError ? verdict.message : String(verdict ?? '');
-  return sentinelView(master, replicas, sentinels, words);
+  const quorumVerdict = verdict instanceof ServerError ? verdict.message : String(verdict ?? '');
+  return parseSentinelView(master, replicas, sentinels, quorumVerdict);
 }
 
 /** The container of a node, and how it can be reached. */
-function containerSections(container: Inspected, serverPort: number): Section[] {
+function containerSections(container: InspectedContainer, serverPort: number): ReportSection[] {
   const { State: state, Config: config } = container;
-  const ended = state.Status !== 'running' && state.Status !== 'paused' && state.Status !== 'created';
+  const hasExited = state.Status !== 'running' && state.Status !== 'paused' && state.Status !== 'created';
   return [
     rowSection(
       text('Container'),
@@ -224,20 +234,20 @@ function containerSections(container: Inspected, serverPort: number): Section[] 
       [text('Image id'), shortId(container.Image.replace(/^sha256:/, ''))],
       [text('Command'), maskCommand(withoutRelay([container.Path ?? '', ...(container.Args ?? [])])).trim()],
       [text('State'), state.Status],
-      [text('Started'), when(state.StartedAt)],
-      [text('Exited'), ended ? when(state.FinishedAt) : undefined],
-      [text('Exit code'), ended ? String(state.ExitCode) : undefined],
+      [text('Started'), formatEngineTime(state.StartedAt)],
+      [text('Exited'), hasExited ? formatEngineTime(state.FinishedAt) : undefined],
+      [text('Exit code'), hasExited ? String(state.ExitCode) : undefined],
       [text('Killed: out of memory'), state.OOMKilled ? text('yes') : undefined],
       [text('Error'), state.Error],
-      [text('Created'), when(container.Created)],
+      [text('Created'), formatEngineTime(container.Created)],
     ),
     rowSection(text('Network'), ...networkRows(container), ...portRows(container, serverPort)),
     rowSection(text('Volumes'), ...volumeRows(container)),
   ];
 }
 
-function networkRows({ NetworkSettings }: Inspected): Given[] {
-  return Object.entries(NetworkSettings.Networks).flatMap(([name, network]): Given[] => [
+function networkRows({ NetworkSettings }: InspectedContainer): OptionalRow[] {
+  return Object.entries(NetworkSettings.Networks).flatMap(([name, network]): OptionalRow[] => [
     [text('Network'), name],
     [text('Address'), network.IPAddress],
     [text('Gateway'), network.Gateway],
@@ -245,14 +255,14 @@ function networkRows({ NetworkSettings }: Inspected): Given[] {
 }
 
 /** Leaves out ports that only the image declares, such as 6379 if the server listens on another. */
-function portRows({ NetworkSettings }: Inspected, serverPort: number): Given[] {
-  return Object.entries(NetworkSettings.Ports).map(([port, bindings]): Given => {
+function portRows({ NetworkSettings }: InspectedContainer, serverPort: number): OptionalRow[] {
+  return Object.entries(NetworkSettings.Ports).map(([port, bindings]): OptionalRow => {
     const published = (bindings ?? []).map((b) => `${b.HostIp}:${b.HostPort}`).join(', ');
     const unpublished = port === `${serverPort}/tcp` ? text('not published') : undefined;
     return [text('Port {0}', port), published || unpublished];
   });
 }
 
-function volumeRows({ Mounts }: Inspected): Given[] {
-  return Mounts.map((mount): Given => [text('{0}', mount.Destination), mount.Name ?? mount.Source]);
+function volumeRows({ Mounts }: InspectedContainer): OptionalRow[] {
+  return Mounts.map((mount): OptionalRow => [text('{0}', mount.Destination), mount.Name ?? mount.Source]);
 }

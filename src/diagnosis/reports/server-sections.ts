@@ -1,6 +1,13 @@
-import { note, rows, type Section, type SectionPart, type TableRow, unixTime } from '../../core/document';
+import {
+  formatUnixTime,
+  notePart,
+  type ReportSection,
+  rowsPart,
+  type SectionPart,
+  type TableRow,
+} from '../../core/document';
 import { formatBytes, formatDuration } from '../../core/model/format';
-import { type Info, replicationFacts, serverFacts } from '../../core/model/parse/info';
+import { type Info, parseReplicationFacts, parseServerFacts } from '../../core/model/parse/info';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type {
   ClusterPeer,
@@ -11,17 +18,17 @@ import type {
 } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
-export type Given = readonly [TableRow['name'], TableRow['value'] | undefined];
+export type OptionalRow = readonly [TableRow['name'], TableRow['value'] | undefined];
 
 /** A section that is only a list of names and values. */
-export const rowSection = (title: Text, ...given: readonly Given[]): Section => ({
+export const rowSection = (title: Text, ...entries: readonly OptionalRow[]): ReportSection => ({
   title,
-  parts: [rows(...given)],
+  parts: [rowsPart(...entries)],
 });
 
 /** The server process according to INFO: version, age, clients. */
-export function serverSection(info: Info): Section {
-  const server = serverFacts(info);
+export function serverSection(info: Info): ReportSection {
+  const server = parseServerFacts(info);
   return rowSection(
     text('Server'),
     [text('Version'), `${server.product} ${server.version}`],
@@ -36,95 +43,98 @@ export function serverSection(info: Info): Section {
   );
 }
 
-export function memorySection(info: Info): Section {
-  const bytes = (field: string) => {
+export function memorySection(info: Info): ReportSection {
+  const formatByteField = (field: string) => {
     const value = info.get(field);
     return value === undefined ? undefined : formatBytes(Number(value));
   };
   const limit = info.get('maxmemory');
   return rowSection(
     text('Memory'),
-    [text('Used'), bytes('used_memory')],
-    [text('Peak'), bytes('used_memory_peak')],
-    [text('Resident'), bytes('used_memory_rss')],
-    [text('Limit'), limit === '0' ? text('no limit') : bytes('maxmemory')],
+    [text('Used'), formatByteField('used_memory')],
+    [text('Peak'), formatByteField('used_memory_peak')],
+    [text('Resident'), formatByteField('used_memory_rss')],
+    [text('Limit'), limit === '0' ? text('no limit') : formatByteField('maxmemory')],
     [text('Eviction policy'), info.get('maxmemory_policy')],
     [text('Fragmentation'), info.get('mem_fragmentation_ratio')],
   );
 }
 
-export function persistenceSection(info: Info): Section {
-  const aof = info.get('aof_enabled') === '1';
+export function persistenceSection(info: Info): ReportSection {
+  const isAofEnabled = info.get('aof_enabled') === '1';
   const aofSize = info.get('aof_current_size');
   return rowSection(
     text('Persistence'),
-    [text('Append-only file'), aof ? text('on') : text('off')],
-    [text('AOF size'), aof && aofSize !== undefined ? formatBytes(Number(aofSize)) : undefined],
-    [text('Last AOF write'), aof ? info.get('aof_last_write_status') : undefined],
-    [text('Last AOF rewrite'), aof ? info.get('aof_last_bgrewrite_status') : undefined],
-    [text('Last snapshot'), unixTime(info.get('rdb_last_save_time'))],
+    [text('Append-only file'), isAofEnabled ? text('on') : text('off')],
+    [text('AOF size'), isAofEnabled && aofSize !== undefined ? formatBytes(Number(aofSize)) : undefined],
+    [text('Last AOF write'), isAofEnabled ? info.get('aof_last_write_status') : undefined],
+    [text('Last AOF rewrite'), isAofEnabled ? info.get('aof_last_bgrewrite_status') : undefined],
+    [text('Last snapshot'), formatUnixTime(info.get('rdb_last_save_time'))],
     [text('Last snapshot status'), info.get('rdb_last_bgsave_status')],
     [text('Changes since last snapshot'), info.get('rdb_changes_since_last_save')],
     [text('Snapshot in progress'), info.get('rdb_bgsave_in_progress') === '1' ? text('yes') : undefined],
   );
 }
 
-export function keyspaceSection(info: Info): Section {
+export function keyspaceSection(info: Info): ReportSection {
   const databases = [...info].flatMap(([field, value]) => {
     if (!/^db\d+$/.test(field)) return [];
-    const part = (name: string) => new RegExp(`${name}=(\\d+)`).exec(value)?.[1] ?? '';
-    const ttl = Number(part('avg_ttl'));
-    return [[field, part('keys'), part('expires'), ttl > 0 ? formatDuration(ttl) : '-']];
+    const statOf = (name: string) => new RegExp(`${name}=(\\d+)`).exec(value)?.[1] ?? '';
+    const ttl = Number(statOf('avg_ttl'));
+    return [[field, statOf('keys'), statOf('expires'), ttl > 0 ? formatDuration(ttl) : '-']];
   });
   const title = text('Keyspace');
-  if (databases.length === 0) return { title, parts: [note(text('No keys.'))] };
+  if (databases.length === 0) return { title, parts: [notePart(text('No keys.'))] };
   const head = [text('Database'), text('Keys'), text('With expiry'), text('Average TTL')];
   return { title, parts: [{ kind: 'table', head, rows: databases }] };
 }
 
 /** The name of the node with this address; undefined if no node of the topology has it. */
-export type NameOf = (ip: string, port: number) => string | undefined;
+export type NodeNameLookup = (ip: string, port: number) => string | undefined;
 
 /** A node's role and replication, as reported by the node itself. */
-export function replicationSection(info: ReadonlyMap<string, string>, nameOf: NameOf): Section {
-  const facts = replicationFacts(info);
-  if (!facts) return { title: text('Role and replication'), parts: [note(text('unknown'))] };
+export function replicationSection(info: ReadonlyMap<string, string>, nameOf: NodeNameLookup): ReportSection {
+  const facts = parseReplicationFacts(info);
+  if (!facts) return { title: text('Role and replication'), parts: [notePart(text('unknown'))] };
   const parts = facts.role === 'master' ? masterParts(facts, nameOf) : replicaParts(facts, nameOf);
   return { title: text('Role and replication'), parts };
 }
 
-function masterParts(facts: MasterFacts, nameOf: NameOf): SectionPart[] {
+function masterParts(facts: MasterFacts, nameOf: NodeNameLookup): SectionPart[] {
   return [
-    rows(
+    rowsPart(
       [text('Role'), text('master')],
       [text('Offset'), String(facts.offset)],
       [text('Replication id'), facts.replicationId],
       [text('Backlog'), `${formatBytes(facts.backlogHeld)} / ${formatBytes(facts.backlogSize)}`],
     ),
     facts.replicas.length === 0
-      ? note(text('No replica is connected.'))
+      ? notePart(text('No replica is connected.'))
       : {
           kind: 'table',
           head: [text('Replica'), text('State'), text('Offset'), text('Behind'), text('Acknowledged')],
-          rows: facts.replicas.map((r) => [
-            place(r.ip, r.port, nameOf),
-            r.state,
-            String(r.offset),
-            formatBytes(Math.max(0, facts.offset - r.offset)),
-            text('{0} s ago', r.lagSeconds),
+          rows: facts.replicas.map((replica) => [
+            describeAddress(replica.ip, replica.port, nameOf),
+            replica.state,
+            String(replica.offset),
+            formatBytes(Math.max(0, facts.offset - replica.offset)),
+            text('{0} s ago', replica.lagSeconds),
           ]),
         },
   ];
 }
 
-function replicaParts(facts: ReplicaFacts, nameOf: NameOf): SectionPart[] {
-  const down = facts.linkDownSeconds;
+function replicaParts(facts: ReplicaFacts, nameOf: NodeNameLookup): SectionPart[] {
+  const linkDownSeconds = facts.linkDownSeconds;
   return [
-    rows(
+    rowsPart(
       [text('Role'), text('replica')],
-      [text('Master'), place(facts.masterHost, facts.masterPort, nameOf)],
+      [text('Master'), describeAddress(facts.masterHost, facts.masterPort, nameOf)],
       [text('Link'), facts.link],
-      [text('Link down for'), down === undefined || down < 0 ? undefined : text('{0} s', down)],
+      [
+        text('Link down for'),
+        linkDownSeconds === undefined || linkDownSeconds < 0 ? undefined : text('{0} s', linkDownSeconds),
+      ],
       [
         text('Last heard from master'),
         facts.lastIoSeconds === undefined ? undefined : text('{0} s ago', facts.lastIoSeconds),
@@ -139,17 +149,17 @@ function replicaParts(facts: ReplicaFacts, nameOf: NameOf): SectionPart[] {
 }
 
 /** "orders-7001 (172.18.0.3:7001)", or only the address if no node has it. */
-function place(ip: string, port: number, nameOf: NameOf): string {
+function describeAddress(ip: string, port: number, nameOf: NodeNameLookup): string {
   const name = nameOf(ip, port);
   const address = `${ip}:${port}`;
   return name === undefined ? address : `${name} (${address})`;
 }
 
 /** A cluster node's own view of the cluster: its state, and every node it knows. */
-export function clusterSection(view: ClusterView, nameOf: NameOf): Section {
+export function clusterSection(view: ClusterView, nameOf: NodeNameLookup): ReportSection {
   const self = view.peers.find((p) => p.id === view.myId);
   const parts: SectionPart[] = [
-    rows(
+    rowsPart(
       [text('Node id'), view.myId],
       [text('Cluster state'), view.state],
       [text('Slots assigned'), text('{0} of 16384', view.slotsAssigned)],
@@ -175,29 +185,29 @@ export function clusterSection(view: ClusterView, nameOf: NameOf): Section {
     parts.push({
       kind: 'table',
       head: [text('Open slot'), text('State'), text('Other node')],
-      rows: view.open.map((o) => [String(o.slot), o.kind, known(o.peerId, view, nameOf)]),
+      rows: view.open.map((o) => [String(o.slot), o.kind, peerName(o.peerId, view, nameOf)]),
     });
   return { title: text('The cluster as this node sees it'), parts };
 }
 
-function peerRow(peer: ClusterPeer, view: ClusterView, nameOf: NameOf): string[] {
+function peerRow(peer: ClusterPeer, view: ClusterView, nameOf: NodeNameLookup): string[] {
   return [
-    place(peer.ip, peer.port, nameOf),
+    describeAddress(peer.ip, peer.port, nameOf),
     peer.id.slice(0, 8),
     peer.flags.join(','),
-    peer.masterId === undefined ? '-' : known(peer.masterId, view, nameOf),
+    peer.masterId === undefined ? '-' : peerName(peer.masterId, view, nameOf),
     String(peer.configEpoch),
     peer.linkConnected ? 'connected' : 'disconnected',
     peer.slots.length === 0 ? '-' : formatSlots(peer.slots, 100),
   ];
 }
 
-function known(id: string, view: ClusterView, nameOf: NameOf): string {
+function peerName(id: string, view: ClusterView, nameOf: NodeNameLookup): string {
   const peer = view.peers.find((p) => p.id === id);
   return (peer && nameOf(peer.ip, peer.port)) ?? id.slice(0, 8);
 }
 
-export interface SentinelFound {
+export interface SentinelDetails {
   readonly kind: 'sentinel';
   readonly info: Info;
   readonly myId: string;
@@ -205,24 +215,30 @@ export interface SentinelFound {
 }
 
 /** One section per master that the sentinel monitors, with what the sentinel knows about it. */
-export function sentinelSections({ info, myId, views }: SentinelFound, nameOf: NameOf): Section[] {
-  const tilt = info.get('sentinel_tilt') === '1';
-  const own: Section = {
+export function sentinelSections(
+  { info, myId, views }: SentinelDetails,
+  nameOf: NodeNameLookup,
+): ReportSection[] {
+  const isInTiltMode = info.get('sentinel_tilt') === '1';
+  const overview: ReportSection = {
     title: text('Sentinel'),
     parts: [
-      rows([text('Node id'), myId], [text('TILT mode'), tilt ? text('yes: it only observes') : text('no')]),
-      ...(views.length === 0 ? [note(text('It does not monitor any master.'))] : []),
+      rowsPart(
+        [text('Node id'), myId],
+        [text('TILT mode'), isInTiltMode ? text('yes: it only observes') : text('no')],
+      ),
+      ...(views.length === 0 ? [notePart(text('It does not monitor any master.'))] : []),
     ],
   };
-  return [own, ...views.map((view) => viewSection(view, nameOf))];
+  return [overview, ...views.map((view) => viewSection(view, nameOf))];
 }
 
-function viewSection(view: SentinelView, nameOf: NameOf): Section {
+function viewSection(view: SentinelView, nameOf: NodeNameLookup): ReportSection {
   return {
     title: text('Monitored: {0}', view.masterName),
     parts: [
-      rows(
-        [text('Master'), place(view.masterIp, view.masterPort, nameOf)],
+      rowsPart(
+        [text('Master'), describeAddress(view.masterIp, view.masterPort, nameOf)],
         [text('Flags'), view.flags.join(',')],
         [text('Quorum'), String(view.quorum)],
         [text('Quorum check'), view.quorumVerdict],
@@ -233,17 +249,21 @@ function viewSection(view: SentinelView, nameOf: NameOf): Section {
       {
         kind: 'table',
         head: [text('Known replica'), text('Flags'), text('Link'), text('Offset')],
-        rows: view.replicas.map((r) => [
-          place(r.ip, r.port, nameOf),
-          r.flags.join(','),
-          r.linkOk ? 'ok' : 'err',
-          String(r.offset),
+        rows: view.replicas.map((replica) => [
+          describeAddress(replica.ip, replica.port, nameOf),
+          replica.flags.join(','),
+          replica.linkOk ? 'ok' : 'err',
+          String(replica.offset),
         ]),
       },
       {
         kind: 'table',
         head: [text('Known sentinel'), text('Flags'), text('Run id')],
-        rows: view.otherSentinels.map((s) => [place(s.ip, s.port, nameOf), s.flags.join(','), s.runId]),
+        rows: view.otherSentinels.map((s) => [
+          describeAddress(s.ip, s.port, nameOf),
+          s.flags.join(','),
+          s.runId,
+        ]),
       },
     ],
   };

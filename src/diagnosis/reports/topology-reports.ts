@@ -1,37 +1,44 @@
-import type { TimelineEntry } from '../../core/activity/entry';
-import { after, type Document, note, type Section, type SectionPart, stamp } from '../../core/document';
+import type { ActivityEntry } from '../../core/activity/entry';
+import {
+  formatTimeOffset,
+  formatTimestamp,
+  notePart,
+  type ReportDocument,
+  type ReportSection,
+  type SectionPart,
+} from '../../core/document';
 import { publishedAt } from '../../core/model/addresses/addresses';
-import type { Check, QuotedReply } from '../../core/model/checks';
-import { warningFor } from '../../core/model/conditions';
+import type { QuotedReply, ReadinessCheck } from '../../core/model/checks';
+import { warningTextOf } from '../../core/model/conditions';
 import { shortId } from '../../core/model/format';
 import { describeNode, describeShape } from '../../core/model/health/describe';
 import type { FailoverCondition } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { nameList, type Text, text } from '../../core/model/text';
-import { addressOf } from '../../core/model/topology';
+import { nodeAddressOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { withMissingNodes } from '../../topologies/export/current-spec';
 import type { Wiring } from '../../topologies/export/wiring';
-import { explainedConfig, type ReadNode } from './explained-config';
-import { checksVerdict, checkTitle, conditionSections, evidenceOf } from './verify-report';
+import { explainedConfigSection, type InspectedNode } from './explained-config';
+import { checkEvidencePart, checksVerdict, checkTitle, conditionSections } from './verify-report';
 
 /** How a topology is set up at one time. */
-export interface Setup {
+export interface TopologySetup {
   /** ms since 1970. */
   readonly at: number;
   readonly topology: TopologySnapshot;
-  readonly nodes: readonly ReadNode[];
+  readonly nodes: readonly InspectedNode[];
   /** Undefined for a topology that was created elsewhere. */
   readonly wiring: Wiring | undefined;
 }
 
 /** What shows that a topology works. */
-export interface Observations {
-  readonly checks: readonly Check[];
+export interface ReportObservations {
+  readonly checks: readonly ReadinessCheck[];
   readonly conditions?: readonly FailoverCondition[];
   /** Whether the checks were allowed to write. */
-  readonly writes: boolean;
-  readonly activity: readonly TimelineEntry[];
+  readonly allowsWrites: boolean;
+  readonly activity: readonly ActivityEntry[];
   readonly sentinelLogs: readonly SentinelLog[];
 }
 
@@ -41,36 +48,36 @@ export type SentinelLog = { readonly node: string } & (
 );
 
 /** How This Was Built: the nodes, the commands that connect them, and their configuration. */
-export function setupDocument({ at, topology, nodes, wiring }: Setup): Document {
-  const whole = withMissingNodes(topology);
+export function setupDocument({ at, topology, nodes, wiring }: TopologySetup): ReportDocument {
+  const completeTopology = withMissingNodes(topology);
   const images = new Set(
-    whole.nodes.flatMap(({ container }) => container?.image || topology.spec?.image || []),
+    completeTopology.nodes.flatMap(({ container }) => container?.image || topology.spec?.image || []),
   );
-  const state = warningFor(topology, 'explain');
+  const stateWarning = warningTextOf(topology, 'explain');
   return {
     heading: topology.name,
     lead: [
-      text('{0} · {1}', describeShape(whole), [...images, stamp(at)].join(' · ')),
-      ...(state ? [state] : []),
+      text('{0} · {1}', describeShape(completeTopology), [...images, formatTimestamp(at)].join(' · ')),
+      ...(stateWarning ? [stateWarning] : []),
     ],
     sections: [
       nodesSection(topology),
       ...(wiring ? [wiringSection(wiring)] : []),
-      explainedConfig(topology, nodes),
+      explainedConfigSection(topology, nodes),
     ],
   };
 }
 
 /** The same, followed by the verification and the failovers. */
 export function reportDocument(
-  setup: Setup,
-  { checks, conditions, writes, activity, sentinelLogs }: Observations,
-): Document {
+  setup: TopologySetup,
+  { checks, conditions, allowsWrites, activity, sentinelLogs }: ReportObservations,
+): ReportDocument {
   const { heading, lead, sections } = setupDocument(setup);
   const losses = activity.filter(({ loss }) => loss === 'new');
   return {
     heading,
-    lead: [...lead, ...checksVerdict(checks, writes), ...losses.map(({ what }) => text('{0}.', what))],
+    lead: [...lead, ...checksVerdict(checks, allowsWrites), ...losses.map(({ what }) => text('{0}.', what))],
     sections: [
       ...sections,
       { title: text('Verification'), parts: checks.flatMap(checkParts) },
@@ -84,13 +91,14 @@ export function reportDocument(
   };
 }
 
-function nodesSection(topology: TopologySnapshot): Section {
+function nodesSection(topology: TopologySnapshot): ReportSection {
   const rows = withMissingNodes(topology).nodes.map((node) => {
     if (!topology.nodes.includes(node)) return [node.name, text('container removed'), '', '', '', ''];
     const { name = '', id, machine } = node.container ?? {};
-    const container = id === undefined ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
+    const containerCells =
+      id === undefined ? ['', ''] : [machine ? `${name} (${machine})` : name, shortId(id)];
     const published = publishedAt(topology.engine, node.container)?.address ?? text('not published');
-    return [node.name, describeNode(node, topology), addressOf(node) ?? '', published, ...container];
+    return [node.name, describeNode(node, topology), nodeAddressOf(node) ?? '', published, ...containerCells];
   });
   const head = [
     text('Node'),
@@ -103,99 +111,102 @@ function nodesSection(topology: TopologySnapshot): Section {
   return { title: text('Nodes'), parts: [{ kind: 'grid', head, rows }] };
 }
 
-function wiringSection({ isCurrent, steps }: Wiring): Section {
+function wiringSection({ isCurrent, steps }: Wiring): ReportSection {
   const title = text('Connecting the nodes by hand');
-  if (steps.length === 0) return { title, parts: [note(text('There are no nodes to connect.'))] };
+  if (steps.length === 0) return { title, parts: [notePart(text('There are no nodes to connect.'))] };
   return {
     title,
     parts: [
-      note(
+      notePart(
         text(
           'These commands connect new servers that do not know each other yet. Type each command into redis-cli on the node that is shown with it.',
         ),
       ),
-      note(
+      notePart(
         isCurrent
           ? text('After these commands, the same nodes are masters as in this topology now.')
           : text(
               'The topology is not fully connected now, so these commands give the nodes the roles that they were created for.',
             ),
       ),
-      ...steps.flatMap(({ title, why, commands, until }, i): SectionPart[] => [
+      ...steps.flatMap(({ title, why, commands, doneWhen }, i): SectionPart[] => [
         { kind: 'heading', title: text('{0}. {1}', i + 1, title) },
-        ...why.map(note),
+        ...why.map(notePart),
         ...commands.flatMap(({ on, lines }): SectionPart[] => [
-          note(text('On {0}:', nameList(on))),
+          notePart(text('On {0}:', nameList(on))),
           { kind: 'commands', lines },
         ]),
-        ...(until ? [note(until)] : []),
+        ...(doneWhen ? [notePart(doneWhen)] : []),
       ]),
     ],
   };
 }
 
-const checkParts = (check: Check): SectionPart[] => [
+const checkParts = (check: ReadinessCheck): SectionPart[] => [
   { kind: 'heading', title: checkTitle(check) },
-  evidenceOf(check),
-  ...quotedReplies(check),
+  checkEvidencePart(check),
+  ...quotedReplyParts(check),
 ];
 
-const lossParts = ({ at, what, details = [] }: TimelineEntry): SectionPart[] => [
-  { kind: 'heading', title: text('{0}', stamp(at)) },
-  note(text('{0}.', what)),
-  ...details.map(note),
+const lossParts = ({ at, what, details = [] }: ActivityEntry): SectionPart[] => [
+  { kind: 'heading', title: text('{0}', formatTimestamp(at)) },
+  notePart(text('{0}.', what)),
+  ...details.map(notePart),
 ];
 
-function failoverSection(activity: readonly TimelineEntry[]): Section {
+function failoverSection(activity: readonly ActivityEntry[]): ReportSection {
   // A drill lists the steps of the failover that it caused.
   const isInDrill = (at: number): boolean =>
     activity.some(({ drill }) => drill && at >= drill.at && at <= drill.at + drill.lastedMs);
   const parts = activity
     .filter(({ at, kind, drill }) => drill || (kind === 'failover' && !isInDrill(at)))
     .flatMap(({ at, what, steps = [], drill }): SectionPart[] => [
-      { kind: 'heading', title: text('{0}', stamp(drill?.at ?? at)) },
-      note(what),
+      { kind: 'heading', title: text('{0}', formatTimestamp(drill?.at ?? at)) },
+      notePart(what),
       {
         kind: 'grid',
         head: [text('After'), text('Event')],
         rows: drill
-          ? drill.events.map((event) => [after(event.afterMs), event.what])
+          ? drill.events.map((event) => [formatTimeOffset(event.afterMs), event.what])
           : steps.flatMap(({ offsetMs, what, details = [] }) => [
-              [after(offsetMs), what],
+              [formatTimeOffset(offsetMs), what],
               ...details.map((detail) => ['', detail]),
             ]),
       },
     ]);
-  const none = text(
+  const noFailoverText = text(
     'No failover was recorded in the last 24 hours. To add one to the report, use {0} or {1} first.',
     userAction('failover'),
     userAction('drill'),
   );
-  return { title: text('Failovers and drills'), parts: parts.length > 0 ? parts : [note(none)] };
+  return {
+    title: text('Failovers and drills'),
+    parts: parts.length > 0 ? parts : [notePart(noFailoverText)],
+  };
 }
 
 function logParts(log: SentinelLog): SectionPart[] {
   const heading: SectionPart = { kind: 'heading', title: text('{0}', log.node) };
-  if ('unread' in log) return [heading, note(log.unread)];
-  return [heading, log.events.length > 0 ? { kind: 'lines', lines: log.events } : note(text('none'))];
+  if ('unread' in log) return [heading, notePart(log.unread)];
+  return [heading, log.events.length > 0 ? { kind: 'lines', lines: log.events } : notePart(text('none'))];
 }
 
 /** In a cluster of 100 nodes, the replies to CLUSTER NODES alone would fill 10,000 lines. */
 const MAX_REPLIES = 12;
 
 /** The commands of a check with the servers' replies, as in a terminal. A failed check is quoted in full. */
-export function quotedReplies({ outcome, exchanges = [] }: Check): SectionPart[] {
-  const shown = outcome === 'passed' ? exchanges.slice(0, MAX_REPLIES) : exchanges;
-  if (shown.length === 0) return [];
-  const lines = shown.flatMap(({ node, command, reply }) => [
+export function quotedReplyParts({ outcome, exchanges = [] }: ReadinessCheck): SectionPart[] {
+  const quotedExchanges = outcome === 'passed' ? exchanges.slice(0, MAX_REPLIES) : exchanges;
+  if (quotedExchanges.length === 0) return [];
+  const lines = quotedExchanges.flatMap(({ node, command, reply }) => [
     `${node}> ${command.join(' ')}`,
     ...replyLines(reply),
   ]);
   const lead =
-    shown.length === exchanges.length
+    quotedExchanges.length === exchanges.length
       ? text('The servers replied:')
-      : text('The first {0} of {1} replies:', shown.length, exchanges.length);
-  return [note(lead), { kind: 'lines', lines }];
+      : text('The first {0} of {1} replies:', quotedExchanges.length, exchanges.length);
+  return [notePart(lead), { kind: 'lines', lines }];
 }
 
 function replyLines(reply: QuotedReply): string[] {
@@ -205,7 +216,7 @@ function replyLines(reply: QuotedReply): string[] {
   if ('error' in reply) return [`(error) ${reply.error}`];
   if (reply.length === 0) return ['(empty array)'];
   return reply.flatMap((item, i) => {
-    const number = `${String(i + 1).padStart(String(reply.length).length)}) `;
-    return replyLines(item).map((line, row) => (row === 0 ? number : ' '.repeat(number.length)) + line);
+    const prefix = `${String(i + 1).padStart(String(reply.length).length)}) `;
+    return replyLines(item).map((line, row) => (row === 0 ? prefix : ' '.repeat(prefix.length)) + line);
   });
 }

@@ -1,24 +1,29 @@
-import { withTag } from '../../core/model/slots/key-names';
+import { withHashTag } from '../../core/model/slots/key-names';
 import { type Text, text } from '../../core/model/text';
-import type { ClusterFinding, KeyOwner } from './finding';
+import type { ClusterFinding, KeyLibrary } from './finding';
 import { isSplittable } from './libraries';
 
 /** What would happen on a cluster. */
-export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: ClusterFinding): Text {
-  const depends = outcome === 'depends';
+export function describeClusterConsequence({
+  rule,
+  outcome,
+  command,
+  clientWithoutMulti,
+}: ClusterFinding): Text {
+  const dependsOnClient = outcome === 'depends';
   switch (rule) {
     case 'cross-slot':
       if (outcome === 'different')
         return text(
           'Its keys are in several slots. Documents on other nodes are missing from the reply, without an error.',
         );
-      return depends
+      return dependsOnClient
         ? text(
             'Its keys are in several slots. It fails with CROSSSLOT unless your cluster client splits it by slot.',
           )
         : text('Its keys are in several slots, so it fails with CROSSSLOT.');
     case 'transaction':
-      return depends
+      return dependsOnClient
         ? text(
             'A transaction over several slots fails. When Keyv or redis-py’s pipeline() is used with a cluster client, these commands are sent separately instead, so they are no longer atomic.',
           )
@@ -51,7 +56,7 @@ export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: Cl
         'A cluster has only database 0. Some clients fail; others use database 0 without telling you.',
       );
     case 'one-node':
-      return depends
+      return dependsOnClient
         ? text('{0} applies to only one node, unless your cluster client sends it to all nodes.', command)
         : text('{0} applies only to the node that receives it.', command);
     case 'one-node-script':
@@ -61,7 +66,7 @@ export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: Cl
         'Each node notifies only its own subscribers, so you miss the events of all other masters.',
       );
     case 'loaded-code':
-      return depends
+      return dependsOnClient
         ? text(
             'The script or function is loaded on only one node, unless your cluster client sends it to all nodes.',
           )
@@ -69,7 +74,7 @@ export function consequenceOf({ rule, outcome, command, clientWithoutMulti }: Cl
   }
 }
 
-export function fixesOf(finding: ClusterFinding): Text[] {
+export function describeClusterFixes(finding: ClusterFinding): Text[] {
   const { rule, command, owner } = finding;
   if (owner) return [LIBRARY_FIXES[owner]];
   if (finding.isCleanup)
@@ -88,7 +93,7 @@ export function fixesOf(finding: ClusterFinding): Text[] {
         : tagAdvice(finding);
     case 'transaction':
     case 'unsupported-transaction':
-      return [...tagAdvice(finding), ...withoutMulti(finding)];
+      return [...tagAdvice(finding), ...withoutMultiAdvice(finding)];
     case 'pipeline':
       return [
         text(
@@ -146,9 +151,9 @@ export function fixesOf(finding: ClusterFinding): Text[] {
 
 /** The keys of the example, with the suggested hash tag. */
 export const taggedKeys = ({ example, hashTag }: ClusterFinding): string[] =>
-  hashTag ? example.map(({ key }) => withTag(key, hashTag.tag)) : [];
+  hashTag ? example.map(({ key }) => withHashTag(key, hashTag.tag)) : [];
 
-const withoutMulti = ({ clientWithoutMulti }: ClusterFinding): Text[] =>
+const withoutMultiAdvice = ({ clientWithoutMulti }: ClusterFinding): Text[] =>
   clientWithoutMulti === undefined
     ? []
     : [
@@ -172,13 +177,13 @@ function tagAdvice(finding: ClusterFinding, isSecondChoice = false): Text[] {
   return hashTag.spreads ? [advice] : [advice, warning];
 }
 
-const keepOffCluster = (library: string): Text =>
+const keepOffClusterAdvice = (library: string): Text =>
   text(
     'These look like keys of {0}, which does not support clusters. Keep it on a server that is not in a cluster.',
     library,
   );
 
-const LIBRARY_FIXES: Readonly<Record<KeyOwner, Text>> = {
+const LIBRARY_FIXES: Readonly<Record<KeyLibrary, Text>> = {
   bull: text(
     'These look like keys of Bull or BullMQ. Set {0} on the queue and its workers. Queues with the same prefix share one slot, and all queues of a flow must be in the same slot.',
     "prefix: '{jobs}'",
@@ -193,7 +198,7 @@ const LIBRARY_FIXES: Readonly<Record<KeyOwner, Text>> = {
   celery: text(
     'These look like keys of Celery. Its redis transport has no cluster client: keep the broker on a server that is not in a cluster.',
   ),
-  rq: keepOffCluster('RQ'),
-  resque: keepOffCluster('Resque / node-resque'),
-  sidekiq: keepOffCluster('Sidekiq'),
+  rq: keepOffClusterAdvice('RQ'),
+  resque: keepOffClusterAdvice('Resque / node-resque'),
+  sidekiq: keepOffClusterAdvice('Sidekiq'),
 };

@@ -1,27 +1,27 @@
-import { type Document, note, type Section, type SectionPart } from '../../core/document';
-import { existing } from '../../core/model/failure';
+import { notePart, type ReportDocument, type ReportSection, type SectionPart } from '../../core/document';
+import { requireExisting } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { powerShellString, shellWord } from '../../core/model/quoting';
+import { powerShellString, quoteShellArg } from '../../core/model/quoting';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { distinctBy, groupBy } from '../../core/model/util/collections';
-import { namingWords } from '../programs/child-program';
-import { consequenceOf, fixesOf } from './advice';
+import { programNameArgsOf } from '../programs/child-program';
+import { describeClusterConsequence, describeClusterFixes } from './advice';
 import {
+  CLUSTER_OUTCOMES,
   type ClusterCheck,
   type ClusterFinding,
-  findingLabel,
-  OUTCOMES,
-  type Outcome,
-  openFindings,
+  type ClusterOutcome,
+  clusterFindingLabel,
+  unacceptedFindings,
 } from './finding';
 
-const TITLES: Readonly<Record<Outcome, Text>> = {
+const OUTCOME_TITLES: Readonly<Record<ClusterOutcome, Text>> = {
   refused: text('Refused by a cluster'),
   different: text('Silently different on a cluster'),
   depends: text('Depends on your client'),
 };
 
-const UNSEEN: Readonly<Record<ClusterCheck['forwarded'], readonly Text[]>> = {
+const UNCHECKED_NOTES: Readonly<Record<ClusterCheck['forwarded'], readonly Text[]>> = {
   all: [],
   some: [
     text(
@@ -32,13 +32,13 @@ const UNSEEN: Readonly<Record<ClusterCheck['forwarded'], readonly Text[]>> = {
 };
 
 /** The open findings of an outcome, without those that look like the tests' clean-up. */
-const ofProgram = (check: ClusterCheck, outcome: Outcome): ClusterFinding[] =>
-  openFindings(check, outcome).filter(({ isCleanup }) => !isCleanup);
+const programFindings = (check: ClusterCheck, outcome: ClusterOutcome): ClusterFinding[] =>
+  unacceptedFindings(check, outcome).filter(({ isCleanup }) => !isCleanup);
 
-const ofCleanup = ({ findings }: ClusterCheck): ClusterFinding[] =>
+const cleanupFindings = ({ findings }: ClusterCheck): ClusterFinding[] =>
   findings.filter(({ isCleanup, accepted }) => isCleanup && !accepted);
 
-export function checkSummary(check: ClusterCheck): Text {
+export function clusterCheckSummary(check: ClusterCheck): Text {
   const { missed, refused } = check;
   const sentences = [
     missed.length > 0 &&
@@ -49,41 +49,52 @@ export function checkSummary(check: ClusterCheck): Text {
     ...findingsSummary(check),
     refused.length > 0 && text('The server refused some commands, which were not checked.'),
   ].filter((sentence) => sentence !== false);
-  return existing(joinTexts(sentences, ' '));
+  return requireExisting(joinTexts(sentences, ' '));
 }
 
 function findingsSummary(check: ClusterCheck): Text[] {
-  const commands = formatCount(check.commands);
-  const [refused = 0, different = 0, depends = 0] = OUTCOMES.map(
-    (outcome) => ofProgram(check, outcome).length,
+  const commandCount = formatCount(check.commands);
+  const [refusedCount = 0, differentCount = 0, dependsCount = 0] = CLUSTER_OUTCOMES.map(
+    (outcome) => programFindings(check, outcome).length,
   );
-  const flushes = [...new Set(ofCleanup(check).map(({ command }) => command))].join(', ');
-  const cleanup = flushes
-    ? [text('{0} may affect only one node of a cluster, but seems to be only your tests’ clean-up.', flushes)]
+  const flushCommands = [...new Set(cleanupFindings(check).map(({ command }) => command))].join(', ');
+  const cleanupNote = flushCommands
+    ? [
+        text(
+          '{0} may affect only one node of a cluster, but seems to be only your tests’ clean-up.',
+          flushCommands,
+        ),
+      ]
     : [];
-  if (refused + different > 0) {
+  if (refusedCount + differentCount > 0) {
     const counts = [
-      refused > 0 && text('{0} refused', refused),
-      different > 0 && text('{0} silently different', different),
-      depends > 0 && text('{0} depending on your client', depends),
+      refusedCount > 0 && text('{0} refused', refusedCount),
+      differentCount > 0 && text('{0} silently different', differentCount),
+      dependsCount > 0 && text('{0} depending on your client', dependsCount),
     ].filter((count) => count !== false);
-    const listed = joinTexts(counts, ', ') ?? '';
-    return [text('Not ready for a cluster: {1}. {0} commands were checked.', commands, listed), ...cleanup];
+    const countList = joinTexts(counts, ', ') ?? '';
+    return [
+      text('Not ready for a cluster: {1}. {0} commands were checked.', commandCount, countList),
+      ...cleanupNote,
+    ];
   }
-  if (depends > 0)
+  if (dependsCount > 0)
     return [
       text(
         'Whether your program runs on a cluster depends on your client: {0} findings in {1} commands.',
-        depends,
-        commands,
+        dependsCount,
+        commandCount,
       ),
-      ...cleanup,
+      ...cleanupNote,
     ];
-  if (flushes) return [...cleanup, text('Nothing else was found in {0} commands.', commands)];
+  if (flushCommands) return [...cleanupNote, text('Nothing else was found in {0} commands.', commandCount)];
   return [
     check.findings.length > 0
-      ? text('Only accepted findings occurred in {0} commands.', commands)
-      : text('Found nothing in {0} commands that a cluster would refuse or answer differently.', commands),
+      ? text('Only accepted findings occurred in {0} commands.', commandCount)
+      : text(
+          'Found nothing in {0} commands that a cluster would refuse or answer differently.',
+          commandCount,
+        ),
   ];
 }
 
@@ -91,46 +102,46 @@ function findingsSummary(check: ClusterCheck): Text[] {
  * The command that runs a program on a real cluster, with `…` in place of the program's arguments.
  * @param options of `run`
  */
-export function clusterCommand(
+export function formatClusterRunCommand(
   options: readonly string[],
   program: readonly string[] = ['npm', 'test'],
 ): string {
-  const quoted = (word: string): string => {
-    if (process.platform !== 'win32') return shellWord(word);
-    return /^[\w.:/\\=-]+$/.test(word) ? word : powerShellString(word);
+  const quoteArgument = (arg: string): string => {
+    if (process.platform !== 'win32') return quoteShellArg(arg);
+    return /^[\w.:/\\=-]+$/.test(arg) ? arg : powerShellString(arg);
   };
-  const named = namingWords(program);
+  const programNameArgs = programNameArgsOf(program);
   return [
     'redis-topology-lab run --shape cluster',
-    ...options.map(quoted),
+    ...options.map(quoteArgument),
     '--',
-    ...named.map(quoted),
-    ...(named.length < program.length ? ['…'] : []),
+    ...programNameArgs.map(quoteArgument),
+    ...(programNameArgs.length < program.length ? ['…'] : []),
   ].join(' ');
 }
 
-/** @param command see {@link clusterCommand} */
-export function clusterCheckReport(heading: string, check: ClusterCheck, command: string): Document {
+/** @param command see {@link formatClusterRunCommand} */
+export function clusterCheckReport(heading: string, check: ClusterCheck, command: string): ReportDocument {
   const { findings, unused, unrecorded, refused } = check;
-  const listed = (lines: readonly string[]): SectionPart[] =>
+  const commandParts = (lines: readonly string[]): SectionPart[] =>
     lines.length > 0 ? [{ kind: 'commands', lines }] : [];
-  const sections: Section[] = [
-    ...OUTCOMES.map((outcome) => ({
-      title: TITLES[outcome],
-      parts: findingParts(ofProgram(check, outcome)),
+  const sections: ReportSection[] = [
+    ...CLUSTER_OUTCOMES.map((outcome) => ({
+      title: OUTCOME_TITLES[outcome],
+      parts: findingParts(programFindings(check, outcome)),
     })),
-    { title: text('Probably the tests’ clean-up'), parts: findingParts(ofCleanup(check)) },
+    { title: text('Probably the tests’ clean-up'), parts: findingParts(cleanupFindings(check)) },
     {
       title: text('Accepted findings'),
-      parts: listed(findings.filter(({ accepted }) => accepted).map(headline)),
+      parts: commandParts(findings.filter(({ accepted }) => accepted).map(headline)),
     },
-    { title: text('Accepted, but not seen in this run'), parts: listed(unused) },
+    { title: text('Accepted, but not seen in this run'), parts: commandParts(unused) },
     {
       title: text('What was not checked'),
       parts: [
         ...(unrecorded.length > 0
           ? [
-              note(
+              notePart(
                 text(
                   'These nodes were not recorded, because they were not running when the check started: {0}',
                   unrecorded.join(', '),
@@ -138,31 +149,35 @@ export function clusterCheckReport(heading: string, check: ClusterCheck, command
               ),
             ]
           : []),
-        ...(refused.length > 0 ? [note(text('The server refused these commands:'))] : []),
-        ...listed(
+        ...(refused.length > 0 ? [notePart(text('The server refused these commands:'))] : []),
+        ...commandParts(
           refused.map(({ command, reason, count }) => `${command}  (${formatCount(count)}×, ${reason})`),
         ),
-        ...UNSEEN[check.forwarded].map(note),
-        note(text('Administrative commands such as CONFIG SET, and code that did not run.')),
-        note(
+        ...UNCHECKED_NOTES[check.forwarded].map(notePart),
+        notePart(text('Administrative commands such as CONFIG SET, and code that did not run.')),
+        notePart(
           text(
             'Switch your program to a cluster client that reads the node addresses from REDIS_CLUSTER_NODES. Then run the same tests on a real cluster:',
           ),
         ),
-        ...listed([command]),
+        ...commandParts([command]),
       ],
     },
   ];
-  return { heading, lead: [checkSummary(check)], sections: sections.filter(({ parts }) => parts.length > 0) };
+  return {
+    heading,
+    lead: [clusterCheckSummary(check)],
+    sections: sections.filter(({ parts }) => parts.length > 0),
+  };
 }
 
 const headline = (finding: ClusterFinding): string =>
-  `${findingLabel(finding)}  (${[`${formatCount(finding.count)}×`, ...finding.programs].join(', ')})`;
+  `${clusterFindingLabel(finding)}  (${[`${formatCount(finding.count)}×`, ...finding.programs].join(', ')})`;
 
 /** Findings with the same fix come together, so that it is given once. */
 function findingParts(findings: readonly ClusterFinding[]): SectionPart[] {
   const groups = groupBy(findings, (finding) => {
-    const fixes = fixesOf(finding);
+    const fixes = describeClusterFixes(finding);
     // Advice for the same patterns differs only in the keys that it uses as an example.
     return JSON.stringify(finding.hashTag ? [fixes.map(({ key }) => key), finding.patterns] : fixes);
   });
@@ -174,13 +189,13 @@ function findingParts(findings: readonly ClusterFinding[]): SectionPart[] {
   );
   return groups.flatMap((group) => [
     ...groupParts(group),
-    ...(group === lastTagged ? [note(libraryNote)] : []),
+    ...(group === lastTagged ? [notePart(libraryNote)] : []),
   ]);
 }
 
 function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): SectionPart[] {
   const [first] = group;
-  const fix = joinTexts(fixesOf(first), ' ') ?? '';
+  const fix = joinTexts(describeClusterFixes(first), ' ') ?? '';
   const example = joinTexts(
     first.example.map(({ key, slot }) => text('“{0}” (slot {1})', key, slot)),
     ', ',
@@ -191,9 +206,9 @@ function groupParts(group: readonly [ClusterFinding, ...ClusterFinding[]]): Sect
     (first.owner !== undefined && first.rule !== 'pipeline');
   return [
     { kind: 'commands', lines: group.map(headline) },
-    ...distinctBy(group.map(consequenceOf), (what) => JSON.stringify(what)).map(note),
-    ...(example ? [note(text('Example: {0}', example))] : []),
-    note(
+    ...distinctBy(group.map(describeClusterConsequence), (what) => JSON.stringify(what)).map(notePart),
+    ...(example ? [notePart(text('Example: {0}', example))] : []),
+    notePart(
       isCertain ? text('Fix: {0}', fix) : text('Fix, needed only if this fails on a real cluster: {0}', fix),
     ),
   ];

@@ -1,20 +1,20 @@
 import type { Application } from '../../core/application';
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { Cancelled, causedBy, existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { Cancelled, causedBy, Failure, requireExisting, throwIfCancelled } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { dataNodes, observedRole } from '../../core/model/topology';
-import { explained } from '../../topologies/nodes/node-handle';
+import { wrapServerError } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
-import { type ClusterCheck, type Incident, isFlush, type RefusedCommand } from './finding';
+import { type ClusterCheck, type ClusterIncident, isFlush, type RefusedCommand } from './finding';
 import { FindingTally } from './finding-tally';
 import { ForwardedTraffic } from './forwarded-traffic';
 import { type CheckForwarder, type ForwardRequest, openCheckForwarder } from './forwarder';
-import { Recorder } from './recorder';
+import { MonitorRecorder } from './recorder';
 
 /** What programs send to a topology is being recorded. */
-export interface Recording {
+export interface ClusterCheckRecording {
   /** Environment variables that lead a program through the forwarder; undefined if there is none. */
   readonly variables: Readonly<Record<string, string>> | undefined;
   /** How many commands they have sent so far. */
@@ -28,7 +28,7 @@ export interface Recording {
 }
 
 /** For a program that the caller starts once the recording has begun. */
-export interface StartedProgram extends ForwardRequest {
+export interface CheckedProgramRequest extends ForwardRequest {
   /** What to do if it does not use the topology. */
   readonly ifUnused?: Text | undefined;
 }
@@ -45,40 +45,41 @@ export async function startClusterCheck(
   id: string,
   accepted: readonly string[],
   { signal }: OperationContext,
-  program?: StartedProgram,
-): Promise<Recording> {
+  program?: CheckedProgramRequest,
+): Promise<ClusterCheckRecording> {
   const { monitor } = app;
   const topology = await monitor.query(id);
   assertRecordable(topology);
-  const beganAt = Date.now();
+  const startedAt = Date.now();
   const tally = new FindingTally(accepted);
-  const report = (incident: Incident): void => tally.add(incident);
-  const recorders = new Map<string, Recorder>();
+  const report = (incident: ClusterIncident): void => tally.add(incident);
+  const recorders = new Map<string, MonitorRecorder>();
   let traffic: ForwardedTraffic | undefined;
   let forwarder: CheckForwarder | undefined;
   const close = (): void => {
     for (const recorder of recorders.values()) recorder.close();
     void forwarder?.close();
   };
-  const record = async (node: NodeSnapshot): Promise<void> => {
-    recorders.set(node.name, await Recorder.open(existing(monitor.targetTo(node.id)), report));
+  const startRecorder = async (node: NodeSnapshot): Promise<void> => {
+    recorders.set(node.name, await MonitorRecorder.open(requireExisting(monitor.targetTo(node.id)), report));
   };
   try {
     await settleAll(
       dataNodes(topology)
         .filter((node) => observedRole(node) !== undefined)
-        .map(record),
+        .map(startRecorder),
     );
     if (program) {
-      traffic = new ForwardedTraffic(existing([...recorders.values()][0]).positions, report);
+      traffic = new ForwardedTraffic(requireExisting([...recorders.values()][0]).positions, report);
       forwarder = await openCheckForwarder(app, id, program, traffic, signal);
     }
     throwIfCancelled(signal);
   } catch (error) {
     close();
-    throw explained(text('The commands sent to {0} cannot be recorded', topology.name), error);
+    throw wrapServerError(text('The commands sent to {0} cannot be recorded', topology.name), error);
   }
-  const commands = (): number => [...recorders.values()].reduce((sum, one) => sum + one.traffic.commands, 0);
+  const countCommands = (): number =>
+    [...recorders.values()].reduce((sum, one) => sum + one.traffic.commandCount, 0);
   const stop = async (operation: OperationContext): Promise<ClusterCheck> => {
     operation.step(text('Reading the rest of the recording'));
     operation.signal.addEventListener('abort', close);
@@ -90,34 +91,34 @@ export async function startClusterCheck(
       operation.signal.removeEventListener('abort', close);
       close();
     }
-    const refused = traffic?.refused ?? [];
-    if (commands() === 0) throw nothingChecked(topology.name, refused, program?.ifUnused);
-    const unrecorded = dataNodes(monitor.store.get(id) ?? topology).filter(
+    const refusedCommands = traffic?.refusedCommands ?? [];
+    if (countCommands() === 0) throw nothingCheckedFailure(topology.name, refusedCommands, program?.ifUnused);
+    const unrecordedNodes = dataNodes(monitor.store.get(id) ?? topology).filter(
       ({ name }) => !recorders.has(name),
     );
-    const haveRun = await Promise.all(unrecorded.map((node) => hasRunSince(app, node, beganAt)));
+    const haveRun = await Promise.all(unrecordedNodes.map((node) => hasRunSince(app, node, startedAt)));
     const isCleanup = [...recorders.values()].some((one) => one.traffic.flushesLookLikeCleanup);
-    const forwarded = traffic?.commands ?? 0;
+    const forwardedCount = traffic?.commandCount ?? 0;
     return {
-      commands: commands(),
+      commands: countCommands(),
       findings: tally.findings.map((one) =>
         isCleanup && one.rule === 'one-node' && isFlush(one.command) ? { ...one, isCleanup } : one,
       ),
-      unused: tally.unused,
-      unrecorded: unrecorded.map(({ name }) => name),
-      missed: unrecorded.filter((_, i) => haveRun[i]).map(({ name }) => name),
-      forwarded: forwarded === 0 ? 'none' : forwarded < commands() ? 'some' : 'all',
-      refused,
+      unused: tally.unusedEntries,
+      unrecorded: unrecordedNodes.map(({ name }) => name),
+      missed: unrecordedNodes.filter((_, i) => haveRun[i]).map(({ name }) => name),
+      forwarded: forwardedCount === 0 ? 'none' : forwardedCount < countCommands() ? 'some' : 'all',
+      refused: refusedCommands,
     };
   };
   const ended = Promise.race([...recorders.values()].map((recorder) => recorder.ended));
-  return { variables: forwarder?.variables, commands, ended, stop, close };
+  return { variables: forwarder?.variables, commands: countCommands, ended, stop, close };
 }
 
-function nothingChecked(
+function nothingCheckedFailure(
   name: string,
   refused: readonly RefusedCommand[],
-  ifUnused: Text | undefined,
+  adviceIfUnused: Text | undefined,
 ): Failure {
   if (refused.length > 0)
     return new Failure(text('{0} refused every command, so nothing was checked', name), {
@@ -126,7 +127,7 @@ function nothingChecked(
     });
   return new Failure(text('No program used {0}, so nothing was checked', name), {
     next:
-      ifUnused ??
+      adviceIfUnused ??
       text('Make sure that your program connects to the address in REDIS_URL, and reads or writes keys.'),
   });
 }
@@ -140,18 +141,21 @@ async function hasRunSince(
   if (!container) return false;
   const engine = await monitor.connect();
   const { State } = await inspectContainer(engine, container.id);
-  return State.Running || State.Paused || engine.onOurClock(Date.parse(State.FinishedAt)) > since;
+  return State.Running || State.Paused || engine.toLocalTime(Date.parse(State.FinishedAt)) > since;
 }
 
-async function catchUp(node: string, recorder: Recorder, signal: AbortSignal): Promise<void> {
+async function catchUp(nodeName: string, recorder: MonitorRecorder, signal: AbortSignal): Promise<void> {
   try {
     await recorder.catchUp();
   } catch (error) {
     if (signal.aborted) throw new Cancelled();
-    throw new Failure(text('The recording of commands on {0} was interrupted, so there is no result', node), {
-      ...causedBy(error),
-      next: text('Run the check again, and avoid restarts, failovers and CLIENT KILL while it runs.'),
-    });
+    throw new Failure(
+      text('The recording of commands on {0} was interrupted, so there is no result', nodeName),
+      {
+        ...causedBy(error),
+        next: text('Run the check again, and avoid restarts, failovers and CLIENT KILL while it runs.'),
+      },
+    );
   }
 }
 

@@ -1,11 +1,11 @@
-import type { Bytes, HashTag } from '../../core/model/slots/key-names';
+import type { ByteString, HashTag } from '../../core/model/slots/key-names';
 
 /** What a cluster would do: refuse it, give another result without an error, or either, depending on the client. */
-export type Outcome = 'refused' | 'different' | 'depends';
+export type ClusterOutcome = 'refused' | 'different' | 'depends';
 
-export const OUTCOMES: readonly Outcome[] = ['refused', 'different', 'depends'];
+export const CLUSTER_OUTCOMES: readonly ClusterOutcome[] = ['refused', 'different', 'depends'];
 
-export type Rule =
+export type ClusterRule =
   | 'cross-slot'
   | 'transaction'
   | 'unsupported-transaction'
@@ -22,10 +22,10 @@ export type Rule =
   | 'all-shards';
 
 /** A library that chooses key names itself. */
-export type KeyOwner = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';
+export type KeyLibrary = 'bull' | 'bee-queue' | 'bottleneck' | 'celery' | 'rq' | 'resque' | 'sidekiq';
 
 /** Who sent a command. Either may be empty. */
-export interface Sender {
+export interface CommandSender {
   readonly name: string;
   /** Its client library, without the version. */
   readonly library: string;
@@ -33,21 +33,21 @@ export interface Sender {
 }
 
 /** One time that a program did something that is not the same on a cluster. */
-export interface Incident {
-  readonly rule: Rule;
+export interface ClusterIncident {
+  readonly rule: ClusterRule;
   /** In capitals. */
   readonly command: string;
   /** Its keys; or its pattern, channel or database. */
-  readonly keys: readonly Bytes[];
-  readonly sender: Sender;
+  readonly keys: readonly ByteString[];
+  readonly sender: CommandSender;
   /** Of a transaction: the commands in it, and WATCH if it was used. Otherwise the command before. */
   readonly context?: readonly string[];
 }
 
 /** Incidents of one command and key pattern. */
 export interface ClusterFinding {
-  readonly outcome: Outcome;
-  readonly rule: Rule;
+  readonly outcome: ClusterOutcome;
+  readonly rule: ClusterRule;
   readonly command: string;
   readonly patterns: readonly string[];
   readonly count: number;
@@ -55,7 +55,7 @@ export interface ClusterFinding {
   /** Keys that were used together; empty if the rule is not about slots. */
   readonly example: readonly { readonly key: string; readonly slot: number }[];
   readonly hashTag: HashTag | undefined;
-  readonly owner: KeyOwner | undefined;
+  readonly owner: KeyLibrary | undefined;
   /** Of a transaction: its client, if that has no transactions on a cluster. */
   readonly clientWithoutMulti: string | undefined;
   /** Whether it is a flush that looks like the tests' clean-up. */
@@ -89,36 +89,38 @@ export interface ClusterCheck {
 }
 
 /** How a finding is named, also in the list of accepted ones. */
-export const findingId = ({ command, patterns }: Pick<ClusterFinding, 'command' | 'patterns'>): string =>
-  [command, ...patterns].join(' ');
+export const clusterFindingId = ({
+  command,
+  patterns,
+}: Pick<ClusterFinding, 'command' | 'patterns'>): string => [command, ...patterns].join(' ');
 
 /** How a report names a finding. Unlike the id, it never looks like a command that does not exist. */
-export function findingLabel(finding: ClusterFinding): string {
+export function clusterFindingLabel(finding: ClusterFinding): string {
   const { command, patterns } = finding;
-  const label = LABELS.get(command);
-  if (label === undefined) return findingId(finding);
+  const label = COMMAND_LABELS.get(command);
+  if (label === undefined) return clusterFindingId(finding);
   return patterns.length > 0 ? `${label}: ${patterns.join(' ')}` : label;
 }
 
-const LABELS: ReadonlyMap<string, string> = new Map([
+const COMMAND_LABELS: ReadonlyMap<string, string> = new Map([
   ['MULTI', 'MULTI ... EXEC'],
   ['PIPELINE', 'Possible pipeline'],
 ]);
 
 /** The id for an entry in the list of accepted findings, which may be a label. */
-export function idOfEntry(entry: string): string {
+export function findingIdOfEntry(entry: string): string {
   const [command, label] =
-    [...LABELS].find(([, one]) => entry.toUpperCase().startsWith(one.toUpperCase())) ?? [];
+    [...COMMAND_LABELS].find(([, one]) => entry.toUpperCase().startsWith(one.toUpperCase())) ?? [];
   return label === undefined ? entry : `${command}${entry.slice(label.length).replace(/^:/, '')}`;
 }
 
 export const isFlush = (command: string): boolean => command === 'FLUSHDB' || command === 'FLUSHALL';
 
-export const openFindings = ({ findings }: ClusterCheck, outcome: Outcome): ClusterFinding[] =>
+export const unacceptedFindings = ({ findings }: ClusterCheck, outcome: ClusterOutcome): ClusterFinding[] =>
   findings.filter((finding) => !finding.accepted && finding.outcome === outcome);
 
-export function verdictOf(check: ClusterCheck): 'passed' | 'depends' | 'failed' | 'incomplete' {
-  const worst = OUTCOMES.find((outcome) => openFindings(check, outcome).length > 0);
+export function clusterCheckVerdict(check: ClusterCheck): 'passed' | 'depends' | 'failed' | 'incomplete' {
+  const worst = CLUSTER_OUTCOMES.find((outcome) => unacceptedFindings(check, outcome).length > 0);
   if (worst === 'refused' || worst === 'different') return 'failed';
   return check.missed.length > 0 ? 'incomplete' : (worst ?? 'passed');
 }

@@ -1,16 +1,22 @@
-import { type Bytes, keyName, stemOf, strayKey } from '../../core/model/slots/key-names';
-import type { KeyPositions } from '../../core/model/slots/key-positions';
+import {
+  type ByteString,
+  findCrossSlotKey,
+  keyPrefixPatternOf,
+  printableKey,
+} from '../../core/model/slots/key-names';
+import type { KeyPositionTable } from '../../core/model/slots/key-positions';
 import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
-import type { Incident, RefusedCommand, Sender } from './finding';
+import type { ClusterIncident, CommandSender, RefusedCommand } from './finding';
 import { isHousekeeping } from './server-traffic';
 
 /** Errors with which a server answers instead of executing a command. MONITOR does not show such a command. */
-const REFUSAL = /^(?:NOAUTH|NOPERM|OOM|READONLY|BUSY|LOADING|MISCONF|NOREPLICAS|MASTERDOWN|EXECABORT)$/;
+const REFUSAL_CODE_PATTERN =
+  /^(?:NOAUTH|NOPERM|OOM|READONLY|BUSY|LOADING|MISCONF|NOREPLICAS|MASTERDOWN|EXECABORT)$/;
 
 /** The clients whose pipelines must stay on one node. Older versions of ioredis do not send their name. */
-const ONE_NODE_PIPELINES = /^$|^io(?:redis|valkey)/;
+const SINGLE_NODE_PIPELINE_CLIENTS = /^$|^io(?:redis|valkey)/;
 
-const MAX_REFUSED = 20;
+const MAX_REFUSED_COMMANDS = 20;
 const MAX_NAME_LENGTH = 40;
 const MAX_KEYS = 1000;
 
@@ -20,61 +26,62 @@ const MAX_BATCHES = 50;
 /** What the forwarder adds to MONITOR: which commands were sent together, and which the server refused. */
 export class ForwardedTraffic {
   /** How many commands of programs have passed through, including refused ones. */
-  commands = 0;
+  commandCount = 0;
   readonly #refused = new Map<string, RefusedCommand>();
 
   constructor(
-    private readonly positions: KeyPositions,
-    private readonly report: (incident: Incident) => void,
+    private readonly positions: KeyPositionTable,
+    private readonly report: (incident: ClusterIncident) => void,
   ) {}
 
-  get refused(): RefusedCommand[] {
+  get refusedCommands(): RefusedCommand[] {
     return [...this.#refused.values()];
   }
 
   /** @returns the listener for a new connection */
-  open(): ConnectionListener {
-    const batches = new Batches(this.positions, this.report);
+  createListener(): ConnectionListener {
+    const detector = new PipelineDetector(this.positions, this.report);
     return {
       onCommand: (command) => {
         const name = command.name.toUpperCase();
-        if (!isHousekeeping(name) && name !== 'SELECT') this.commands++;
-        batches.add(name, command);
+        if (!isHousekeeping(name) && name !== 'SELECT') this.commandCount++;
+        detector.add(name, command);
       },
-      onBatchEnd: () => batches.endBatch(),
+      onBatchEnd: () => detector.endBatch(),
       onReply: (command, reply) => {
         if (reply.kind === 'error') this.#noteError(command.name.toUpperCase(), reply);
-        batches.answered();
+        detector.onReply();
       },
-      onUnknown: () => batches.end(),
-      onClientEnd: () => batches.end(),
-      onServerEnd: () => batches.end(),
+      onUnknown: () => detector.end(),
+      onClientEnd: () => detector.end(),
+      onServerEnd: () => detector.end(),
     };
   }
 
   #noteError(name: string, { code = '' }: ForwardedReply): void {
-    const reason = this.positions.has(name) ? REFUSAL.exec(code)?.[0] : 'unknown command';
+    const reason = this.positions.has(name) ? REFUSAL_CODE_PATTERN.exec(code)?.[0] : 'unknown command';
     if (reason === undefined || isHousekeeping(name)) return;
-    const command = keyName(name.slice(0, MAX_NAME_LENGTH));
+    const command = printableKey(name.slice(0, MAX_NAME_LENGTH));
     const id = `${command} ${reason}`;
     const count = this.#refused.get(id)?.count ?? 0;
-    if (count > 0 || this.#refused.size < MAX_REFUSED)
+    if (count > 0 || this.#refused.size < MAX_REFUSED_COMMANDS)
       this.#refused.set(id, { command, reason, count: count + 1 });
   }
 }
 
 /** A command with its first key, by which ioredis chooses the node; or a whole transaction. */
-interface Request {
+interface KeyedRequest {
   readonly name: string;
-  readonly key: Bytes;
+  readonly key: ByteString;
 }
 
-const kindOf = ({ name, key }: Request): string => `${name} ${stemOf(keyName(key))}`;
+const requestShapeOf = ({ name, key }: KeyedRequest): string =>
+  `${name} ${keyPrefixPatternOf(printableKey(key))}`;
 
 /** Two keys in different slots, and one of those that differ only in numbers. Grouping every key is slow. */
-function sampleOf(keys: readonly Bytes[]): Bytes[] {
+function sampleKeys(keys: readonly ByteString[]): ByteString[] {
   const byShape = new Map(keys.map((key) => [key.replace(/\d+/g, '0'), key]));
-  return [keys[0], strayKey(keys), ...byShape.values()].filter((key) => key !== undefined);
+  return [keys[0], findCrossSlotKey(keys), ...byShape.values()].filter((key) => key !== undefined);
 }
 
 /**
@@ -82,21 +89,21 @@ function sampleOf(keys: readonly Bytes[]): Bytes[] {
  * TCP joins writes that follow each other closely, so a batch that arrives together may be either. It is taken for
  * concurrent commands only if their like also arrived alone in the same burst, that is, before all had been answered.
  */
-class Batches {
-  #sender: Sender = { name: '', library: '' };
-  #batch: Request[] = [];
+class PipelineDetector {
+  #sender: CommandSender = { name: '', library: '' };
+  #batch: KeyedRequest[] = [];
   /** The batches since the connection was last idle. */
-  #burst: Request[][] = [];
-  #unanswered = 0;
+  #burst: KeyedRequest[][] = [];
+  #unansweredCount = 0;
   #transaction: 'none' | 'begun' | 'keyed' = 'none';
 
   constructor(
-    private readonly positions: KeyPositions,
-    private readonly report: (incident: Incident) => void,
+    private readonly positions: KeyPositionTable,
+    private readonly report: (incident: ClusterIncident) => void,
   ) {}
 
   add(name: string, { key, clientName, library }: ForwardedCommand): void {
-    this.#unanswered++;
+    this.#unansweredCount++;
     if (clientName !== undefined) this.#sender = { ...this.#sender, name: clientName };
     if (library !== undefined) this.#sender = { ...this.#sender, library };
     if (name === 'MULTI') this.#transaction = 'begun';
@@ -106,7 +113,7 @@ class Batches {
     if (isTransaction) this.#transaction = 'keyed';
     // In a full batch, a key of another slot replaces the last one, so that we still see that the batch spans slots.
     if (this.#batch.length === MAX_KEYS) {
-      if (strayKey([this.#batch[0]?.key ?? key, key]) === undefined) return;
+      if (findCrossSlotKey([this.#batch[0]?.key ?? key, key]) === undefined) return;
       this.#batch.pop();
     }
     this.#batch.push({ name: isTransaction ? 'MULTI' : name, key });
@@ -115,11 +122,11 @@ class Batches {
   endBatch(): void {
     if (this.#batch.length > 0) this.#burst.push(this.#batch);
     this.#batch = [];
-    if (this.#unanswered === 0 || this.#burst.length >= MAX_BATCHES) this.#judgeBurst();
+    if (this.#unansweredCount === 0 || this.#burst.length >= MAX_BATCHES) this.#judgeBurst();
   }
 
-  answered(): void {
-    if (--this.#unanswered === 0) this.#judgeBurst();
+  onReply(): void {
+    if (--this.#unansweredCount === 0) this.#judgeBurst();
   }
 
   end(): void {
@@ -129,23 +136,27 @@ class Batches {
 
   /** The first argument of PUBLISH, for example, is no key. */
   #takesKeys(name: string): boolean {
-    const at = this.positions.get(name);
-    return at !== undefined && (typeof at !== 'object' || at.first > 0);
+    const keyPosition = this.positions.get(name);
+    return keyPosition !== undefined && (typeof keyPosition !== 'object' || keyPosition.first > 0);
   }
 
   #judgeBurst(): void {
     const burst = this.#burst;
     this.#burst = [];
-    if (!ONE_NODE_PIPELINES.test(this.#sender.library)) return;
-    const spread = burst.filter((batch) => strayKey(batch.map(({ key }) => key)) !== undefined);
-    if (spread.length === 0) return;
-    const alone = new Set(burst.flatMap((batch) => (batch.length === 1 ? batch.map(kindOf) : [])));
-    for (const batch of spread) {
-      if (batch.every((request) => alone.has(kindOf(request)))) continue;
+    if (!SINGLE_NODE_PIPELINE_CLIENTS.test(this.#sender.library)) return;
+    const crossSlotBatches = burst.filter(
+      (batch) => findCrossSlotKey(batch.map(({ key }) => key)) !== undefined,
+    );
+    if (crossSlotBatches.length === 0) return;
+    const shapesSentAlone = new Set(
+      burst.flatMap((batch) => (batch.length === 1 ? batch.map(requestShapeOf) : [])),
+    );
+    for (const batch of crossSlotBatches) {
+      if (batch.every((request) => shapesSentAlone.has(requestShapeOf(request)))) continue;
       this.report({
         rule: 'pipeline',
         command: 'PIPELINE',
-        keys: sampleOf(batch.map(({ key }) => key)),
+        keys: sampleKeys(batch.map(({ key }) => key)),
         sender: this.#sender,
       });
     }

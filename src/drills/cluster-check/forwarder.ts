@@ -2,26 +2,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/networks/port-holders';
 import { assertOnlyListener } from '../../core/docker/networks/ports';
-import { environmentOf } from '../../core/model/client-environment';
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { clientEnvironmentOf } from '../../core/model/client-environment';
+import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { containerOf, dataNodes } from '../../core/model/topology';
+import { dataNodes, requireContainer } from '../../core/model/topology';
 import { publishesOnLoopback } from '../../core/monitor/reachability';
 import { dialTcp } from '../../core/redis/dial';
-import { secure } from '../../core/redis/tls';
+import { startTls } from '../../core/redis/tls';
 import type { ProgramAccess } from '../../topologies/connection-code/program-access';
-import { issuerOf } from '../../topologies/tls/topology-certificates';
+import { loadIssuer } from '../../topologies/tls/topology-certificates';
 import { Forwarder } from '../forwarder/forwarder';
 import type { ForwardedTraffic } from './forwarded-traffic';
 
 const LOOPBACK = '127.0.0.1';
 
 /** A test suite may keep the machine busy. */
-const CONNECT_MS = 15_000;
+const CONNECT_TIMEOUT_MS = 15_000;
 
 /** How long to wait for the last commands of a program that has exited. A process that it started may stay connected. */
-const DRAIN_MS = 2000;
+const DRAIN_TIMEOUT_MS = 2000;
 
 export interface ForwardRequest {
   readonly access: ProgramAccess;
@@ -64,36 +64,36 @@ export async function openCheckForwarder(
   if (!(await isLocalOnly(app))) return undefined;
   const { monitor, log } = app;
   const topology = await monitor.query(id);
-  const server = existing(info.nodes[0]);
-  const node = existing(
+  const server = requireExisting(info.nodes[0]);
+  const node = requireExisting(
     dataNodes(topology).find(({ container }) => container?.publishedPort === server.port),
   );
   const identity = await monitor.targetTo(node.id)?.tls?.();
-  const issuer = info.tls ? await issuerOf(monitor, topology, signal) : undefined;
+  const issuer = info.tls ? await loadIssuer(monitor, topology, signal) : undefined;
   /** Connections to the server that are open or being opened. */
-  let busy = 0;
+  let openConnectionCount = 0;
   const forwarder = new Forwarder({
     tls: issuer?.issue({ container: 'forwarder', name: 'forwarder', address: LOOPBACK, index: -1 }),
     async connect() {
-      busy++;
+      openConnectionCount++;
       try {
-        const plain = await dialTcp(server.host, server.port, CONNECT_MS);
-        const stream = identity ? await secure(plain, identity, CONNECT_MS) : plain;
-        return { node: node.name, stream: stream.once('close', () => busy--) };
+        const tcpSocket = await dialTcp(server.host, server.port, CONNECT_TIMEOUT_MS);
+        const stream = identity ? await startTls(tcpSocket, identity, CONNECT_TIMEOUT_MS) : tcpSocket;
+        return { node: node.name, stream: stream.once('close', () => openConnectionCount--) };
       } catch (error) {
-        busy--;
+        openConnectionCount--;
         throw error;
       }
     },
-    onConnection: () => traffic.open(),
+    onConnection: () => traffic.createListener(),
     onError: (error) => log.warn(`forwarding to ${node.name}: ${errorMessage(error)}`),
   });
   const listen = (port: number): Promise<number> =>
     assertOnlyListener(LOOPBACK, port).then(() => forwarder.listen(LOOPBACK, port));
   // On the node's own port, REDIS_PORT is also right for a program in the topology's network.
-  const isOwnPortFree = containerOf(node).publishedPort !== node.port;
+  const isOwnPortFree = requireContainer(node).publishedPort !== node.port;
   const port = isOwnPortFree ? node.port : 0;
-  const own = await listen(port).catch(async (error: unknown) => {
+  const listeningPort = await listen(port).catch(async (error: unknown) => {
     // Another run may have chosen the same port, because it looked free.
     if (port !== 0 && !needsPort) return listen(0);
     throw new Failure(text('The required ports, starting at port {0}, are not all free', String(port)), {
@@ -104,13 +104,13 @@ export async function openCheckForwarder(
   return {
     variables: {
       ...variables,
-      ...environmentOf({ ...info, nodes: [{ host: LOOPBACK, port: own }] }, password),
+      ...clientEnvironmentOf({ ...info, nodes: [{ host: LOOPBACK, port: listeningPort }] }, password),
     },
     async drain() {
-      const end = performance.now() + DRAIN_MS;
+      const deadline = performance.now() + DRAIN_TIMEOUT_MS;
       // The first wait lets a connection be accepted that the program opened last.
       do await sleep(10);
-      while (busy > 0 && performance.now() < end);
+      while (openConnectionCount > 0 && performance.now() < deadline);
       await forwarder.close();
     },
     close: () => forwarder.close(),

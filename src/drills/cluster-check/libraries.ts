@@ -1,26 +1,27 @@
-import type { Incident, KeyOwner, Outcome, Sender } from './finding';
+import type { ClusterIncident, ClusterOutcome, CommandSender, KeyLibrary } from './finding';
 
-const BULL_STATE = /:(?:wait|stalled-check|marker|meta-paused|prioritized)$/;
-const BULL_OTHER = /:(?:active|paused|delayed|meta|events|id|stalled)$/;
+const BULL_STATE_KEY_PATTERN = /:(?:wait|stalled-check|marker|meta-paused|prioritized)$/;
+const BULL_OTHER_KEY_PATTERN = /:(?:active|paused|delayed|meta|events|id|stalled)$/;
 
 /** The library that these keys look like. Bull's are recognized under any prefix. */
-export function ownerOf(names: readonly string[]): KeyOwner | undefined {
-  const has = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
-  if (has(/^\{?bq\}?:/)) return 'bee-queue';
-  if (has(/^bull:/) || (has(BULL_STATE) && has(BULL_OTHER))) return 'bull';
-  if (has(/^b_.*_settings$/)) return 'bottleneck';
-  if (has(/^rq:/)) return 'rq';
-  if (has(/^resque[\w-]*:/)) return 'resque';
-  if (has(/^stat:processed$/) || (has(/^queues$/) && has(/^queue:/))) return 'sidekiq';
-  return has(/\\x06\\x16\d$|^unacked_index$/) ? 'celery' : undefined;
+export function detectKeyLibrary(keyNames: readonly string[]): KeyLibrary | undefined {
+  const hasKeyLike = (pattern: RegExp): boolean => keyNames.some((name) => pattern.test(name));
+  if (hasKeyLike(/^\{?bq\}?:/)) return 'bee-queue';
+  if (hasKeyLike(/^bull:/) || (hasKeyLike(BULL_STATE_KEY_PATTERN) && hasKeyLike(BULL_OTHER_KEY_PATTERN)))
+    return 'bull';
+  if (hasKeyLike(/^b_.*_settings$/)) return 'bottleneck';
+  if (hasKeyLike(/^rq:/)) return 'rq';
+  if (hasKeyLike(/^resque[\w-]*:/)) return 'resque';
+  if (hasKeyLike(/^stat:processed$/) || (hasKeyLike(/^queues$/) && hasKeyLike(/^queue:/))) return 'sidekiq';
+  return hasKeyLike(/\\x06\\x16\d$|^unacked_index$/) ? 'celery' : undefined;
 }
 
 /** Libraries that are known to fail unless all their keys share a slot. Their findings are grouped by prefix. */
-export const needsOneSlot = (owner: KeyOwner | undefined): boolean =>
+export const needsOneSlot = (owner: KeyLibrary | undefined): boolean =>
   owner === 'bull' || owner === 'bee-queue' || owner === 'bottleneck' || owner === 'celery';
 
 /** The name of a client whose cluster client has no MULTI. */
-export function clientWithoutMulti({ library }: Sender): string | undefined {
+export function clientWithoutMulti({ library }: CommandSender): string | undefined {
   if (/^jedis/i.test(library)) return 'Jedis';
   return /^lettuce/i.test(library) ? 'Lettuce' : undefined;
 }
@@ -30,7 +31,7 @@ export const isSplittable = (command: string): boolean =>
   /^(?:MGET|MSET|DEL|UNLINK|EXISTS|TOUCH)$/.test(command);
 
 /** The commands that a client, or a common library on top of it, may send to every master. */
-const FANS_OUT: readonly (readonly [library: RegExp, commands: RegExp])[] = [
+const FAN_OUT_COMMANDS: readonly (readonly [library: RegExp, commands: RegExp])[] = [
   // A client without a name may be an older redis-py.
   [/^ |^(?:redis|valkey)-py/i, /^(?:SCAN|FLUSH|DBSIZE|SCRIPT|FUNCTION)/],
   [/^node-redis/i, /^(?:SCAN|FLUSHDB)/],
@@ -40,7 +41,7 @@ const FANS_OUT: readonly (readonly [library: RegExp, commands: RegExp])[] = [
 ];
 
 /** What becomes of an incident once the program uses the cluster client of its library. */
-export function outcomeOf(incident: Incident, owner: KeyOwner | undefined): Outcome {
+export function clusterOutcomeOf(incident: ClusterIncident, owner: KeyLibrary | undefined): ClusterOutcome {
   const { rule, command, sender } = incident;
   switch (rule) {
     case 'cross-slot':
@@ -68,17 +69,17 @@ export function outcomeOf(incident: Incident, owner: KeyOwner | undefined): Outc
 }
 
 /** The pipelines of redis-py, and the bulk writes of Keyv, are transactions only on a single server. */
-function mayBeBatch({ sender: { library }, context = [] }: Incident): boolean {
+function mayBeBatch({ sender: { library }, context = [] }: ClusterIncident): boolean {
   if (context.includes('WATCH')) return false;
   if (library.startsWith('node-redis')) return /^(?:SET|UNLINK|DEL|EXISTS)$/.test(context.join());
   return /^$|^(?:redis|valkey)-py|^go-redis|^redisson/i.test(library);
 }
 
-function mayFanOut({ command, keys, sender, context = [] }: Incident): boolean {
+function mayFanOut({ command, keys, sender, context = [] }: ClusterIncident): boolean {
   // It loads a script when a call has failed, so it may do that on each node.
   if (command === 'SCRIPT' && context.includes('EVALSHA')) return true;
   if (command === 'PUBSUB') return keys.some((channel) => channel.startsWith('socket.io'));
-  return FANS_OUT.some(
+  return FAN_OUT_COMMANDS.some(
     ([library, commands]) => library.test(`${sender.library} ${sender.version}`) && commands.test(command),
   );
 }

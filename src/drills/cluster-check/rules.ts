@@ -1,37 +1,41 @@
 import type { SentCommand } from '../../core/model/parse/monitor';
-import { type Bytes, slotOf, strayKey } from '../../core/model/slots/key-names';
-import { callsScript, wordsOf } from '../../core/model/slots/key-positions';
-import type { Incident } from './finding';
+import { type ByteString, findCrossSlotKey, slotOf } from '../../core/model/slots/key-names';
+import { callsScript, sliceArgs } from '../../core/model/slots/key-positions';
+import type { ClusterIncident } from './finding';
 
-export type Breach = Omit<Incident, 'sender'>;
+export type RuleViolation = Omit<ClusterIncident, 'sender'>;
 
 /** EVAL and EVALSHA count as one: libraries switch between them. */
-export const shownCommand = (name: string): string =>
+export const normalizeCommandName = (name: string): string =>
   callsScript(name) ? name.replace(/SHA|_RO/g, '') : name;
 
 /**
  * What a cluster would not do in the same way, as far as one command shows it.
- * @param sortsByTag whether this server version accepts patterns of SORT that have the key's hash tag
+ * @param allowsTaggedSortPatterns whether this server version accepts patterns of SORT that have the key's hash tag
  */
-export function breachesOf(command: SentCommand, keys: readonly Bytes[], sortsByTag: boolean): Breach[] {
-  const own = ownBreach(command, sortsByTag);
-  const breaches = own ? [own] : [];
+export function violationsOf(
+  command: SentCommand,
+  keys: readonly ByteString[],
+  allowsTaggedSortPatterns: boolean,
+): RuleViolation[] {
+  const specificViolation = commandSpecificViolation(command, allowsTaggedSortPatterns);
+  const violations = specificViolation ? [specificViolation] : [];
   if (forbidsCluster(command))
-    breaches.push({
+    violations.push({
       rule: 'no-cluster',
-      command: shownCommand(command.name),
+      command: normalizeCommandName(command.name),
       keys: callsScript(command.name) ? keys : ['LOAD'],
     });
-  if (strayKey(keys) !== undefined)
-    breaches.push({ rule: 'cross-slot', command: shownCommand(command.name), keys });
-  return breaches;
+  if (findCrossSlotKey(keys) !== undefined)
+    violations.push({ rule: 'cross-slot', command: normalizeCommandName(command.name), keys });
+  return violations;
 }
 
 /**
  * The commands for which a module waits for the other masters: those behind `cannotBlockCtx` in RediSearch, and behind
  * `IsMRCluster` in RedisTimeSeries (src/module.c of each).
  */
-const ASKS_ALL_SHARDS: ReadonlySet<string> = new Set(
+const ALL_SHARD_COMMANDS: ReadonlySet<string> = new Set(
   [
     'FT.SEARCH FT.AGGREGATE FT.HYBRID FT.PROFILE FT.INFO FT.SPELLCHECK FT.TAGVALS FT.MGET',
     'FT.CREATE FT.ALTER FT.DROP FT.DROPINDEX FT.DICTADD FT.DICTDEL FT.SYNUPDATE',
@@ -41,39 +45,47 @@ const ASKS_ALL_SHARDS: ReadonlySet<string> = new Set(
 );
 
 /** What a cluster refuses only in a transaction or script, because nothing may wait there. */
-export function atomicBreachesOf({ name, word }: SentCommand): Breach[] {
-  const asksAll = ASKS_ALL_SHARDS.has(name) || (name === 'FT.CURSOR' && word(1).toUpperCase() === 'READ');
-  return asksAll ? [{ rule: 'all-shards', command: name, keys: [] }] : [];
+export function atomicViolationsOf({ name, word }: SentCommand): RuleViolation[] {
+  const needsAllShards =
+    ALL_SHARD_COMMANDS.has(name) || (name === 'FT.CURSOR' && word(1).toUpperCase() === 'READ');
+  return needsAllShards ? [{ rule: 'all-shards', command: name, keys: [] }] : [];
 }
 
-const SCRIPT_FLAG = /^#![^\n]* flags=(?:[\w-]+,)*no-cluster\b/;
+const NO_CLUSTER_FLAG_PATTERN = /^#![^\n]* flags=(?:[\w-]+,)*no-cluster\b/;
 
 /** Whether it sends a script or a function with the flag `no-cluster`. Later calls show only a digest or a name. */
 function forbidsCluster({ name, length, word }: SentCommand): boolean {
-  if (name === 'EVAL' || name === 'EVAL_RO') return SCRIPT_FLAG.test(word(1));
+  if (name === 'EVAL' || name === 'EVAL_RO') return NO_CLUSTER_FLAG_PATTERN.test(word(1));
   if ((name !== 'SCRIPT' && name !== 'FUNCTION') || word(1).toUpperCase() !== 'LOAD') return false;
   const code = word(length - 1);
-  return name === 'SCRIPT' ? SCRIPT_FLAG.test(code) : /flags\s*=\s*\{[^{}]*['"]no-cluster['"]/.test(code);
+  return name === 'SCRIPT'
+    ? NO_CLUSTER_FLAG_PATTERN.test(code)
+    : /flags\s*=\s*\{[^{}]*['"]no-cluster['"]/.test(code);
 }
 
-function ownBreach(command: SentCommand, sortsByTag: boolean): Breach | undefined {
+function commandSpecificViolation(
+  command: SentCommand,
+  allowsTaggedSortPatterns: boolean,
+): RuleViolation | undefined {
   const { name } = command;
-  const ifAny = (rule: Breach['rule'], keys: readonly Bytes[]): Breach | undefined =>
-    keys.length > 0 ? { rule, command: name, keys } : undefined;
-  const isOther = (database: Bytes): boolean => database !== '0';
+  const violationIfAny = (
+    rule: RuleViolation['rule'],
+    keys: readonly ByteString[],
+  ): RuleViolation | undefined => (keys.length > 0 ? { rule, command: name, keys } : undefined);
+  const isNonZeroDatabase = (database: ByteString): boolean => database !== '0';
   switch (name) {
     case 'SELECT':
-      return ifAny('database', wordsOf(command, 1).filter(isOther));
+      return violationIfAny('database', sliceArgs(command, 1).filter(isNonZeroDatabase));
     case 'SWAPDB':
-      return ifAny('database', wordsOf(command, 1));
+      return violationIfAny('database', sliceArgs(command, 1));
     case 'MOVE':
-      return ifAny('database', wordsOf(command, 2));
+      return violationIfAny('database', sliceArgs(command, 2));
     case 'COPY':
-      return ifAny('database', optionValues(command, 3, 'DB').filter(isOther));
+      return violationIfAny('database', optionValues(command, 3, 'DB').filter(isNonZeroDatabase));
     case 'KEYS':
-      return ifAny('one-node', wordsOf(command, 1));
+      return violationIfAny('one-node', sliceArgs(command, 1));
     case 'SCAN':
-      return ifAny('one-node', [optionValues(command, 2, 'MATCH').at(-1) ?? '*']);
+      return violationIfAny('one-node', [optionValues(command, 2, 'MATCH').at(-1) ?? '*']);
     case 'DBSIZE':
     case 'RANDOMKEY':
     case 'FLUSHDB':
@@ -81,13 +93,13 @@ function ownBreach(command: SentCommand, sortsByTag: boolean): Breach | undefine
       return { rule: 'one-node', command: name, keys: [] };
     case 'PUBSUB':
       return /^(?:channels|numsub|numpat|shardchannels)$/i.test(command.word(1))
-        ? { rule: 'one-node', command: name, keys: wordsOf(command, 2) }
+        ? { rule: 'one-node', command: name, keys: sliceArgs(command, 2) }
         : undefined;
     case 'SUBSCRIBE':
     case 'PSUBSCRIBE':
-      return ifAny(
+      return violationIfAny(
         'notifications',
-        wordsOf(command, 1).filter((channel) => /^__(?:sub)?key(?:space|event|\*)/.test(channel)),
+        sliceArgs(command, 1).filter((channel) => /^__(?:sub)?key(?:space|event|\*)/.test(channel)),
       );
     case 'SCRIPT':
     case 'FUNCTION':
@@ -96,25 +108,25 @@ function ownBreach(command: SentCommand, sortsByTag: boolean): Breach | undefine
         : undefined;
     case 'SORT':
     case 'SORT_RO': {
-      const refused = refusedPatterns(command, sortsByTag);
-      return refused.length > 0 ? ifAny('sort-pattern', [command.word(1), ...refused]) : undefined;
+      const patterns = refusedPatterns(command, allowsTaggedSortPatterns);
+      return patterns.length > 0 ? violationIfAny('sort-pattern', [command.word(1), ...patterns]) : undefined;
     }
     default:
       return undefined;
   }
 }
 
-const optionValues = (command: SentCommand, from: number, option: string): Bytes[] =>
-  wordsOf(command, from).filter((_, i, words) => words[i - 1]?.toUpperCase() === option);
+const optionValues = (command: SentCommand, from: number, option: string): ByteString[] =>
+  sliceArgs(command, from).filter((_, i, args) => args[i - 1]?.toUpperCase() === option);
 
-function refusedPatterns(command: SentCommand, sortsByTag: boolean): Bytes[] {
+function refusedPatterns(command: SentCommand, allowsTaggedSortPatterns: boolean): ByteString[] {
   // BY without a wildcard only turns sorting off.
   const patterns = [
     ...optionValues(command, 2, 'BY').filter((by) => by.includes('*')),
     ...optionValues(command, 2, 'GET'),
   ];
-  const staysInSlot = (pattern: Bytes): boolean =>
+  const staysInSlot = (pattern: ByteString): boolean =>
     pattern === '#' ||
     (/^[^*?[\\{]*\{[^*?[\\}]+\}/.test(pattern) && slotOf(pattern) === slotOf(command.word(1)));
-  return patterns.filter((pattern) => !(sortsByTag && staysInSlot(pattern)));
+  return patterns.filter((pattern) => !(allowsTaggedSortPatterns && staysInSlot(pattern)));
 }

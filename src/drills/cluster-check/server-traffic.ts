@@ -1,25 +1,25 @@
 import {
-  addressOf,
-  isInternal,
+  clientAddressOf,
+  isInternalClient,
   type ListedClient,
   OWN_CLIENT_NAME,
 } from '../../core/model/parse/client-list';
 import { isSentinelHello, type SentCommand } from '../../core/model/parse/monitor';
-import { type Bytes, slotOf, strayKey } from '../../core/model/slots/key-names';
-import { callsScript, wordsOf } from '../../core/model/slots/key-positions';
-import { type Incident, isFlush, type Sender } from './finding';
+import { type ByteString, findCrossSlotKey, slotOf } from '../../core/model/slots/key-names';
+import { callsScript, sliceArgs } from '../../core/model/slots/key-positions';
+import { type ClusterIncident, type CommandSender, isFlush } from './finding';
 import { clientWithoutMulti } from './libraries';
-import { atomicBreachesOf, breachesOf, shownCommand } from './rules';
+import { atomicViolationsOf, normalizeCommandName, violationsOf } from './rules';
 
 /** What clients send to connect and to stay connected. A recording of nothing else says nothing about a program. */
-const HOUSEKEEPING = new Set(
+const HOUSEKEEPING_COMMANDS = new Set(
   'AUTH CLIENT CLUSTER COMMAND ECHO HELLO INFO PING QUIT READONLY RESET ROLE TIME'.split(' '),
 );
 
-export const isHousekeeping = (name: string): boolean => HOUSEKEEPING.has(name);
+export const isHousekeeping = (name: string): boolean => HOUSEKEEPING_COMMANDS.has(name);
 
 /** This many flushes look like one for each test, wherever they are. */
-const REPEATED_FLUSHES = 3;
+const MIN_REPEATED_FLUSHES = 3;
 
 const MAX_KEYS = 1000;
 
@@ -28,36 +28,36 @@ const MAX_CONNECTIONS = 50_000;
 
 /** The keys of a transaction or script. Beyond a limit, only one that shows a second slot is kept. */
 class KeySet {
-  readonly keys: Bytes[] = [];
-  isSpread = false;
+  readonly keys: ByteString[] = [];
+  spansSlots = false;
   #slot: number | undefined;
 
-  add(keys: readonly Bytes[]): this {
+  add(keys: readonly ByteString[]): this {
     for (const key of keys) {
       this.#slot ??= slotOf(key);
-      const spreads = !this.isSpread && slotOf(key) !== this.#slot;
-      if (spreads || this.keys.length < MAX_KEYS) this.keys.push(key);
-      this.isSpread ||= spreads;
+      const isInNewSlot = !this.spansSlots && slotOf(key) !== this.#slot;
+      if (isInNewSlot || this.keys.length < MAX_KEYS) this.keys.push(key);
+      this.spansSlots ||= isInNewSlot;
     }
     return this;
   }
 }
 
-interface Connection {
-  sender: Sender;
+interface ConnectionState {
+  sender: CommandSender;
   isInternal: boolean;
   /** The database that was last reported for it. */
   database: number;
   /** One that it has selected, and that is not reported yet: the name of the client may still follow. */
   selected?: number | undefined;
-  previous: string;
+  previousCommand: string;
   watched?: KeySet | undefined;
   transaction?: { readonly used: KeySet; readonly commands: Set<string> } | undefined;
 }
 
 interface RunningScript {
   readonly command: string;
-  readonly sender: Sender;
+  readonly sender: CommandSender;
   readonly declaresKeys: boolean;
   /** Undefined if another finding covers its keys. */
   used: KeySet | undefined;
@@ -66,64 +66,65 @@ interface RunningScript {
 /** Follows the connections, transactions and scripts of one server, and reports what a cluster would not do alike. */
 export class ServerTraffic {
   /** How many commands the user's programs have sent. */
-  commands = 0;
-  #connections = new Map<string, Connection>();
+  commandCount = 0;
+  #connections = new Map<string, ConnectionState>();
   #script: RunningScript | undefined;
-  #flushes = 0;
+  #flushCount = 0;
   #beganWithFlush = false;
   #endedWithFlush = false;
 
   constructor(
-    private readonly report: (incident: Incident) => void,
-    private readonly sortsByTag: boolean,
+    private readonly report: (incident: ClusterIncident) => void,
+    private readonly allowsTaggedSortPatterns: boolean,
   ) {}
 
   /** Whether its flushes came before or after all other commands, or again and again. */
   get flushesLookLikeCleanup(): boolean {
-    return this.#beganWithFlush || this.#endedWithFlush || this.#flushes >= REPEATED_FLUSHES;
+    return this.#beganWithFlush || this.#endedWithFlush || this.#flushCount >= MIN_REPEATED_FLUSHES;
   }
 
   /** Takes the server's clients, in order with its commands. No script is running at that point. */
-  listed(clients: readonly ListedClient[]): void {
+  onClientList(clients: readonly ListedClient[]): void {
     this.#endScript();
     for (const connection of this.#connections.values()) this.#reportSelected(connection);
     this.#connections = new Map(
       clients.map((client) => [
-        addressOf(client),
+        clientAddressOf(client),
         {
-          ...this.#connection(addressOf(client)),
+          ...this.#connectionAt(clientAddressOf(client)),
           sender: {
             name: client.name,
             library: client.library.split(' ')[0] ?? '',
             version: client.library.split(' ')[1],
           },
           // Outside a cluster, RESTORE comes from a program.
-          isInternal: isInternal({ ...client, command: '' }),
+          isInternal: isInternalClient({ ...client, command: '' }),
         },
       ]),
     );
   }
 
-  add(command: SentCommand, keys: readonly Bytes[]): void {
+  add(command: SentCommand, keys: readonly ByteString[]): void {
     if (command.source === 'lua') this.#addToScript(command, keys);
     else {
       this.#endScript();
-      const connection = this.#connection(command.source);
-      introduce(connection, command);
-      if (connection.isInternal || HOUSEKEEPING.has(command.name) || isSentinelHello(command)) return;
-      if (command.name !== 'SELECT') this.#count(command.name);
-      this.#judge(connection, command, keys);
+      const connection = this.#connectionAt(command.source);
+      updateSender(connection, command);
+      if (connection.isInternal || HOUSEKEEPING_COMMANDS.has(command.name) || isSentinelHello(command))
+        return;
+      if (command.name !== 'SELECT') this.#countCommand(command.name);
+      this.#judgeCommand(connection, command, keys);
       this.#followTransaction(connection, command.name, keys);
     }
   }
 
-  #count(name: string): void {
+  #countCommand(name: string): void {
     this.#endedWithFlush = isFlush(name);
-    if (this.#endedWithFlush) this.#flushes++;
-    if (++this.commands === 1) this.#beganWithFlush = this.#endedWithFlush;
+    if (this.#endedWithFlush) this.#flushCount++;
+    if (++this.commandCount === 1) this.#beganWithFlush = this.#endedWithFlush;
   }
 
-  #reportSelected(connection: Connection): void {
+  #reportSelected(connection: ConnectionState): void {
     const { selected, sender, isInternal } = connection;
     if (selected === undefined) return;
     if (!isInternal) this.report({ rule: 'database', command: 'SELECT', keys: [String(selected)], sender });
@@ -131,40 +132,48 @@ export class ServerTraffic {
     connection.selected = undefined;
   }
 
-  #connection(address: string): Connection {
-    const known = this.#connections.get(address);
-    if (known) return known;
-    const fresh = { sender: { name: '', library: '' }, isInternal: false, database: 0, previous: '' };
+  #connectionAt(address: string): ConnectionState {
+    const existingConnection = this.#connections.get(address);
+    if (existingConnection) return existingConnection;
+    const newConnection = {
+      sender: { name: '', library: '' },
+      isInternal: false,
+      database: 0,
+      previousCommand: '',
+    };
     const [oldest] = this.#connections.size < MAX_CONNECTIONS ? [] : this.#connections.keys();
     if (oldest !== undefined) this.#connections.delete(oldest);
-    this.#connections.set(address, fresh);
-    return fresh;
+    this.#connections.set(address, newConnection);
+    return newConnection;
   }
 
-  #judge(connection: Connection, command: SentCommand, keys: readonly Bytes[]): void {
-    const { sender, previous } = connection;
+  #judgeCommand(connection: ConnectionState, command: SentCommand, keys: readonly ByteString[]): void {
+    const { sender, previousCommand } = connection;
     const { name, database } = command;
     this.#reportSelected(connection);
     // MONITOR shows SELECT with the database that it has led to. For other commands, it may precede the recording.
     if (database !== 0 && database !== connection.database) connection.selected = database;
     if (name === 'SELECT') return;
     this.#reportSelected(connection);
-    const atomic = connection.transaction ? atomicBreachesOf(command) : [];
-    for (const breach of [...breachesOf(command, keys, this.sortsByTag), ...atomic])
-      this.report({ ...breach, sender, context: [previous] });
+    const atomicViolations = connection.transaction ? atomicViolationsOf(command) : [];
+    for (const violation of [
+      ...violationsOf(command, keys, this.allowsTaggedSortPatterns),
+      ...atomicViolations,
+    ])
+      this.report({ ...violation, sender, context: [previousCommand] });
     connection.database = database;
-    connection.previous = name;
+    connection.previousCommand = name;
     if (!callsScript(name)) return;
-    const used = new KeySet().add(keys);
+    const usedKeys = new KeySet().add(keys);
     this.#script = {
-      command: shownCommand(name),
+      command: normalizeCommandName(name),
       sender,
       declaresKeys: keys.length > 0,
-      used: used.isSpread ? undefined : used,
+      used: usedKeys.spansSlots ? undefined : usedKeys,
     };
   }
 
-  #followTransaction(connection: Connection, name: string, keys: readonly Bytes[]): void {
+  #followTransaction(connection: ConnectionState, name: string, keys: readonly ByteString[]): void {
     const { transaction, watched } = connection;
     if (name === 'MULTI')
       connection.transaction = { used: new KeySet(), commands: new Set(watched && ['WATCH']) };
@@ -179,30 +188,34 @@ export class ServerTraffic {
     else if (name === 'UNWATCH') connection.watched = undefined;
   }
 
-  #judgeTransaction({ transaction, watched, sender }: Connection): void {
+  #judgeTransaction({ transaction, watched, sender }: ConnectionState): void {
     if (!transaction) return;
     const { used, commands } = transaction;
     const keys = [...(watched?.keys ?? []), ...used.keys];
-    if (used.isSpread)
+    if (used.spansSlots)
       this.report({ rule: 'transaction', command: 'MULTI', keys, sender, context: [...commands] });
     else if (clientWithoutMulti(sender))
       this.report({ rule: 'unsupported-transaction', command: 'MULTI', keys, sender });
-    if (!used.isSpread && watched && strayKey(keys) !== undefined)
+    if (!used.spansSlots && watched && findCrossSlotKey(keys) !== undefined)
       this.report({ rule: 'watch', command: 'WATCH', keys, sender });
   }
 
-  #addToScript(command: SentCommand, keys: readonly Bytes[]): void {
+  #addToScript(command: SentCommand, keys: readonly ByteString[]): void {
     const script = this.#script;
     if (!script) return;
     script.used?.add(keys);
-    for (const breach of [...breachesOf(command, [], this.sortsByTag), ...atomicBreachesOf(command)]) {
+    for (const violation of [
+      ...violationsOf(command, [], this.allowsTaggedSortPatterns),
+      ...atomicViolationsOf(command),
+    ]) {
       this.report({
-        ...breach,
-        rule: breach.rule === 'one-node' ? 'one-node-script' : breach.rule,
+        ...violation,
+        rule: violation.rule === 'one-node' ? 'one-node-script' : violation.rule,
         sender: script.sender,
       });
       // Say a script runs KEYS and deletes what it finds. Those keys are on its own node, so they get no second finding.
-      if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(breach.command) && !script.used?.isSpread) script.used = undefined;
+      if (/^(?:KEYS|SCAN|RANDOMKEY)$/.test(violation.command) && !script.used?.spansSlots)
+        script.used = undefined;
     }
   }
 
@@ -211,15 +224,15 @@ export class ServerTraffic {
     const { command, sender, declaresKeys, used } = this.#script;
     this.#script = undefined;
     // Without a declared key, a client sends the script to any node.
-    if (used && (declaresKeys ? used.isSpread : used.keys.length > 0))
+    if (used && (declaresKeys ? used.spansSlots : used.keys.length > 0))
       this.report({ rule: 'undeclared-key', command, keys: used.keys, sender });
   }
 }
 
 /** A connection may be gone before the server next lists its clients. */
-function introduce(connection: Connection, command: SentCommand): void {
+function updateSender(connection: ConnectionState, command: SentCommand): void {
   if (command.name !== 'CLIENT' && command.name !== 'HELLO') return;
-  const [option = '', value = ''] = wordsOf(command, Math.max(command.length - 2, 1));
+  const [option = '', value = ''] = sliceArgs(command, Math.max(command.length - 2, 1));
   if (/^lib-name$/i.test(option)) connection.sender = { ...connection.sender, library: value };
   if (/^lib-ver$/i.test(option)) connection.sender = { ...connection.sender, version: value };
   if (!/^setname$/i.test(option)) return;

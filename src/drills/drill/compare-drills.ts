@@ -1,21 +1,21 @@
 import { formatCount, formatDuration } from '../../core/model/format';
-import type { DrillResult } from '../../core/model/observed/drill-report';
+import type { DrillOutcome } from '../../core/model/observed/drill-report';
 import { joinTexts, render, type Text, text } from '../../core/model/text';
 import { programTitle } from '../programs/program-impact';
 import {
+  describeFault,
   failedWrites,
-  faultDone,
   hadPrograms,
   isAboutPrograms,
-  longestWait,
+  longestWaitMs,
   lostWrites,
 } from './drill-result';
 import {
-  failedRequestsFigure,
-  GRADE_WORDS,
-  interruptionFigure,
+  describeFailedRequests,
+  describeInterruption,
+  describeLostWrites,
+  GRADE_LABELS,
   judgedPrograms,
-  lossFigure,
   programsGrade,
 } from './with-programs/program-figures';
 
@@ -38,105 +38,114 @@ export interface DrillComparison {
  * The drill that says most next to this one: the previous one with the same fault, preferably of the same program, or else
  * the closest in time.
  */
-export function baselineFor<D extends DrillResult>(drill: D, all: readonly D[]): D | undefined {
-  const others = all
+export function findBaselineDrill<D extends DrillOutcome>(drill: D, drills: readonly D[]): D | undefined {
+  const otherDrills = drills
     .filter(({ at }) => at !== drill.at)
     .sort((a, b) => Math.abs(a.at - drill.at) - Math.abs(b.at - drill.at));
-  const alike = others.filter(({ fault }) => fault === drill.fault);
-  const earlier = alike.filter(({ at }) => at < drill.at);
+  const withSameFault = otherDrills.filter(({ fault }) => fault === drill.fault);
+  const earlier = withSameFault.filter(({ at }) => at < drill.at);
   const isSameProgram = (other: D): boolean =>
     other.run?.command === drill.run?.command && hadPrograms(other) === hadPrograms(drill);
-  return earlier.find(isSameProgram) ?? earlier[0] ?? alike[0] ?? others[0];
+  return earlier.find(isSameProgram) ?? earlier[0] ?? withSameFault[0] ?? otherDrills[0];
 }
 
-const plain = (value: string): Text => text('{0}', value);
+const verbatim = (value: string): Text => text('{0}', value);
 
-const waitOf = ({ felt }: DrillResult): Text =>
-  longestWait(felt) === 0 ? text('none') : plain(formatDuration(longestWait(felt)));
+const describeLongestWait = ({ felt }: DrillOutcome): Text =>
+  longestWaitMs(felt) === 0 ? text('none') : verbatim(formatDuration(longestWaitMs(felt)));
 
-const count = (n: number | undefined): Text => (n === undefined ? text('unknown') : plain(formatCount(n)));
+const describeCount = (n: number | undefined): Text =>
+  n === undefined ? text('unknown') : verbatim(formatCount(n));
 
-const NOTHING = plain('–');
+const NO_VALUE = verbatim('–');
 
-export function compareDrills(earlier: DrillResult, later: DrillResult): DrillComparison {
-  const row = (name: Text, of: (drill: DrillResult) => Text | false | undefined): ComparedRow => [
+export function compareDrills(earlier: DrillOutcome, later: DrillOutcome): DrillComparison {
+  const row = (name: Text, describe: (drill: DrillOutcome) => Text | false | undefined): ComparedRow => [
     name,
-    of(earlier) || NOTHING,
-    of(later) || NOTHING,
+    describe(earlier) || NO_VALUE,
+    describe(later) || NO_VALUE,
   ];
-  const a = earlier.settings;
-  const b = later.settings;
-  const names = a && b ? Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name]) : [];
+  const earlierSettings = earlier.settings;
+  const laterSettings = later.settings;
+  const changedNames =
+    earlierSettings && laterSettings
+      ? Object.keys({ ...earlierSettings, ...laterSettings }).filter(
+          (name) => earlierSettings[name] !== laterSettings[name],
+        )
+      : [];
   const note =
-    a && b
+    earlierSettings && laterSettings
       ? text('The server version and the recorded settings were the same.')
       : text('The settings cannot be compared: they were not recorded for both drills.');
   const hasPrograms = [earlier, later].some(isAboutPrograms);
-  const programs = [
-    row(text('Result'), (drill) => isAboutPrograms(drill) && GRADE_WORDS[programsGrade(drill)]),
+  const programRows = [
+    row(text('Result'), (drill) => isAboutPrograms(drill) && GRADE_LABELS[programsGrade(drill)]),
     row(text('Your programs'), (drill) =>
       joinTexts(
         judgedPrograms(drill).map((one) => programTitle(one, drill.programs ?? [])),
         ', ',
       ),
     ),
-    row(text('Interrupted for'), (drill) => hadPrograms(drill) && interruptionFigure(drill)),
-    row(text('Lost writes'), (drill) => hadPrograms(drill) && lossFigure(drill)),
-    ...([earlier, later].some(failedRequestsFigure)
-      ? [row(text('Failed requests'), failedRequestsFigure)]
+    row(text('Interrupted for'), (drill) => hadPrograms(drill) && describeInterruption(drill)),
+    row(text('Lost writes'), (drill) => hadPrograms(drill) && describeLostWrites(drill)),
+    ...([earlier, later].some(describeFailedRequests)
+      ? [row(text('Failed requests'), describeFailedRequests)]
       : []),
   ];
-  const clients = [
-    row(text('Longest wait'), waitOf),
-    row(text('Lost writes'), (drill) => count(lostWrites(drill))),
-    row(text('Failed writes'), (drill) => count(failedWrites(drill))),
+  const clientRows = [
+    row(text('Longest wait'), describeLongestWait),
+    row(text('Lost writes'), (drill) => describeCount(lostWrites(drill))),
+    row(text('Failed writes'), (drill) => describeCount(failedWrites(drill))),
   ];
   return {
     verdict: hasPrograms
       ? programsVerdict(earlier, later)
-      : clientsVerdict(longestWait(later.felt) - longestWait(earlier.felt)),
+      : clientsVerdict(longestWaitMs(later.felt) - longestWaitMs(earlier.felt)),
     results: [
-      row(text('Fault'), faultDone),
-      ...(hasPrograms ? programs : clients),
-      row(text('Master afterwards'), ({ masterAfter }) => (masterAfter ? plain(masterAfter) : text('none'))),
+      row(text('Fault'), describeFault),
+      ...(hasPrograms ? programRows : clientRows),
+      row(text('Master afterwards'), ({ masterAfter }) =>
+        masterAfter ? verbatim(masterAfter) : text('none'),
+      ),
       ...(earlier.trouble || later.trouble
         ? [row(text('Remaining problem'), ({ trouble }) => trouble ?? text('none'))]
         : []),
     ],
-    testClients: hasPrograms ? clients : [],
-    differences: names.map((name) =>
-      row(plain(name), ({ settings }) => plain((settings?.[name] ?? '–') || '""')),
+    testClients: hasPrograms ? clientRows : [],
+    differences: changedNames.map((name) =>
+      row(verbatim(name), ({ settings }) => verbatim((settings?.[name] ?? '–') || '""')),
     ),
-    note: names.length === 0 ? note : undefined,
+    note: changedNames.length === 0 ? note : undefined,
   };
 }
 
-function programsVerdict(earlier: DrillResult, later: DrillResult): Text {
-  const [only, ...others] = judgedPrograms(later);
-  if (!only || !hadPrograms(earlier))
+function programsVerdict(earlier: DrillOutcome, later: DrillOutcome): Text {
+  const [firstProgram, ...otherPrograms] = judgedPrograms(later);
+  if (!firstProgram || !hadPrograms(earlier))
     return text(
       'Your programs cannot be compared, because at least one of the drills saw no activity from them.',
     );
-  const change = (figure: (drill: DrillResult) => Text): Text => {
+  const describeChange = (figure: (drill: DrillOutcome) => Text): Text => {
     const before = figure(earlier);
     const after = figure(later);
     return render(before) === render(after)
       ? text('{0} both times', after)
       : text('{0} instead of {1}', after, before);
   };
-  const interrupted = change(interruptionFigure);
-  const lost = change(lossFigure);
-  if (others.length > 0)
+  const interrupted = describeChange(describeInterruption);
+  const lost = describeChange(describeLostWrites);
+  if (otherPrograms.length > 0)
     return text('Later drill: your programs were interrupted for {0}. Lost writes: {1}.', interrupted, lost);
-  const name = programTitle(only, later.programs ?? []);
+  const name = programTitle(firstProgram, later.programs ?? []);
   return text('Later drill: {0} was interrupted for {1}. Lost writes: {2}.', name, interrupted, lost);
 }
 
 /** Drills do not count shorter waits either. ms */
-const SAME_MS = 250;
+const WAIT_TOLERANCE_MS = 250;
 
 function clientsVerdict(longerMs: number): Text {
-  if (Math.abs(longerMs) < SAME_MS) return text('The longest wait was about the same in both drills.');
+  if (Math.abs(longerMs) < WAIT_TOLERANCE_MS)
+    return text('The longest wait was about the same in both drills.');
   return longerMs > 0
     ? text('Clients waited {0} longer in the later drill.', formatDuration(longerMs))
     : text('Clients waited {0} less in the later drill.', formatDuration(-longerMs));

@@ -1,5 +1,5 @@
 import { FAULT_KINDS } from '../faults/faults';
-import { LINGER_MS } from '../programs/forwarded/dropped-writes';
+import { CLIENT_LINGER_DURATION_MS } from '../programs/forwarded/dropped-writes';
 import type { DrillPlan } from './plan-drill';
 
 /** A time by which a drill has to have its result. */
@@ -11,16 +11,16 @@ export interface DrillDeadline {
 }
 
 /** For checking and deleting the keys of the test clients. ms */
-export const FINISH_MS = 1000;
+export const DRILL_CLEANUP_DURATION_MS = 1000;
 
 /** A replaced master takes about 12 s to become a replica, and twice that on a busy machine. ms */
-const RECOVERY_MS = 25_000;
+const RECOVERY_DURATION_MS = 25_000;
 
 /** A sentinel that was paused together with the master stays in TILT for 30 s. ms */
-const MACHINE_RECOVERY_MS = 45_000;
+const MACHINE_RECOVERY_DURATION_MS = 45_000;
 
 /** The least time in which a topology can be seen to have recovered. ms */
-const MIN_RECOVERY_MS = 3000;
+const MIN_RECOVERY_DURATION_MS = 3000;
 
 /**
  * When a drill stops waiting for programs before and during its fault, so that the topology has time to recover. A program
@@ -35,17 +35,21 @@ export function latestFaultEnd(
 ): number {
   if (!deadline) return Number.POSITIVE_INFINITY;
   const { at, maxProgramOutageMs } = deadline;
-  const safe = at - (fault && FAULT_KINDS[fault].hitsMachine ? MACHINE_RECOVERY_MS : RECOVERY_MS);
-  if (maxProgramOutageMs === undefined) return safe;
-  return Math.max(safe, Math.min(faultAt + maxProgramOutageMs + LINGER_MS, at - MIN_RECOVERY_MS));
+  const safeEnd =
+    at - (fault && FAULT_KINDS[fault].hitsMachine ? MACHINE_RECOVERY_DURATION_MS : RECOVERY_DURATION_MS);
+  if (maxProgramOutageMs === undefined) return safeEnd;
+  return Math.max(
+    safeEnd,
+    Math.min(faultAt + maxProgramOutageMs + CLIENT_LINGER_DURATION_MS, at - MIN_RECOVERY_DURATION_MS),
+  );
 }
 
 /** How long a program gets from its first command until it works steadily. ms */
-const STEADY_WITHIN_MS = 20_000;
+const STEADY_TIMEOUT_MS = 20_000;
 
 /** For a failover, the longest default hold, and the recovery. ms */
-const DRILL_MS = 60_000;
+const DRILL_DURATION_MS = 60_000;
 
 /** When a run stops waiting for steady work. That wait takes no time that the drill itself may need. ms since 1970 */
 export const steadyWaitEnd = (deadline: DrillDeadline | undefined, now: number): number =>
-  Math.min(now + STEADY_WITHIN_MS, (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_MS);
+  Math.min(now + STEADY_TIMEOUT_MS, (deadline?.at ?? Number.POSITIVE_INFINITY) - DRILL_DURATION_MS);

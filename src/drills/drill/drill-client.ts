@@ -1,57 +1,62 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, isAggregate } from '../../core/model/failure';
-import { monitoredName } from '../../core/model/health/node-health';
+import { errorMessage, isAggregateError } from '../../core/model/failure';
+import { monitoredMasterName } from '../../core/model/health/node-health';
 import type { Log } from '../../core/model/log';
-import type { Fault, Outage, WriteCounts, WriteError } from '../../core/model/observed/drill-report';
+import type {
+  Fault,
+  WriteError,
+  WriteOutage,
+  WritesPerInterval,
+} from '../../core/model/observed/drill-report';
 import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { dataNodes, nodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
+import { dataNodes, findNodeAt, observedRole, sentinelNodes } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
-import { NoRoute, overNetwork } from '../../core/redis/dial';
-import { ConnectionLost, NoReply, type Reply } from '../../core/redis/reply';
-import { isUntrusted } from '../../core/redis/tls';
+import { NoRoute, withNetworkRoutesOnly } from '../../core/redis/dial';
+import { ConnectionLost, NoReply, type RedisReply } from '../../core/redis/reply';
+import { isTlsTrustError } from '../../core/redis/tls';
 import { startTimeout, timeLimits } from '../../core/time-limits';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { isServerTrouble, targetOf } from '../../topologies/nodes/node-handle';
+import { isServerRequestError, targetOf } from '../../topologies/nodes/node-handle';
 import { FAULT_KINDS } from '../faults/faults';
-import { countMoments } from './drill-result';
+import { countPerInterval } from './drill-result';
 
 /** Pause between two writes, in ms. */
-const PACE_MS = 5;
+const WRITE_INTERVAL_MS = 5;
 
 /** How long a write may take before the client gives up and looks for the master again, in ms. */
-const WRITE_MS = 1000;
+const WRITE_TIMEOUT_MS = 1000;
 
 /** The same for a client that sits out a pause of writes, as most libraries do. This is Lettuce's default, in ms. */
-const PATIENT_WRITE_MS = 60_000;
+const PATIENT_WRITE_TIMEOUT_MS = 60_000;
 
 /** Pause between two attempts to find a master, in ms. */
-const AGAIN_MS = 50;
+const RETRY_DELAY_MS = 50;
 
 /** Shorter interruptions go unnoticed, and mean nothing on a busy machine. In ms. */
-export const NOTICED_MS = 250;
+export const WRITE_GAP_TOLERANCE_MS = 250;
 
 /** Expiry of the keys in seconds, in case the window crashes before deleting them. */
-const KEYS_LIVE_S = 3600;
+const KEY_TTL_SECONDS = 3600;
 
 const keyOf = (prefix: string, i: number) => `${prefix}:${i}`;
 
 /** Writes one key after another, waiting for each acknowledgment, as an application does that must not lose writes. */
-export class Writer {
-  readonly #refusals = new Map<string, number>();
+export class DrillWriter {
+  readonly #errorCounts = new Map<string, number>();
   readonly #waits: { from: number; to: number }[] = [];
   /** When writes were acknowledged and when they failed (performance.now()). */
   readonly #acknowledgedAt: number[] = [];
   readonly #failedAt: number[] = [];
   /** When the last write was acknowledged (performance.now()). */
-  #last = performance.now();
-  #running: Promise<void> | undefined;
-  #stopped = false;
+  #lastAcknowledgedAt = performance.now();
+  #writeLoop: Promise<void> | undefined;
+  #isStopped = false;
 
   /**
    * @param prefix common prefix of all keys; in a cluster with a hash tag, so that they share a slot
@@ -59,16 +64,16 @@ export class Writer {
    */
   constructor(
     readonly prefix: string,
-    readonly search: MasterLookup,
+    readonly findMaster: MasterLookup,
     private readonly connections: ClientConnections,
     private readonly fault: Fault,
     private readonly isPatient = false,
   ) {}
 
-  key = (i: number) => keyOf(this.prefix, i);
-  value = (i: number) => `${i}`;
+  keyAt = (i: number) => keyOf(this.prefix, i);
+  valueAt = (i: number) => `${i}`;
 
-  get acknowledged(): number {
+  get acknowledgedCount(): number {
     return this.#acknowledgedAt.length;
   }
 
@@ -79,68 +84,79 @@ export class Writer {
 
   /** How long the current write has been waiting, in ms; 0 while too short to notice. */
   get waitingMs(): number {
-    const forMs = performance.now() - this.#last;
-    return forMs < NOTICED_MS ? 0 : forMs;
+    const elapsedMs = performance.now() - this.#lastAcknowledgedAt;
+    return elapsedMs < WRITE_GAP_TOLERANCE_MS ? 0 : elapsedMs;
   }
 
   /** Time since its last interruption, in ms; 0 during one. */
-  get calmMs(): number {
+  get uninterruptedMs(): number {
     return this.waitingMs > 0 ? 0 : performance.now() - (this.#waits.at(-1)?.to ?? Number.NEGATIVE_INFINITY);
   }
 
   /** The interruptions since a moment (performance.now()), including one that still lasts. */
-  waitsSince(moment: number): Outage[] {
+  waitsSince(moment: number): WriteOutage[] {
     const now = performance.now();
-    const lasting = this.waitingMs > 0 ? [{ from: this.#last, to: now }] : [];
-    return [...this.#waits, ...lasting]
+    const ongoing = this.waitingMs > 0 ? [{ from: this.#lastAcknowledgedAt, to: now }] : [];
+    return [...this.#waits, ...ongoing]
       .filter(({ to }) => to >= moment)
-      .map(({ from, to }) => ({ fromMs: Math.round(from - moment), forMs: Math.round(to - from) }));
+      .map(({ from: batchStart, to }) => ({
+        fromMs: Math.round(batchStart - moment),
+        forMs: Math.round(to - batchStart),
+      }));
   }
 
   /** Write counts before and after a fault (performance.now()). */
-  countsAround(fault: number): WriteCounts {
+  countsAround(faultAt: number): WritesPerInterval {
     const now = performance.now();
     return {
-      acknowledged: countMoments(this.#acknowledgedAt, fault, now),
-      failed: countMoments(this.#failedAt, fault, now),
+      acknowledged: countPerInterval(this.#acknowledgedAt, faultAt, now),
+      failed: countPerInterval(this.#failedAt, faultAt, now),
     };
   }
 
   /** Errors of failed writes, the most frequent first. */
   get refusals(): WriteError[] {
-    return [...this.#refusals].map(([words, times]) => ({ words, times })).sort((a, b) => b.times - a.times);
+    return [...this.#errorCounts]
+      .map(([words, times]) => ({ words, times }))
+      .sort((a, b) => b.times - a.times);
   }
 
   start(): void {
-    this.#running = this.#run();
+    this.#writeLoop = this.#run();
   }
 
   /** Resolves when the current write has ended. A patient one is left to end with its connection. */
   async stop(): Promise<void> {
-    this.#stopped = true;
+    this.#isStopped = true;
     await (this.isPatient
-      ? Promise.race([this.#running, sleep(WRITE_MS, undefined, { ref: false })])
-      : this.#running);
+      ? Promise.race([this.#writeLoop, sleep(WRITE_TIMEOUT_MS, undefined, { ref: false })])
+      : this.#writeLoop);
   }
 
   async #run(): Promise<void> {
     let master: NodeSnapshot | undefined;
-    while (!this.#stopped) {
+    while (!this.#isStopped) {
       try {
-        master ??= await this.#inTime(this.search());
-        await this.#inTime(this.connections.to(master.id, master.name).connect(WRITE_MS));
-        const key = this.key(this.acknowledged);
+        master ??= await this.#withTimeout(this.findMaster());
+        await this.#withTimeout(
+          this.connections.connectionTo(master.id, master.name).connect(WRITE_TIMEOUT_MS),
+        );
+        const key = this.keyAt(this.acknowledgedCount);
         // Servers count errors by command, and hardly any program uses this one.
-        const set = ['PSETEX', key, String(KEYS_LIVE_S * 1000), this.value(this.acknowledged)];
-        await this.connections.run(master, set, this.isPatient ? PATIENT_WRITE_MS : WRITE_MS);
+        const command = ['PSETEX', key, String(KEY_TTL_SECONDS * 1000), this.valueAt(this.acknowledgedCount)];
+        await this.connections.run(
+          master,
+          command,
+          this.isPatient ? PATIENT_WRITE_TIMEOUT_MS : WRITE_TIMEOUT_MS,
+        );
         this.#acknowledge();
-        await sleep(PACE_MS);
+        await sleep(WRITE_INTERVAL_MS);
       } catch (error) {
         master = undefined;
         this.#failedAt.push(performance.now());
-        const words = clientError(error, this.fault);
-        this.#refusals.set(words, (this.#refusals.get(words) ?? 0) + 1);
-        await sleep(AGAIN_MS);
+        const message = describeClientError(error, this.fault);
+        this.#errorCounts.set(message, (this.#errorCounts.get(message) ?? 0) + 1);
+        await sleep(RETRY_DELAY_MS);
       }
     }
   }
@@ -149,17 +165,20 @@ export class Writer {
    * Connecting to a frozen node tries one route after another, and with TLS each takes seconds. A client that waited for
    * that would miss the failover. The first connection may take longer, since it may have to find a route.
    */
-  #inTime<T>(step: Promise<T>): Promise<T> {
-    if (this.acknowledged === 0) return step;
+  #withTimeout<T>(promise: Promise<T>): Promise<T> {
+    if (this.acknowledgedCount === 0) return promise;
     return new Promise((resolve, reject) => {
-      step.then(resolve, reject).finally(startTimeout(WRITE_MS, () => reject(new NoRoute('the master', []))));
+      promise
+        .then(resolve, reject)
+        .finally(startTimeout(WRITE_TIMEOUT_MS, () => reject(new NoRoute('the master', []))));
     });
   }
 
   #acknowledge(): void {
     const now = performance.now();
-    if (now - this.#last >= NOTICED_MS) this.#waits.push({ from: this.#last, to: now });
-    this.#last = now;
+    if (now - this.#lastAcknowledgedAt >= WRITE_GAP_TOLERANCE_MS)
+      this.#waits.push({ from: this.#lastAcknowledgedAt, to: now });
+    this.#lastAcknowledgedAt = now;
     this.#acknowledgedAt.push(now);
   }
 }
@@ -168,69 +187,69 @@ export class Writer {
 type MasterLookup = () => Promise<NodeSnapshot>;
 
 /** How long a node may take to report who is master, in ms. */
-const ASK_MS = 500;
+const LOOKUP_TIMEOUT_MS = 500;
 
 /** How many nodes of a cluster are asked at once; real clients know only a few as well. */
-const ASKED = 5;
+const MAX_QUERIED_NODES = 5;
 
 /**
  * How a client of the topology's shape finds the master for a key.
  * @param masterId the master that it begins with. In plain replication, it never moves to one with other data
  */
-export function searchFor(
+export function createMasterLookup(
   topology: TopologySnapshot,
   key: string,
   connections: ClientConnections,
   masterId?: string,
 ): MasterLookup {
   const sentinels = sentinelNodes(topology);
-  const data = dataNodes(topology);
-  const ifMaster = async (node: NodeSnapshot) => {
-    const role = await connections.run(node, ['ROLE'], ASK_MS);
+  const dataNodeList = dataNodes(topology);
+  const confirmMaster = async (node: NodeSnapshot) => {
+    const role = await connections.run(node, ['ROLE'], LOOKUP_TIMEOUT_MS);
     return Array.isArray(role) && role[0] === 'master' ? node : undefined;
   };
   switch (topology.shape) {
     case 'replication': {
       const shard = shardFor(topology, masterId);
-      const known = shard?.master ? [shard.master, ...shard.replicas] : data;
-      return () => first(known, ifMaster);
+      const candidates = shard?.master ? [shard.master, ...shard.replicas] : dataNodeList;
+      return () => firstAnswer(candidates, confirmMaster);
     }
     case 'sentinel': {
-      const asking = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', monitoredName(topology)];
+      const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', monitoredMasterName(topology)];
       return async () => {
-        const named = await first(sentinels, async (sentinel) => {
-          const address = await connections.run(sentinel, asking, ASK_MS);
+        const reportedMaster = await firstAnswer(sentinels, async (sentinel) => {
+          const address = await connections.run(sentinel, command, LOOKUP_TIMEOUT_MS);
           return Array.isArray(address)
-            ? nodeAt(topology, String(address[0]), Number(address[1]))
+            ? findNodeAt(topology, String(address[0]), Number(address[1]))
             : undefined;
         });
         // Sentinels may be out of date, so the node they name must confirm its role (redis.io, "Guidelines for Redis
         // clients with Sentinel").
-        return first([named], ifMaster);
+        return firstAnswer([reportedMaster], confirmMaster);
       };
     }
     case 'cluster': {
       const slot = keySlot(key);
       return () =>
-        first(data.slice(0, ASKED), async (node) => {
+        firstAnswer(dataNodeList.slice(0, MAX_QUERIED_NODES), async (node) => {
           const { peers } = parseClusterNodes(
-            String(await connections.run(node, ['CLUSTER', 'NODES'], ASK_MS)),
+            String(await connections.run(node, ['CLUSTER', 'NODES'], LOOKUP_TIMEOUT_MS)),
           );
           const owner = peers.find((peer) => includesSlot(peer.slots, slot));
-          return data.find((n) => n.answer.kind === 'data' && n.answer.cluster?.myId === owner?.id);
+          return dataNodeList.find((n) => n.answer.kind === 'data' && n.answer.cluster?.myId === owner?.id);
         });
     }
   }
 }
 
 /** The first defined answer from any of the nodes. */
-function first<T>(
+function firstAnswer<T>(
   nodes: readonly NodeSnapshot[],
-  ask: (node: NodeSnapshot) => Promise<T | undefined>,
+  query: (node: NodeSnapshot) => Promise<T | undefined>,
 ): Promise<T> {
   return Promise.any(
     nodes.map(async (node) => {
-      const answer = await ask(node);
+      const answer = await query(node);
       if (answer === undefined) throw new Error('no node reports that it is master');
       return answer;
     }),
@@ -251,15 +270,15 @@ export class ClientConnections {
   ) {}
 
   /** @throws Failure when the node is gone; NoRoute, NoReply, ServerError */
-  run({ id, name }: NodeSnapshot, args: readonly string[], timeoutMs: number): Promise<Reply> {
-    return this.to(id, name).run(args, timeoutMs);
+  run({ id, name }: NodeSnapshot, args: readonly string[], timeoutMs: number): Promise<RedisReply> {
+    return this.connectionTo(id, name).run(args, timeoutMs);
   }
 
   /** The connection to a node. @throws Failure when the node is gone */
-  to(id: string, name: string): NodeConnection {
+  connectionTo(id: string, name: string): NodeConnection {
     return getOrCreate(this.#connections, id, () => {
       const target = targetOf(this.monitor, { id, name });
-      return new NodeConnection(this.throughContainers ? target : overNetwork(target));
+      return new NodeConnection(this.throughContainers ? target : withNetworkRoutesOnly(target));
     });
   }
 
@@ -273,7 +292,7 @@ export class ClientConnections {
   }
 }
 
-const AT_A_TIME = 1000;
+const KEY_BATCH_SIZE = 1000;
 
 /**
  * Closes the server's end of the connections that writers have given up. The kernel keeps resending a write that was
@@ -293,25 +312,25 @@ async function disconnectWriters(master: NodeConnection): Promise<void> {
  * @returns how many are missing or have another value, and the master's name; undefined when they could not be read
  */
 export async function verifyWrites(
-  writer: Writer,
+  writer: DrillWriter,
   connections: ClientConnections,
   log: Log,
 ): Promise<{ lost: number; master: string } | undefined> {
   try {
-    const master = await writer.search();
-    const connection = connections.to(master.id, master.name);
+    const master = await writer.findMaster();
+    const connection = connections.connectionTo(master.id, master.name);
     await disconnectWriters(connection);
     let lost = 0;
-    for (let from = 0; from < writer.acknowledged; from += AT_A_TIME) {
-      const count = Math.min(AT_A_TIME, writer.acknowledged - from);
-      const keys = Array.from({ length: count }, (_, i) => writer.key(from + i));
+    for (let batchStart = 0; batchStart < writer.acknowledgedCount; batchStart += KEY_BATCH_SIZE) {
+      const count = Math.min(KEY_BATCH_SIZE, writer.acknowledgedCount - batchStart);
+      const keys = Array.from({ length: count }, (_, i) => writer.keyAt(batchStart + i));
       const reads = keys.map((key) => ['GET', key]);
       const values = await connection.runAll(reads, timeLimits.batchReply);
-      lost += values.filter((value, i) => value !== writer.value(from + i)).length;
+      lost += values.filter((value, i) => value !== writer.valueAt(batchStart + i)).length;
       await connection.run(['DEL', ...keys], timeLimits.batchReply);
     }
     // The last write may have been executed without its acknowledgment arriving.
-    await connection.run(['DEL', writer.key(writer.acknowledged)], timeLimits.batchReply);
+    await connection.run(['DEL', writer.keyAt(writer.acknowledgedCount)], timeLimits.batchReply);
     return { lost, master: master.name };
   } catch (error) {
     log.warn(
@@ -325,42 +344,45 @@ export async function verifyWrites(
  * Deletes the keys of a client that is gone, batch by batch from the first one, until a batch finds none.
  * @throws NoRoute, NoReply, ServerError; AggregateError when no node reports who is master
  */
-export async function removeKeys(
+export async function removeDrillKeys(
   topology: TopologySnapshot,
   prefix: string,
   connections: ClientConnections,
 ): Promise<void> {
-  const found = await searchFor(topology, prefix, connections)();
+  const foundMaster = await createMasterLookup(topology, prefix, connections)();
   // In plain replication, nothing says which of several masters the client wrote to.
-  const others = topology.shape === 'replication' ? topology.nodes.filter(({ id }) => id !== found.id) : [];
-  for (const master of [found, ...others.filter((node) => observedRole(node) === 'master')]) {
-    await disconnectWriters(connections.to(master.id, master.name));
-    for (let from = 0; ; from += AT_A_TIME) {
-      const keys = Array.from({ length: AT_A_TIME }, (_, i) => keyOf(prefix, from + i));
+  const otherNodes =
+    topology.shape === 'replication' ? topology.nodes.filter(({ id }) => id !== foundMaster.id) : [];
+  for (const master of [foundMaster, ...otherNodes.filter((node) => observedRole(node) === 'master')]) {
+    await disconnectWriters(connections.connectionTo(master.id, master.name));
+    for (let batchStart = 0; ; batchStart += KEY_BATCH_SIZE) {
+      const keys = Array.from({ length: KEY_BATCH_SIZE }, (_, i) => keyOf(prefix, batchStart + i));
       if ((await connections.run(master, ['DEL', ...keys], timeLimits.batchReply)) === 0) break;
     }
   }
 }
 
-const REFUSED = 'ECONNREFUSED connection refused';
-const RESET = 'ECONNRESET connection closed by the server';
-const TIMED_OUT = 'ETIMEDOUT no reply in time';
+const REFUSED_MESSAGE = 'ECONNREFUSED connection refused';
+const RESET_MESSAGE = 'ECONNRESET connection closed by the server';
+const TIMED_OUT_MESSAGE = 'ETIMEDOUT no reply in time';
 
 /**
  * A failed write as a program would see it. Our own errors list every route that we tried, including the tunnel
  * through the container, which no program uses.
  */
-export function clientError(error: unknown, fault: Fault): string {
-  if (isAggregate(error)) {
+export function describeClientError(error: unknown, fault: Fault): string {
+  if (isAggregateError(error)) {
     // Of the nodes that were asked for the master, the broken one is the one that a program was using.
-    const broken: unknown = error.errors.find(isServerTrouble);
-    return broken ? clientError(broken, fault) : errorMessage(error);
+    const serverError: unknown = error.errors.find(isServerRequestError);
+    return serverError ? describeClientError(serverError, fault) : errorMessage(error);
   }
-  if (error instanceof ConnectionLost) return RESET;
-  if (error instanceof NoReply) return TIMED_OUT;
-  if (!(error instanceof NoRoute) || isUntrusted(error)) return errorMessage(error);
-  const direct = error.tried.findLast(({ route, how }) => route !== 'tunnel' && how !== 'unreachable');
-  if (direct) return direct.how === 'refused' ? REFUSED : RESET;
+  if (error instanceof ConnectionLost) return RESET_MESSAGE;
+  if (error instanceof NoReply) return TIMED_OUT_MESSAGE;
+  if (!(error instanceof NoRoute) || isTlsTrustError(error)) return errorMessage(error);
+  const directAttempt = error.failedRoutes.findLast(
+    ({ route, how }) => route !== 'tunnel' && how !== 'unreachable',
+  );
+  if (directAttempt) return directAttempt.how === 'refused' ? REFUSED_MESSAGE : RESET_MESSAGE;
   // Only the tunnel could tell more. Nothing listens on the port of a stopped container; other faults leave it silent.
-  return FAULT_KINDS[fault].stopsServer ? REFUSED : TIMED_OUT;
+  return FAULT_KINDS[fault].stopsServer ? REFUSED_MESSAGE : TIMED_OUT_MESSAGE;
 }

@@ -2,58 +2,58 @@ import { randomUUID } from 'node:crypto';
 import { ownSlots } from '../../core/model/cluster-facts';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillReport } from '../../core/model/observed/drill-report';
-import { DRILL_KEY } from '../../core/model/observed/interrupted-drill';
-import { keyInSlots } from '../../core/model/slots/key-slot';
+import { DRILL_KEY_MARKER } from '../../core/model/observed/interrupted-drill';
+import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
-import { disconnects, silences } from '../faults/faults';
-import { ClientConnections, searchFor, verifyWrites, Writer } from './drill-client';
-import { BEFORE_FAULT_MS } from './drill-result';
+import { faultDisconnects, faultSilences } from '../faults/faults';
+import { ClientConnections, createMasterLookup, DrillWriter, verifyWrites } from './drill-client';
+import { PRE_FAULT_DURATION_MS } from './drill-result';
 import type { DrillPlan } from './plan-drill';
 
 /** Clients that can write at all reach this number at once. */
-const FIRST_WRITES = 20;
+const MIN_FIRST_WRITES = 20;
 
-const FIRST_WRITES_MS = 10_000;
+const FIRST_WRITES_TIMEOUT_MS = 10_000;
 
-function withAddedNodes(before: TopologySnapshot, now: TopologySnapshot = before): TopologySnapshot {
-  const added = now.nodes.filter(({ id }) => !before.nodes.some((node) => node.id === id));
+function withAddedNodes(before: TopologySnapshot, latest: TopologySnapshot = before): TopologySnapshot {
+  const added = latest.nodes.filter(({ id }) => !before.nodes.some((node) => node.id === id));
   return { ...before, nodes: [...before.nodes, ...added] };
 }
 
 /** The clients of a drill: one for each master that is written to. */
 export class DrillClients {
-  readonly #ways: ClientConnections;
-  readonly #writers: readonly { readonly master: NodeRef; readonly writer: Writer }[];
-  #ended = false;
+  readonly #connections: ClientConnections;
+  readonly #writers: readonly { readonly master: NodeRef; readonly writer: DrillWriter }[];
+  #hasEnded = false;
 
   /** @param hasScript whether the user's script runs, which may pause writes or add nodes */
   constructor(
     private readonly monitor: ServerAccess,
     topology: TopologySnapshot,
-    { fault, written }: DrillPlan,
+    { fault, mastersToWrite }: DrillPlan,
     hasScript = false,
   ) {
-    const connections = new ClientConnections(monitor, !disconnects(fault));
-    this.#ways = connections;
+    const connections = new ClientConnections(monitor, !faultDisconnects(fault));
+    this.#connections = connections;
     // A client that gave up after a second would escape from a paused master, and hide the loss that follows the pause.
-    const isPatient = hasScript && !silences(fault) && !disconnects(fault);
-    const known = (): TopologySnapshot =>
+    const isPatient = hasScript && !faultSilences(fault) && !faultDisconnects(fault);
+    const knownTopology = (): TopologySnapshot =>
       hasScript ? withAddedNodes(topology, monitor.store.get(topology.id)) : topology;
-    this.#writers = written.map((master) => {
-      const name = `${DRILL_KEY}${randomUUID()}`;
+    this.#writers = mastersToWrite.map((master) => {
+      const name = `${DRILL_KEY_MARKER}${randomUUID()}`;
       const node = nodeByRef(topology, master);
       const [slots] = node ? ownSlots(node) : [];
-      const prefix = slots ? `{${keyInSlots(name, slots)}}` : name;
-      const search = () => searchFor(known(), prefix, connections, master.id)();
-      return { master, writer: new Writer(prefix, search, connections, fault, isPatient) };
+      const prefix = slots ? `{${findKeyInSlots(name, slots)}}` : name;
+      const findMaster = () => createMasterLookup(knownTopology(), prefix, connections, master.id)();
+      return { master, writer: new DrillWriter(prefix, findMaster, connections, fault, isPatient) };
     });
   }
 
-  get keys(): string[] {
+  get keyPrefixes(): string[] {
     return this.#writers.map(({ writer }) => writer.prefix);
   }
 
@@ -61,13 +61,16 @@ export class DrillClients {
    * Starts the clients and waits until all have written long enough to show normal behavior.
    * @throws Failure naming a master that cannot be written to; Cancelled
    */
-  async begin(signal: AbortSignal): Promise<void> {
+  async start(signal: AbortSignal): Promise<void> {
     for (const { writer } of this.#writers) writer.start();
     for (const { master, writer } of this.#writers) {
-      const test = async () =>
-        (writer.acknowledged >= FIRST_WRITES && writer.writingMs >= BEFORE_FAULT_MS) ||
+      const hasWrittenEnough = async () =>
+        (writer.acknowledgedCount >= MIN_FIRST_WRITES && writer.writingMs >= PRE_FAULT_DURATION_MS) ||
         new NotYet(writer.refusals[0]?.words ?? 'no write was acknowledged');
-      await waitUntil(text('Writing to {0}', master.name), test, { signal, timeoutMs: FIRST_WRITES_MS });
+      await waitUntil(text('Writing to {0}', master.name), hasWrittenEnough, {
+        signal,
+        timeoutMs: FIRST_WRITES_TIMEOUT_MS,
+      });
     }
   }
 
@@ -77,8 +80,8 @@ export class DrillClients {
   }
 
   /** Time since any client was last interrupted, in ms. */
-  get calmMs(): number {
-    return Math.min(...this.#writers.map(({ writer }) => writer.calmMs));
+  get uninterruptedMs(): number {
+    return Math.min(...this.#writers.map(({ writer }) => writer.uninterruptedMs));
   }
 
   /**
@@ -86,27 +89,34 @@ export class DrillClients {
    * @param since start of the measurement (performance.now())
    * @returns what they noticed, and who is now master where the first of them wrote
    */
-  async end(since: number): Promise<Pick<DrillReport, 'felt' | 'masterAfter'>> {
-    this.#ended = true;
-    const all = await Promise.all(
+  async stopAndVerify(since: number): Promise<Pick<DrillReport, 'felt' | 'masterAfter'>> {
+    this.#hasEnded = true;
+    const results = await Promise.all(
       this.#writers.map(async ({ master, writer }) => {
         await writer.stop();
         const waits = writer.waitsSince(since);
         const writes = writer.countsAround(since);
-        const found = await verifyWrites(writer, this.#ways, this.monitor.log);
-        const { acknowledged, refusals } = writer;
+        const verification = await verifyWrites(writer, this.#connections, this.monitor.log);
+        const { acknowledgedCount, refusals } = writer;
         return {
-          felt: { master: master.name, waits, acknowledged, lost: found?.lost, refusals, writes },
-          found,
+          felt: {
+            master: master.name,
+            waits,
+            acknowledged: acknowledgedCount,
+            lost: verification?.lost,
+            refusals,
+            writes,
+          },
+          found: verification,
         };
       }),
     );
-    return { felt: all.map(({ felt }) => felt), masterAfter: all[0]?.found?.master };
+    return { felt: results.map(({ felt }) => felt), masterAfter: results[0]?.found?.master };
   }
 
   /** Stops the clients if they still run, and closes their connections. */
   async dispose(): Promise<void> {
-    if (!this.#ended) await this.end(0);
-    this.#ways.close();
+    if (!this.#hasEnded) await this.stopAndVerify(0);
+    this.#connections.close();
   }
 }

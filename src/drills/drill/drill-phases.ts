@@ -1,89 +1,103 @@
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { type Text, text } from '../../core/model/text';
-import { type EventId, tellsEvent } from '../../core/stored/event-texts';
+import { type EventId, isEventText } from '../../core/stored/event-texts';
 import { programTitle } from '../programs/program-impact';
 
 /** A part of a drill, in ms after the fault began. */
-export interface Phase {
+export interface DrillPhase {
   readonly fromMs: number;
   readonly toMs: number;
   readonly what: Text;
 }
 
-type Ending = readonly [toMs: number, what: Text];
+type PhaseEnd = readonly [toMs: number, what: Text];
 
-const AGREED: readonly EventId[] = ['sentinelsAgree', 'mastersAgree'];
-const CHOSEN: readonly EventId[] = ['chosen', 'chosenBehind', 'chosenFor'];
-const PROMOTED: readonly EventId[] = ['isMaster', 'isMasterInEpoch'];
+const AGREEMENT_EVENTS: readonly EventId[] = ['sentinelsAgree', 'mastersAgree'];
+const SELECTION_EVENTS: readonly EventId[] = ['chosen', 'chosenBehind', 'chosenFor'];
+const PROMOTION_EVENTS: readonly EventId[] = ['isMaster', 'isMasterInEpoch'];
 
-const UNDONE = text('The fault is undone');
-const CLIENTS_FIND = text('Clients find the new master');
-const CLIENTS_WAIT = text('Clients still cannot write');
+const FAULT_UNDONE_LABEL = text('The fault is undone');
+const CLIENTS_FIND_MASTER_LABEL = text('Clients find the new master');
+const CLIENTS_WAITING_LABEL = text('Clients still cannot write');
 
 /** Where the time went, from the fault until the first client could write again. */
-export function drillPhases(drill: DrillReport): Phase[] {
+export function drillPhases(drill: DrillReport): DrillPhase[] {
   const { script, fault } = drill;
   if (!script) return faultPhases(drill);
   const { name, fromMs, tookMs } = script;
-  const running = { fromMs, toMs: fromMs + tookMs, what: text('{0} runs', name) };
-  return [running, ...(fault === 'none' ? [] : faultPhases(drill))];
+  const scriptPhase = { fromMs, toMs: fromMs + tookMs, what: text('{0} runs', name) };
+  return [scriptPhase, ...(fault === 'none' ? [] : faultPhases(drill))];
 }
 
-function faultPhases(drill: DrillReport): Phase[] {
+function faultPhases(drill: DrillReport): DrillPhase[] {
   const { felt, rescue, masterAfter, lastedMs } = drill;
   const [client] = felt;
-  const [wait] = [...(client?.waits ?? [])].sort((a, b) => b.forMs - a.forMs);
-  const end = wait ? wait.fromMs + wait.forMs : 0;
-  if (wait && rescue.kind === 'failover' && masterAfter !== undefined && masterAfter !== client?.master)
+  const [longestOutage] = [...(client?.waits ?? [])].sort((a, b) => b.forMs - a.forMs);
+  const endMs = longestOutage ? longestOutage.fromMs + longestOutage.forMs : 0;
+  if (
+    longestOutage &&
+    rescue.kind === 'failover' &&
+    masterAfter !== undefined &&
+    masterAfter !== client?.master
+  )
     return [
-      ...inSequence(failover(drill, masterAfter, end)),
-      { fromMs: lastedMs, toMs: lastedMs, what: UNDONE },
+      ...inSequence(failoverPhaseEnds(drill, masterAfter, endMs)),
+      { fromMs: lastedMs, toMs: lastedMs, what: FAULT_UNDONE_LABEL },
     ];
-  const fault = { fromMs: 0, toMs: lastedMs, what: text('The fault lasts') };
-  if (!wait || end <= lastedMs) return [fault];
-  return [fault, { fromMs: Math.max(lastedMs, wait.fromMs), toMs: end, what: CLIENTS_WAIT }];
+  const faultPhase = { fromMs: 0, toMs: lastedMs, what: text('The fault lasts') };
+  if (!longestOutage || endMs <= lastedMs) return [faultPhase];
+  return [
+    faultPhase,
+    { fromMs: Math.max(lastedMs, longestOutage.fromMs), toMs: endMs, what: CLIENTS_WAITING_LABEL },
+  ];
 }
 
 /** Where the time went for a program. The test clients only tell when the new master was ready. */
-export function programPhases(drill: DrillReport, program: ProgramImpact): Phase[] {
+export function programPhases(drill: DrillReport, program: ProgramImpact): DrillPhase[] {
   const { fromMs, silentMs, hung, outcome } = program;
-  const all = drillPhases(drill);
-  const undone = all.filter(({ what }) => what === UNDONE);
-  const servers = all.filter(({ what }) => ![UNDONE, CLIENTS_FIND, CLIENTS_WAIT].includes(what));
-  const ready = Math.max(servers.at(-1)?.toMs ?? 0, fromMs);
-  const end = fromMs + silentMs;
-  if (silentMs === 0 || end <= ready) return [...servers, ...undone];
+  const phases = drillPhases(drill);
+  const undonePhases = phases.filter(({ what }) => what === FAULT_UNDONE_LABEL);
+  const serverPhases = phases.filter(
+    ({ what }) => ![FAULT_UNDONE_LABEL, CLIENTS_FIND_MASTER_LABEL, CLIENTS_WAITING_LABEL].includes(what),
+  );
+  const readyMs = Math.max(serverPhases.at(-1)?.toMs ?? 0, fromMs);
+  const endMs = fromMs + silentMs;
+  if (silentMs === 0 || endMs <= readyMs) return [...serverPhases, ...undonePhases];
   const name = programTitle(program, drill.programs ?? [program]);
   const what =
-    undone.length === 0 || (outcome === 'gone' && !hung)
+    undonePhases.length === 0 || (outcome === 'gone' && !hung)
       ? text('{0} is still interrupted', name)
       : hung
         ? text('{0} does not move to the new master', name)
         : text('{0} finds the new master', name);
-  return [...servers, { fromMs: ready, toMs: end, what }, ...undone];
+  return [...serverPhases, { fromMs: readyMs, toMs: endMs, what }, ...undonePhases];
 }
 
 /** Polling may see a step only after clients have recovered. Phases whose boundary is unknown are combined. */
-function failover({ events, shape, victim }: DrillReport, heir: string, end: number): Ending[] {
-  const when = (ids: readonly EventId[], node: string, from: number): number | undefined =>
+function failoverPhaseEnds(
+  { events, shape, victim }: DrillReport,
+  newMaster: string,
+  endMs: number,
+): PhaseEnd[] {
+  const timeOfEvent = (ids: readonly EventId[], node: string, notBeforeMs: number): number | undefined =>
     events.find(
       ({ what, afterMs }) =>
-        tellsEvent(what, ids) && what.args[0] === node && afterMs >= from && afterMs <= end,
+        isEventText(what, ids) && what.args[0] === node && afterMs >= notBeforeMs && afterMs <= endMs,
     )?.afterMs;
-  const agreed = when(AGREED, victim.name, 0);
-  if (agreed === undefined) return [[end, text('The failure is noticed, and {0} takes over', heir)]];
-  const waiting =
+  const agreedMs = timeOfEvent(AGREEMENT_EVENTS, victim.name, 0);
+  if (agreedMs === undefined) return [[endMs, text('The failure is noticed, and {0} takes over', newMaster)]];
+  const waitingLabel =
     shape === 'cluster' ? text('The other masters wait for a reply') : text('The sentinels wait for a reply');
-  const endings: Ending[] = [[agreed, waiting]];
-  const chosen = when(CHOSEN, heir, agreed);
-  if (chosen !== undefined)
-    endings.push([chosen, text('The sentinels elect a leader, which chooses a replica')]);
-  const promoted = when(PROMOTED, heir, chosen ?? agreed);
-  return promoted === undefined
-    ? [...endings, [end, text('{0} takes over', heir)]]
-    : [...endings, [promoted, text('{0} is promoted', heir)], [end, CLIENTS_FIND]];
+  const phaseEnds: PhaseEnd[] = [[agreedMs, waitingLabel]];
+  const chosenMs = timeOfEvent(SELECTION_EVENTS, newMaster, agreedMs);
+  if (chosenMs !== undefined)
+    phaseEnds.push([chosenMs, text('The sentinels elect a leader, which chooses a replica')]);
+  const promotedMs = timeOfEvent(PROMOTION_EVENTS, newMaster, chosenMs ?? agreedMs);
+  return promotedMs === undefined
+    ? [...phaseEnds, [endMs, text('{0} takes over', newMaster)]]
+    : [...phaseEnds, [promotedMs, text('{0} is promoted', newMaster)], [endMs, CLIENTS_FIND_MASTER_LABEL]];
 }
 
-const inSequence = (endings: readonly Ending[]): Phase[] =>
-  endings.map(([toMs, what], i) => ({ fromMs: endings[i - 1]?.[0] ?? 0, toMs, what }));
+const inSequence = (phaseEnds: readonly PhaseEnd[]): DrillPhase[] =>
+  phaseEnds.map(([toMs, what], i) => ({ fromMs: phaseEnds[i - 1]?.[0] ?? 0, toMs, what }));

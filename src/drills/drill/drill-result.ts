@@ -1,81 +1,83 @@
 import { formatCount, formatDuration } from '../../core/model/format';
-import type { ClientImpact, DrillResult } from '../../core/model/observed/drill-report';
+import type { ClientImpact, DrillOutcome } from '../../core/model/observed/drill-report';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { FAULT_KINDS, faultWords } from '../faults/faults';
+import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
 import { wasObserved } from '../programs/program-impact';
 import { headlineSentences } from './with-programs/program-figures';
 
 /** Length of the interval covered by one count of writes, ms. */
-export const COUNTED_MS = 100;
+export const WRITE_COUNT_INTERVAL_MS = 100;
 
 /** Counting starts this long before the fault, so that the report shows normal operation too. ms */
-export const BEFORE_FAULT_MS = 1000;
+export const PRE_FAULT_DURATION_MS = 1000;
 
 /** Three minutes of counts; later writes are not counted. */
 const MAX_COUNTS = 1800;
 
 /**
- * Counts events per interval of {@link COUNTED_MS}. All times are in ms on the same clock.
- * @param end intervals that are not complete by then are left out
+ * Counts events per interval of {@link WRITE_COUNT_INTERVAL_MS}. All times are in ms on the same clock.
+ * @param endAt intervals that are not complete by then are left out
  */
-export function countMoments(moments: readonly number[], fault: number, end: number): number[] {
-  const from = fault - BEFORE_FAULT_MS;
-  const length = Math.min(Math.max(0, Math.floor((end - from) / COUNTED_MS)), MAX_COUNTS);
+export function countPerInterval(timestamps: readonly number[], faultAt: number, endAt: number): number[] {
+  const startAt = faultAt - PRE_FAULT_DURATION_MS;
+  const length = Math.min(Math.max(0, Math.floor((endAt - startAt) / WRITE_COUNT_INTERVAL_MS)), MAX_COUNTS);
   const counts = new Array<number>(length).fill(0);
-  for (const moment of moments) {
-    const i = Math.floor((moment - from) / COUNTED_MS);
-    const count = counts[i];
-    if (count !== undefined) counts[i] = count + 1;
+  for (const timestamp of timestamps) {
+    const index = Math.floor((timestamp - startAt) / WRITE_COUNT_INTERVAL_MS);
+    const count = counts[index];
+    if (count !== undefined) counts[index] = count + 1;
   }
   return counts;
 }
 
 /** The longest wait of any client, in ms; 0 if none was affected. */
-export function longestWait(felt: readonly ClientImpact[]): number {
-  return Math.max(0, ...felt.flatMap(({ waits }) => waits.map((wait) => wait.forMs)));
+export function longestWaitMs(impacts: readonly ClientImpact[]): number {
+  return Math.max(0, ...impacts.flatMap(({ waits }) => waits.map((waitMs) => waitMs.forMs)));
 }
 
 /** The acknowledged writes that were lost; undefined if that could not be determined. */
-export const lostWrites = ({ felt }: Pick<DrillResult, 'felt'>): number | undefined =>
+export const lostWrites = ({ felt }: Pick<DrillOutcome, 'felt'>): number | undefined =>
   felt.some(({ lost }) => lost === undefined) ? undefined : felt.reduce((sum, { lost = 0 }) => sum + lost, 0);
 
-export const failedWrites = ({ felt }: DrillResult): number =>
+export const failedWrites = ({ felt }: DrillOutcome): number =>
   felt.flatMap(({ writes }) => writes.failed).reduce((sum, count) => sum + count, 0);
 
 /** What happened to the node, as the start of a sentence. */
-export function faultDone(drill: DrillResult): Text {
+export function describeFault(drill: DrillOutcome): Text {
   const { script, fault, victim } = drill;
-  const done = faultWords(drill).done(victim.name);
-  if (!script) return done;
+  const faultText = faultTextsOf(drill).done(victim.name);
+  if (!script) return faultText;
   const { name, exitCode } = script;
   if (fault === 'none') return exitCode === 0 ? text('{0} was run', name) : text('{0} failed', name);
-  return exitCode === 0 ? text('{0}, and {1} was run', done, name) : text('{0}, and {1} failed', done, name);
+  return exitCode === 0
+    ? text('{0}, and {1} was run', faultText, name)
+    : text('{0}, and {1} failed', faultText, name);
 }
 
 /** How the user's script went wrong, as the end of a sentence; undefined if it succeeded, or if there was none. */
-export function scriptFailure({ script }: DrillResult): Text | undefined {
+export function describeScriptFailure({ script }: DrillOutcome): Text | undefined {
   if (!script || script.exitCode === 0) return undefined;
-  const took = formatDuration(script.tookMs);
+  const duration = formatDuration(script.tookMs);
   if (script.ending === 'exited')
-    return text('it exited with code {0} after {1}', String(script.exitCode), took);
+    return text('it exited with code {0} after {1}', String(script.exitCode), duration);
   return script.ending === 'timedOut'
-    ? text('it was still running at its time limit, and was stopped after {0}', took)
-    : text('it was canceled after {0}', took);
+    ? text('it was still running at its time limit, and was stopped after {0}', duration)
+    : text('it was canceled after {0}', duration);
 }
 
 /** How the user's script ended, in a sentence; undefined if there was none. */
-export function scriptOutcome(drill: DrillResult): Text | undefined {
+export function describeScriptOutcome(drill: DrillOutcome): Text | undefined {
   const { script } = drill;
   if (!script) return undefined;
-  const failure = scriptFailure(drill);
+  const failure = describeScriptFailure(drill);
   return failure
     ? text('{0} did not succeed: {1}.', script.name, failure)
     : text('{0} succeeded after {1}.', script.name, formatDuration(script.tookMs));
 }
 
 /** Unless the drill's `trouble` says it. */
-export const finalHealth = ({ health, trouble }: DrillResult): Text | undefined =>
+export const describeFinalHealth = ({ health, trouble }: DrillOutcome): Text | undefined =>
   trouble ? undefined : health && text('Health at the end: {0}', health);
 
 export const earlyDemotionRemark = (oldMaster: string): Text =>
@@ -85,89 +87,90 @@ export const earlyDemotionRemark = (oldMaster: string): Text =>
   );
 
 /** Whether any of the user's programs was seen working. They then come first, and the test clients are named as such. */
-export const hadPrograms = ({ programs = [] }: DrillResult): boolean => programs.some(wasObserved);
+export const hadPrograms = ({ programs = [] }: DrillOutcome): boolean => programs.some(wasObserved);
 
 /** The same, or whether one was started for the drill: the test clients say nothing about it, even if it was idle. */
-export const isAboutPrograms = (drill: DrillResult): boolean => hadPrograms(drill) || drill.run !== undefined;
+export const isAboutPrograms = (drill: DrillOutcome): boolean =>
+  hadPrograms(drill) || drill.run !== undefined;
 
 /** Clients that lost writes were affected, even if they noticed nothing. */
-const hadSilentLoss = (felt: readonly ClientImpact[]): boolean =>
-  longestWait(felt) === 0 && Boolean(lostWrites({ felt }));
+const hadSilentLoss = (impacts: readonly ClientImpact[]): boolean =>
+  longestWaitMs(impacts) === 0 && Boolean(lostWrites({ felt: impacts }));
 
 /** What the drill's own clients went through, beside programs of the user. */
-export function testClientsOutcome(felt: readonly ClientImpact[]): Text {
-  const wait = longestWait(felt);
-  const lost = lostWrites({ felt });
-  if (hadSilentLoss(felt))
+export function describeTestClientsOutcome(impacts: readonly ClientImpact[]): Text {
+  const waitMs = longestWaitMs(impacts);
+  const lost = lostWrites({ felt: impacts });
+  if (hadSilentLoss(impacts))
     return text(
       'The test clients of the drill never had to wait, but lost {0} writes.',
       formatCount(lost ?? 0),
     );
-  const waited =
-    wait === 0 ? text('were not affected') : text('could not write for {0}', formatDuration(wait));
+  const waitText =
+    waitMs === 0 ? text('were not affected') : text('could not write for {0}', formatDuration(waitMs));
   if (lost === undefined)
-    return text('The test clients of the drill {0}; whether they lost writes is unknown.', waited);
+    return text('The test clients of the drill {0}; whether they lost writes is unknown.', waitText);
   return lost === 0
-    ? text('The test clients of the drill {0}, and kept all their own writes.', waited)
-    : text('The test clients of the drill {0}, and lost {1} writes.', waited, formatCount(lost));
+    ? text('The test clients of the drill {0}, and kept all their own writes.', waitText)
+    : text('The test clients of the drill {0}, and lost {1} writes.', waitText, formatCount(lost));
 }
 
 /** Sums up a drill. */
-export function drillOutcome(drill: DrillResult): Text {
+export function describeDrillOutcome(drill: DrillOutcome): Text {
   const { felt, programs = [], run } = drill;
   // Stored texts must not be nested any deeper than the sentences of a headline already are.
   const sentences = [
-    text('{0}.', faultDone(drill)),
+    text('{0}.', describeFault(drill)),
     ...headlineSentences(programs, run),
-    testClientsOutcome(felt),
+    describeTestClientsOutcome(felt),
   ];
   const withPrograms = isAboutPrograms(drill) && joinTexts(sentences, ' ');
   if (withPrograms) return withPrograms;
   if (hadSilentLoss(felt))
-    return text('{0}: clients never had to wait, but {1}.', faultDone(drill), lossWords(felt));
-  const wait = longestWait(felt);
-  const waited =
-    wait === 0
+    return text('{0}: clients never had to wait, but {1}.', describeFault(drill), describeLoss(felt));
+  const waitMs = longestWaitMs(felt);
+  const waitText =
+    waitMs === 0
       ? text('clients were not affected')
-      : text('clients could not write for {0}', formatDuration(wait));
-  return text('{0}: {1}, {2}.', faultDone(drill), waited, lossWords(felt));
+      : text('clients could not write for {0}', formatDuration(waitMs));
+  return text('{0}: {1}, {2}.', describeFault(drill), waitText, describeLoss(felt));
 }
 
 /** Sums up a drill's effect on clients, as a headline. */
-export function drillVerdict(felt: readonly ClientImpact[]): Text {
-  const wait = longestWait(felt);
-  const loss = felt.every(({ lost }) => lost === 0) ? text('nothing was lost') : lossWords(felt);
-  if (hadSilentLoss(felt)) return text('Clients never had to wait, but {0}', loss);
-  if (wait === 0) return text('Clients were not affected, and {0}', loss);
-  const worst = felt.find(({ waits }) => waits.some(({ forMs }) => forMs === wait));
-  return felt.length > 1 && worst
-    ? text('Clients could not write to {0} for {1}, and {2}', worst.master, formatDuration(wait), loss)
-    : text('Clients could not write for {0}, and {1}', formatDuration(wait), loss);
+export function drillVerdict(impacts: readonly ClientImpact[]): Text {
+  const waitMs = longestWaitMs(impacts);
+  const loss = impacts.every(({ lost }) => lost === 0) ? text('nothing was lost') : describeLoss(impacts);
+  if (hadSilentLoss(impacts)) return text('Clients never had to wait, but {0}', loss);
+  if (waitMs === 0) return text('Clients were not affected, and {0}', loss);
+  const worst = impacts.find(({ waits }) => waits.some(({ forMs }) => forMs === waitMs));
+  return impacts.length > 1 && worst
+    ? text('Clients could not write to {0} for {1}, and {2}', worst.master, formatDuration(waitMs), loss)
+    : text('Clients could not write for {0}, and {1}', formatDuration(waitMs), loss);
 }
 
-function lossWords(felt: readonly ClientImpact[]): Text {
-  const lost = felt.reduce((sum, one) => sum + (one.lost ?? 0), 0);
+function describeLoss(impacts: readonly ClientImpact[]): Text {
+  const lost = impacts.reduce((sum, one) => sum + (one.lost ?? 0), 0);
   if (lost === 1) return text('1 acknowledged write was lost');
   if (lost > 0) return text('{0} acknowledged writes were lost', formatCount(lost));
-  if (felt.some((one) => one.lost === undefined)) return text('it is unknown whether data was lost');
+  if (impacts.some((one) => one.lost === undefined)) return text('it is unknown whether data was lost');
   return text('no acknowledged write was lost');
 }
 
 /** What a drill teaches: why clients had to wait or lost writes, and what would change that. */
-export function lessons(drill: DrillResult): Text[] {
+export function drillLessons(drill: DrillOutcome): Text[] {
   const { rescue, shape, fault, victim, felt, masterAfter, lastedMs } = drill;
-  const found: Text[] = [];
-  const waited = longestWait(felt) > 0;
+  const lessonTexts: Text[] = [];
+  const hadToWait = longestWaitMs(felt) > 0;
   if (rescue.kind === 'failover' && masterAfter === victim.name) {
-    found.push(
+    lessonTexts.push(
       text(
         'No replica took over within {0}, although one should have. A failover can take much longer if the vote is split, or if the sentinels are in TILT mode because their machine was suspended.',
         formatDuration(lastedMs),
       ),
     );
-  } else if (waited && rescue.kind === 'failover') {
+  } else if (hadToWait && rescue.kind === 'failover') {
     const silence = formatDuration(rescue.silenceMs);
-    found.push(
+    lessonTexts.push(
       shape === 'cluster'
         ? text(
             'A master is considered down after {0} without a reply (cluster-node-timeout). A smaller value makes failovers faster, but also causes more unnecessary ones.',
@@ -180,29 +183,29 @@ export function lessons(drill: DrillResult): Text[] {
     );
   }
   const { lesson, isTakenForDown } = FAULT_KINDS[fault];
-  if (lesson) found.push(lesson);
-  if (waited && rescue.kind === 'none' && shape === 'replication' && isTakenForDown)
-    found.push(
+  if (lesson) lessonTexts.push(lesson);
+  if (hadToWait && rescue.kind === 'none' && shape === 'replication' && isTakenForDown)
+    lessonTexts.push(
       text(
         'With sentinels, a replica would take over automatically: use {0}.',
         userAction('convertToSentinel'),
       ),
     );
   if (felt.slice(1).some(({ refusals }) => refusals.some(({ words }) => words.startsWith('CLUSTERDOWN'))))
-    found.push(
+    lessonTexts.push(
       text(
         'Clients of the other masters had to wait too: a cluster rejects all commands while some slots are not served (cluster-require-full-coverage).',
       ),
     );
   const reason = (felt[0]?.lost ?? 0) > 0 && masterAfter !== undefined && whyLost(drill, masterAfter);
-  if (reason) found.push(reason);
-  return found;
+  if (reason) lessonTexts.push(reason);
+  return lessonTexts;
 }
 
 /** Why the master that serves the data afterwards lacks acknowledged writes. Nobody knows all that a script has done. */
-function whyLost({ fault, shape, victim }: DrillResult, masterAfter: string): Text | undefined {
+function whyLost({ fault, shape, victim }: DrillOutcome, masterAfter: string): Text | undefined {
   const wasReplaced = masterAfter !== victim.name;
-  if (fault === 'none') return wasReplaced && shape === 'sentinel' ? AFTER_SENTINEL_FAILOVER : undefined;
+  if (fault === 'none') return wasReplaced && shape === 'sentinel' ? SENTINEL_FAILOVER_LESSON : undefined;
   if (!wasReplaced)
     return text(
       '{0} came back as master, but some acknowledged writes were missing. With an append-only file (appendonly yes), a server that is killed keeps every acknowledged write.',
@@ -221,6 +224,6 @@ function whyLost({ fault, shape, victim }: DrillResult, masterAfter: string): Te
       );
 }
 
-const AFTER_SENTINEL_FAILOVER = text(
+const SENTINEL_FAILOVER_LESSON = text(
   'After SENTINEL FAILOVER, the old master accepts writes for about 10 s more, and then discards them. To lose none, send it CLIENT PAUSE with WRITE first. Once the sentinel names the new master, send the old one REPLICAOF, and then CLIENT UNPAUSE.',
 );

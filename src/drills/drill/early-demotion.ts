@@ -1,31 +1,31 @@
-import { isAt } from '../../core/model/addresses/addresses';
+import { isNodeAt } from '../../core/model/addresses/addresses';
 import { errorMessage } from '../../core/model/failure';
 import { isBeingDemoted } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import { commandCounts } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Text } from '../../core/model/text';
-import { sentinelNodes, sentinelsMaster } from '../../core/model/topology';
+import { masterChosenBySentinels, sentinelNodes } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
-import type { Reply } from '../../core/redis/reply';
+import type { RedisReply } from '../../core/redis/reply';
 import { directClientNames } from '../programs/connected-programs';
 import type { TrafficLog } from '../programs/forwarded/traffic-log';
-import { programsIn } from '../programs/sampled/unnamed-nodes';
+import { parseProgramClients } from '../programs/sampled/unnamed-nodes';
 import { earlyDemotionRemark } from './drill-result';
 
 /**
  * A sentinel demotes a returned master at its first INFO after four publish periods (sentinel.c,
  * sentinelRefreshInstanceInfo). The defaults are 10 s and 2 s. ms
  */
-const SHORT_PERIODS = { 'INFO-PERIOD': '100', 'PUBLISH-PERIOD': '50' };
+const SHORT_SENTINEL_PERIODS = { 'INFO-PERIOD': '100', 'PUBLISH-PERIOD': '50' };
 
 /** Sentinels wait in case one of them has missed a failover. Once all have completed it, there is nothing to wait for. */
-const allFollow = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): boolean =>
+const allSentinelsMonitor = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): boolean =>
   sentinels.every(({ answer }) => {
     const view = answer.kind === 'sentinel' && !answer.tilt ? answer.views[0] : undefined;
-    return view && !view.failoverState && isAt(master, view.masterIp, view.masterPort);
+    return view && !view.failoverState && isNodeAt(master, view.masterIp, view.masterPort);
   });
 
 /**
@@ -35,7 +35,9 @@ const allFollow = (master: NodeSnapshot, sentinels: readonly NodeSnapshot[]): bo
  */
 export class EarlyDemotion {
   #isPossible = false;
-  #hurried: { readonly sentinel: NodeSnapshot; readonly usual: readonly string[] } | undefined;
+  #changedSentinel:
+    | { readonly sentinel: NodeSnapshot; readonly originalPeriods: readonly string[] }
+    | undefined;
   /** For the report; undefined if the sentinels took their usual time. */
   remark: Text | undefined;
 
@@ -55,29 +57,29 @@ export class EarlyDemotion {
 
   /** To be called with each snapshot after the fault, if all programs have moved. Never rejects. */
   async attempt(topology: TopologySnapshot): Promise<void> {
-    const old = topology.nodes.find(({ id }) => id === this.victim.id);
-    const master = sentinelsMaster(topology);
+    const oldMaster = topology.nodes.find(({ id }) => id === this.victim.id);
+    const master = masterChosenBySentinels(topology);
     const sentinels = sentinelNodes(topology);
     const [sentinel] = sentinels;
-    if (!this.#isPossible || !old || !master || !sentinel) return;
-    if (!isBeingDemoted(old, topology) || !allFollow(master, sentinels)) return;
+    if (!this.#isPossible || !oldMaster || !master || !sentinel) return;
+    if (!isBeingDemoted(oldMaster, topology) || !allSentinelsMonitor(master, sentinels)) return;
     try {
-      if (await this.#mattersToPrograms(old, master, topology)) return;
+      if (await this.#mattersToPrograms(oldMaster, master, topology)) return;
       this.#isPossible = false;
-      await this.#hurry(sentinel);
+      await this.#shortenPeriods(sentinel);
     } catch (error) {
       // Sentinels before Redis 7 lack the command. The drill then takes its usual time.
       this.#isPossible = false;
-      this.monitor.log.info(`drill: ${old.name} cannot be demoted early: ${errorMessage(error)}`);
+      this.monitor.log.info(`drill: ${oldMaster.name} cannot be demoted early: ${errorMessage(error)}`);
     }
   }
 
   /** Gives the sentinel its usual periods back, because the topology of a failed run may be kept. Never rejects. */
-  async end(): Promise<void> {
-    if (!this.#hurried) return;
-    const { sentinel, usual } = this.#hurried;
-    this.#hurried = undefined;
-    await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...usual).catch((error: unknown) =>
+  async restorePeriods(): Promise<void> {
+    if (!this.#changedSentinel) return;
+    const { sentinel, originalPeriods } = this.#changedSentinel;
+    this.#changedSentinel = undefined;
+    await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...originalPeriods).catch((error: unknown) =>
       this.monitor.log.warn(
         `drill: ${sentinel.name} polls more often than usual until it is restarted: ${errorMessage(error)}`,
       ),
@@ -85,27 +87,34 @@ export class EarlyDemotion {
   }
 
   async #mattersToPrograms(
-    old: NodeSnapshot,
+    oldMaster: NodeSnapshot,
     master: NodeSnapshot,
     { nodes }: TopologySnapshot,
   ): Promise<boolean> {
     const { traffic } = this;
-    if (traffic.master !== master.name || [...traffic.connections].some(({ node }) => node === old.name))
+    if (
+      traffic.master !== master.name ||
+      [...traffic.connections].some(({ node }) => node === oldMaster.name)
+    )
       return true;
-    if (programsIn(String(await this.#run(old, 'CLIENT', 'LIST')), nodes).length > 0) return true;
+    if (parseProgramClients(String(await this.#run(oldMaster, 'CLIENT', 'LIST')), nodes).length > 0)
+      return true;
     // These count replicas, so their replies change when the old master becomes one.
-    const used = commandCounts(parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))));
-    return used.has('wait') || used.has('waitaof');
+    const usedCommands = commandCounts(parseInfo(String(await this.#run(master, 'INFO', 'commandstats'))));
+    return usedCommands.has('wait') || usedCommands.has('waitaof');
   }
 
-  async #hurry(sentinel: NodeSnapshot): Promise<void> {
-    const periods = fieldsOf(await this.#run(sentinel, 'SENTINEL', 'DEBUG')) ?? [];
-    this.#hurried = { sentinel, usual: [...periods].filter(([name]) => name in SHORT_PERIODS).flat() };
-    await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...Object.entries(SHORT_PERIODS).flat());
+  async #shortenPeriods(sentinel: NodeSnapshot): Promise<void> {
+    const periods = flatReplyToMap(await this.#run(sentinel, 'SENTINEL', 'DEBUG')) ?? [];
+    this.#changedSentinel = {
+      sentinel,
+      originalPeriods: [...periods].filter(([name]) => name in SHORT_SENTINEL_PERIODS).flat(),
+    };
+    await this.#run(sentinel, 'SENTINEL', 'DEBUG', ...Object.entries(SHORT_SENTINEL_PERIODS).flat());
     this.remark = earlyDemotionRemark(this.victim.name);
   }
 
-  async #run({ id }: NodeSnapshot, ...command: string[]): Promise<Reply> {
+  async #run({ id }: NodeSnapshot, ...command: string[]): Promise<RedisReply> {
     return (await this.monitor.connectionTo(id)).run(command);
   }
 }

@@ -1,6 +1,6 @@
 import type { Application } from '../../core/application';
-import { assertPossible } from '../../core/model/conditions';
-import { existing } from '../../core/model/failure';
+import { assertActionPossible } from '../../core/model/conditions';
+import { requireExisting } from '../../core/model/failure';
 import type { ProgramsReport } from '../../core/model/observed/program-impact';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -9,9 +9,9 @@ import { failOver } from '../../topologies/failover/failover';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { type DrilledEndpoint, EndpointPrograms } from './with-programs/drill-observers';
-import { DrillPrograms, type DrillTimes } from './with-programs/drill-programs';
+import { DrillProgramWatcher, type DrillTimes } from './with-programs/drill-programs';
 
-const FOLLOW_MS = 10_000;
+const ENDPOINT_SWITCH_TIMEOUT_MS = 10_000;
 
 /**
  * Fails over as planned maintenance would, and judges the programs that use an endpoint.
@@ -21,33 +21,33 @@ const FOLLOW_MS = 10_000;
 export async function drillFailover(
   app: Application,
   topology: TopologySnapshot,
-  through: DrilledEndpoint,
+  drilledEndpoint: DrilledEndpoint,
   holdMs: number,
   operation: OperationContext & DrillTimes,
 ): Promise<ProgramsReport> {
-  const { traffic } = through.endpoint;
+  const { traffic } = drilledEndpoint.endpoint;
   const { signal, step, deadline, watchMs } = operation;
-  const victim = nodeRef(existing(topology.nodes.find(({ name }) => name === traffic.master)));
-  assertPossible(topology, 'failOver');
-  const keepClients = (through.oldConnections ?? through.endpoint.oldConnections) === 'keep';
+  const victim = nodeRef(requireExisting(topology.nodes.find(({ name }) => name === traffic.master)));
+  assertActionPossible(topology, 'failOver');
+  const keepClients = (drilledEndpoint.oldConnections ?? drilledEndpoint.endpoint.oldConnections) === 'keep';
   const plan = { victim, holdMs };
-  const options = { deadline, watchMs, exited: through.exited };
-  const watch = new DrillPrograms(new EndpointPrograms(through, plan), plan, options);
+  const options = { deadline, watchMs, exited: drilledEndpoint.exited };
+  const programs = new DrillProgramWatcher(new EndpointPrograms(drilledEndpoint, plan), plan, options);
   try {
-    await watch.seeWorking(signal);
-    await watch.beforeFault();
+    await programs.waitUntilWorking(signal);
+    await programs.beforeFault();
     const at = Date.now();
     const { from, to, lostBytes } = await failOver(app, topology, victim.id, operation, { keepClients });
     await waitUntil(
       text('Waiting for the endpoint to route connections to {0}', to),
       async () => traffic.master === to || new NotYet(`it still leads to ${traffic.master}`),
-      { signal, timeoutMs: FOLLOW_MS },
+      { signal, timeoutMs: ENDPOINT_SWITCH_TIMEOUT_MS },
     );
-    watch.beforeUndoing();
-    const impacts = await watch.settled(at, { signal, report: step });
+    programs.beforeUndoing();
+    const impacts = await programs.waitUntilSettled(at, { signal, report: step });
     const cause = text('Planned failover from {0} to {1}', from, to);
     return { at, cause, shape: topology.shape, programs: impacts([{ master: from, lost: lostBytes }]) };
   } finally {
-    watch.stop();
+    programs.stop();
   }
 }

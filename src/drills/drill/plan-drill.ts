@@ -1,8 +1,8 @@
-import { capabilities } from '../../core/model/capabilities';
+import { containerCapabilities } from '../../core/model/capabilities';
 import { ownSlots } from '../../core/model/cluster-facts';
-import { exactDuration, formatDuration } from '../../core/model/format';
-import { sentinelViews } from '../../core/model/health/node-health';
-import { namesOf } from '../../core/model/node-names';
+import { formatDuration, formatExactDuration } from '../../core/model/format';
+import { allSentinelViews } from '../../core/model/health/node-health';
+import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { type ExpectedRecovery, FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { isMajority } from '../../core/model/sizes';
@@ -10,13 +10,13 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Persistence, type Shape, sharesNetwork } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { observedRole, sentinelsMaster, topologyStructure } from '../../core/model/topology';
+import { masterChosenBySentinels, observedRole, topologyStructure } from '../../core/model/topology';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
-import { detectionMs } from '../../topologies/start-stop/succession';
+import { failureDetectionMs } from '../../topologies/start-stop/succession';
 import { neighborsOf } from '../faults/fault-kind';
-import { USUAL_FAULT_MS } from '../faults/fault-options';
-import { disconnects, FAULT_KINDS, faultWords } from '../faults/faults';
+import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
+import { FAULT_KINDS, faultDisconnects, faultTextsOf } from '../faults/faults';
 
 /** What a drill will do: cause one fault while clients write. */
 export interface DrillPlan {
@@ -28,10 +28,10 @@ export interface DrillPlan {
   /** How the affected node keeps its data, according to its server. */
   readonly persistence: Persistence;
   /** The masters that clients write to, starting with the one the fault affects. */
-  readonly written: readonly NodeRef[];
+  readonly mastersToWrite: readonly NodeRef[];
   readonly rescue: ExpectedRecovery;
   /** The fault ends after this time even if clients still cannot write, ms. */
-  readonly atMostMs: number;
+  readonly maxFaultMs: number;
   /** How long the user's programs get to come back, ms. If a replica has taken over, the fault lasts for them. */
   readonly holdMs: number;
   /** A node that shares its network with the others cannot be disconnected alone. Paused, it is just as silent. */
@@ -42,20 +42,20 @@ export interface DrillPlan {
 }
 
 /** How many masters of a cluster get a client. Beyond the affected one, any master shows what happens to the rest. */
-const WRITTEN = 3;
+const MAX_WRITTEN_MASTERS = 3;
 
 /** How long a fault lasts when no failover is expected, ms. */
-const BRIEF_MS = 5000;
+const BRIEF_FAULT_DURATION_MS = 5000;
 
 /**
  * Time for the election, the promotion and clients finding the new master: a few seconds, more on a busy machine. ms
  */
-const TAKEOVER_MS = 20_000;
+const TAKEOVER_TIMEOUT_MS = 20_000;
 
 /** The faults that are possible on a node; its container must be running. */
 export function possibleFaults(node: NodeSnapshot, topology: TopologySnapshot): readonly Fault[] {
-  if (!capabilities(node).includes('pausable')) return [];
-  return FAULTS.filter((fault) => !FAULT_KINDS[fault].whyNot?.(node, topology));
+  if (!containerCapabilities(node).includes('pausable')) return [];
+  return FAULTS.filter((fault) => !FAULT_KINDS[fault].whyImpossible?.(node, topology));
 }
 
 /**
@@ -69,31 +69,45 @@ export function planDrill(
   fault: Fault,
   persistence: Persistence,
   nodeTimeoutMs?: number,
-  holdMs = USUAL_FAULT_MS,
+  holdMs = DEFAULT_HOLD_DURATION_MS,
 ): DrillPlan | Text {
   if (possibleFaults(node, snapshot).length === 0) return text('{0} is not running', node.name);
-  const kind = FAULT_KINDS[fault];
-  const whyNot = kind.whyNot?.(node, snapshot);
-  if (whyNot) return whyNot;
+  const faultKind = FAULT_KINDS[fault];
+  const obstacle = faultKind.whyImpossible?.(node, snapshot);
+  if (obstacle) return obstacle;
   if (openSlots(snapshot).length > 0)
     return text('some slots are partly migrated: finish or undo the migration first');
   const isMaster = observedRole(node) === 'master';
-  const objection = kind.objection?.({ isMaster, persistence, hasOnlyCopy: hasTheOnlyCopy(snapshot, node) });
+  const objection = faultKind.objection?.({
+    isMaster,
+    persistence,
+    hasOnlyCopy: hasTheOnlyCopy(snapshot, node),
+  });
   if (objection) return objection;
   const outage = whyClientsCannotWrite(snapshot);
   if (outage) return outage;
-  const neighbors = kind.hitsMachine ? neighborsOf(node, snapshot.nodes) : [];
+  const neighbors = faultKind.hitsMachine ? neighborsOf(node, snapshot.nodes) : [];
   // Clients notice the loss of a master most.
-  const worst = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
+  const mainVictim = [node, ...neighbors].find((one) => observedRole(one) === 'master') ?? node;
   // A script may concern any master.
-  const written = mastersToWriteTo(snapshot, worst).slice(0, fault === 'none' ? undefined : WRITTEN);
-  const others = [node, ...neighbors].filter((one) => one !== worst);
-  const usual = rescueOf(withSilent(others, snapshot), worst, nodeTimeoutMs);
-  const recovery = kind.recovery?.(worst, usual, snapshot.shape) ?? usual;
-  const { briefMs = BRIEF_MS } = kind;
-  const atMostMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_MS : briefMs;
-  const pausesInstead = disconnects(fault) && sharesNetwork(snapshot.spec);
-  const remarks = [...(pausesInstead ? [pausedInstead(node)] : []), ...written.flatMap(nearlyFull)];
+  const mastersToWrite = mastersToWriteTo(snapshot, mainVictim).slice(
+    0,
+    fault === 'none' ? undefined : MAX_WRITTEN_MASTERS,
+  );
+  const otherVictims = [node, ...neighbors].filter((one) => one !== mainVictim);
+  const defaultRecovery = expectedRecoveryOf(
+    withNodesDown(otherVictims, snapshot),
+    mainVictim,
+    nodeTimeoutMs,
+  );
+  const recovery = faultKind.recovery?.(mainVictim, defaultRecovery, snapshot.shape) ?? defaultRecovery;
+  const { durationMs = BRIEF_FAULT_DURATION_MS } = faultKind;
+  const maxFaultMs = recovery.kind === 'failover' ? recovery.silenceMs * 2 + TAKEOVER_TIMEOUT_MS : durationMs;
+  const pausesInstead = faultDisconnects(fault) && sharesNetwork(snapshot.spec);
+  const remarks = [
+    ...(pausesInstead ? [pausedInsteadRemark(node)] : []),
+    ...mastersToWrite.flatMap(memoryLimitRemarks),
+  ];
   const expect = (remarks.length > 0 && joinTexts([recovery.expect, ...remarks], ' ')) || recovery.expect;
   const plan = {
     shape: snapshot.shape,
@@ -101,29 +115,29 @@ export function planDrill(
     victim: nodeRef(node),
     neighbors: neighbors.map(({ id }) => id),
     persistence,
-    written: written.map(nodeRef),
+    mastersToWrite: mastersToWrite.map(nodeRef),
     rescue: { ...recovery, expect },
-    atMostMs,
+    maxFaultMs,
     holdMs,
     pausesInstead,
     remarks,
   };
-  return { ...plan, steps: stepsOf(plan) };
+  return { ...plan, steps: describeSteps(plan) };
 }
 
-const pausedInstead = ({ name }: NodeSnapshot): Text =>
+const pausedInsteadRemark = ({ name }: NodeSnapshot): Text =>
   text(
     'The nodes share one network, so {0} is paused instead of disconnected. To disconnect it, create the topology for clients in containers.',
     name,
   );
 
 /** What the keys of one client take in two minutes, at 200 keys a second. Bytes. */
-const KEYS_BYTES = 4 * 1024 * 1024;
+const DRILL_KEYS_BYTES = 4 * 1024 * 1024;
 
-function nearlyFull({ name, answer }: NodeSnapshot): Text[] {
+function memoryLimitRemarks({ name, answer }: NodeSnapshot): Text[] {
   if (answer.kind !== 'data') return [];
   const { maxMemory, usedMemory } = answer.server;
-  if (maxMemory === 0 || usedMemory === undefined || maxMemory - usedMemory >= KEYS_BYTES) return [];
+  if (maxMemory === 0 || usedMemory === undefined || maxMemory - usedMemory >= DRILL_KEYS_BYTES) return [];
   return [
     text(
       '{0} is close to its memory limit, so the drill’s writes may be refused or cause other keys to be evicted.',
@@ -133,10 +147,10 @@ function nearlyFull({ name, answer }: NodeSnapshot): Text[] {
 }
 
 /** The snapshot as if some of its nodes did not respond. */
-const withSilent = (silent: readonly NodeSnapshot[], snapshot: TopologySnapshot): TopologySnapshot => ({
+const withNodesDown = (downNodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): TopologySnapshot => ({
   ...snapshot,
   nodes: snapshot.nodes.map((node) =>
-    silent.includes(node) ? { ...node, answer: { kind: 'notRunning', since: 0 } } : node,
+    downNodes.includes(node) ? { ...node, answer: { kind: 'notRunning', since: 0 } } : node,
   ),
 });
 
@@ -153,7 +167,7 @@ function hasTheOnlyCopy(snapshot: TopologySnapshot, node: NodeSnapshot): boolean
 export function whyClientsCannotWrite(snapshot: TopologySnapshot): Text | undefined {
   if (writableMasters(snapshot).length === 0)
     return text('no master is responding, so clients already cannot write');
-  if (snapshot.shape === 'sentinel' && sentinelViews(snapshot).length === 0)
+  if (snapshot.shape === 'sentinel' && allSentinelViews(snapshot).length === 0)
     return text('no sentinel names a master, so clients already cannot write');
   return undefined;
 }
@@ -165,21 +179,21 @@ function writableMasters(snapshot: TopologySnapshot): NodeSnapshot[] {
 
 function mastersToWriteTo(snapshot: TopologySnapshot, node: NodeSnapshot): NodeSnapshot[] {
   // Clients follow the sentinels, so they never reach another node that also calls itself master.
-  const named = snapshot.shape === 'sentinel' && sentinelsMaster(snapshot);
-  if (named) return [named];
-  const own = shardFor(snapshot, node.id)?.master;
-  return writableMasters(snapshot).sort((a, b) => Number(b === own) - Number(a === own));
+  const reportedMaster = snapshot.shape === 'sentinel' && masterChosenBySentinels(snapshot);
+  if (reportedMaster) return [reportedMaster];
+  const shardMaster = shardFor(snapshot, node.id)?.master;
+  return writableMasters(snapshot).sort((a, b) => Number(b === shardMaster) - Number(a === shardMaster));
 }
 
-function stepsOf(plan: Omit<DrillPlan, 'steps'>): Text[] {
-  const { fault, victim, written, rescue: recovery, atMostMs, holdMs } = plan;
-  const { begin, end } = faultWords(plan);
-  const names = namesOf(written);
-  const limit = formatDuration(atMostMs);
-  const whenRescued = FAULT_KINDS[fault].keepsServing
+function describeSteps(plan: Omit<DrillPlan, 'steps'>): Text[] {
+  const { fault, victim, mastersToWrite, rescue: recovery, maxFaultMs, holdMs } = plan;
+  const { begin, end } = faultTextsOf(plan);
+  const names = joinNames(mastersToWrite);
+  const limit = formatDuration(maxFaultMs);
+  const whenRecovered = FAULT_KINDS[fault].keepsServing
     ? text('as soon as a replica has taken over, after {0} at the latest', limit)
     : text('as soon as clients can write again, after {0} at the latest', limit);
-  const until = recovery.kind === 'failover' ? whenRescued : text('after {0}', limit);
+  const until = recovery.kind === 'failover' ? whenRecovered : text('after {0}', limit);
   return [
     text('Writing small keys to {0} continuously, as a program would', names),
     begin(victim.name),
@@ -188,7 +202,7 @@ function stepsOf(plan: Omit<DrillPlan, 'steps'>): Text[] {
       ? [
           text(
             'If your programs use the topology, they get up to {0} to switch to the new master before the fault is undone',
-            exactDuration(holdMs),
+            formatExactDuration(holdMs),
           ),
         ]
       : []),
@@ -197,27 +211,29 @@ function stepsOf(plan: Omit<DrillPlan, 'steps'>): Text[] {
 }
 
 /** The servers' defaults, for when the actual values are unknown: sentinel.c (30 s), cluster_legacy.h (15 s). ms */
-const USUAL_SILENCE_MS = { sentinel: 30_000, cluster: 15_000 };
+const DEFAULT_DETECTION_TIMEOUT_MS = { sentinel: 30_000, cluster: 15_000 };
 
-const unneeded = (expect: Text): ExpectedRecovery => ({ kind: 'unneeded', expect });
+const noRecoveryNeeded = (expect: Text): ExpectedRecovery => ({ kind: 'unneeded', expect });
 
 /** What happens when a node is gone for more than a moment. */
-export function rescueOf(
+export function expectedRecoveryOf(
   snapshot: TopologySnapshot,
   node: NodeSnapshot,
   nodeTimeoutMs?: number,
 ): ExpectedRecovery {
   const role = observedRole(node);
   if (role === 'sentinel')
-    return unneeded(text('Clients should not notice: a sentinel only tells them where the master is.'));
+    return noRecoveryNeeded(
+      text('Clients should not notice: a sentinel only tells them where the master is.'),
+    );
   if (role === 'replica')
-    return unneeded(
+    return noRecoveryNeeded(
       text('Clients that write should not notice, because the master does not depend on its replica.'),
     );
-  const why = whyNobody(snapshot, node);
+  const why = whyNoTakeover(snapshot, node);
   if (why) return { kind: 'none', expect: text('No replica takes over: {0}.', why) };
-  const usualMs = USUAL_SILENCE_MS[snapshot.shape === 'cluster' ? 'cluster' : 'sentinel'];
-  const silenceMs = nodeTimeoutMs ?? detectionMs(snapshot) ?? usualMs;
+  const defaultMs = DEFAULT_DETECTION_TIMEOUT_MS[snapshot.shape === 'cluster' ? 'cluster' : 'sentinel'];
+  const silenceMs = nodeTimeoutMs ?? failureDetectionMs(snapshot) ?? defaultMs;
   const expect = text(
     'Once {0} has not responded for {1}, a replica should take over within a few seconds.',
     node.name,
@@ -226,22 +242,22 @@ export function rescueOf(
   return { kind: 'failover', expect, silenceMs };
 }
 
-function whyNobody(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
+function whyNoTakeover(snapshot: TopologySnapshot, master: NodeSnapshot): Text | undefined {
   if (snapshot.shape === 'replication') return text('there are no sentinels, and this is not a cluster');
   const shard = shardFor(snapshot, master.id);
   if (!shard || !successorIn(shard, snapshot))
     return text('{0} has no replica that could take over', master.name);
   if (snapshot.shape === 'sentinel') {
     const { sentinels } = topologyStructure(snapshot);
-    const verdicts = sentinelViews(snapshot).map(({ view }) => view.quorumVerdict);
+    const verdicts = allSentinelViews(snapshot).map(({ view }) => view.quorumVerdict);
     return isMajority(verdicts.length, sentinels.length) &&
       verdicts.some((verdict) => verdict.startsWith('OK'))
       ? undefined
       : text('the sentinels cannot reach their quorum');
   }
   const { shards } = topologyStructure(snapshot);
-  const others = shards.filter((s) => s.master && s.master.id !== master.id).length;
-  return isMajority(others, shards.length)
+  const otherMasterCount = shards.filter((s) => s.master && s.master.id !== master.id).length;
+  return isMajority(otherMasterCount, shards.length)
     ? undefined
     : text('too few masters would be left to elect a replica');
 }

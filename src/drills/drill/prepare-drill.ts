@@ -1,18 +1,18 @@
-import { assertOutlivesStop, inspectContainer } from '../../core/docker/containers/containers';
+import { assertNotAutoRemoved, inspectContainer } from '../../core/docker/containers/containers';
 import { Failure } from '../../core/model/failure';
 import type { Fault } from '../../core/model/observed/drill-report';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { persistenceOf } from '../../topologies/nodes/persistence';
+import { readPersistence } from '../../topologies/nodes/persistence';
 import { checkPartition } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
 import { FAULT_KINDS } from '../faults/faults';
 import { type DrillPlan, planDrill, whyClientsCannotWrite } from './plan-drill';
-import { settingsOf } from './read-drill-settings';
+import { readNodeSettings } from './read-drill-settings';
 
 /** Plans a drill, after asking the node how it keeps its data. @throws Failure saying why it is not possible; Cancelled */
 export async function planPossibleDrill(
@@ -23,11 +23,11 @@ export async function planPossibleDrill(
   holdMs?: number,
 ): Promise<DrillPlan> {
   if (fault === 'partition')
-    await checkPartition(monitor, planPartition(topology, [node.id]), { signal: NEVER, step() {} });
-  const persistence = await persistenceOf(monitor, { node, topology });
+    await checkPartition(monitor, planPartition(topology, [node.id]), { signal: NEVER_ABORTED, step() {} });
+  const persistence = await readPersistence(monitor, { node, topology });
   const isInCluster = topology.shape === 'cluster' && observedRole(node) !== undefined;
   const timeout = isInCluster
-    ? (await settingsOf(monitor, node)).config?.get('cluster-node-timeout')
+    ? (await readNodeSettings(monitor, node)).config?.get('cluster-node-timeout')
     : undefined;
   const plan = planDrill(topology, node, fault, persistence, Number(timeout) || undefined, holdMs);
   if (!('steps' in plan))
@@ -35,12 +35,12 @@ export async function planPossibleDrill(
       next: adviceAfterRefusal(topology),
     });
   if (FAULT_KINDS[fault].stopsServer)
-    assertOutlivesStop(await inspectContainer(await monitor.connect(), containerOf(node).id));
+    assertNotAutoRemoved(await inspectContainer(await monitor.connect(), requireContainer(node).id));
   return plan;
 }
 
 function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
-  if (isSingleServer(topology)) return TRY_A_FAILOVER;
+  if (isSingleServer(topology)) return TRY_FAILOVER_ADVICE;
   if (whyClientsCannotWrite(topology)) return text('Use {0} to see what is wrong.', userAction('showStatus'));
   return undefined;
 }
@@ -48,7 +48,7 @@ function adviceAfterRefusal(topology: TopologySnapshot): Text | undefined {
 export const isSingleServer = ({ shape, nodes }: TopologySnapshot): boolean =>
   shape === 'replication' && nodes.length === 1;
 
-export const TRY_A_FAILOVER: Text = text(
+export const TRY_FAILOVER_ADVICE: Text = text(
   'To test a failover with a program that knows only one address, put an endpoint in front of a Sentinel topology: use {0}.',
   userAction('openEndpoint'),
 );

@@ -1,9 +1,9 @@
 import type { ServerSettings } from '../../core/model/config/server-settings';
-import { monitoredName } from '../../core/model/health/node-health';
+import { monitoredMasterName } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillSettings } from '../../core/model/observed/drill-report';
 import { DRILL_SETTINGS } from '../../core/model/observed/drill-report';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
@@ -12,28 +12,36 @@ import { shardFor } from '../../topologies/failover/plan-failover';
 import { failWith } from '../../topologies/nodes/node-handle';
 import { readSettings } from '../../topologies/nodes/server-settings';
 
-type Named = Pick<NodeRef, 'id' | 'name'>;
+type NamedNode = Pick<NodeRef, 'id' | 'name'>;
 
 /** Explains why a node could not be asked while a drill is being prepared. @throws Failure */
-export const failBeforeFault = (node: string): ((error: unknown) => never) =>
-  failWith(text('{0} does not respond, even before the drill has caused a fault', node));
+export const failBeforeFault = (nodeName: string): ((error: unknown) => never) =>
+  failWith(text('{0} does not respond, even before the drill has caused a fault', nodeName));
 
 /** The settings and users that a data node has now. @throws Failure */
-export async function settingsOf(monitor: ServerAccess, { id, name }: Named): Promise<ServerSettings> {
+export async function readNodeSettings(
+  monitor: ServerAccess,
+  { id, name }: NamedNode,
+): Promise<ServerSettings> {
   return readSettings(await monitor.connectionTo(id)).catch(failBeforeFault(name));
 }
 
-const OF_SENTINELS = ['down-after-milliseconds', 'failover-timeout', 'parallel-syncs', 'quorum'];
+const COMPARED_SENTINEL_SETTINGS = [
+  'down-after-milliseconds',
+  'failover-timeout',
+  'parallel-syncs',
+  'quorum',
+];
 
 /**
  * What two drills are compared by: the version and settings of the master that clients write to, those of the
  * sentinels, and the topology's size. Where sentinels disagree, all their values are listed.
  * @throws Failure
  */
-export async function settingsToCompare(
+export async function readComparedSettings(
   monitor: ServerAccess,
   topology: TopologySnapshot,
-  master: Named,
+  master: NamedNode,
 ): Promise<DrillSettings> {
   const shard = shardFor(topology, master.id);
   const answer = shard?.master?.answer;
@@ -42,9 +50,9 @@ export async function settingsToCompare(
     sentinels.map(async ({ id, name }) => {
       const connection = await monitor.connectionTo(id);
       const [reply] = await connection
-        .batch([['SENTINEL', 'MASTER', monitoredName(topology)]])
+        .batch([['SENTINEL', 'MASTER', monitoredMasterName(topology)]])
         .catch(failBeforeFault(name));
-      return fieldsOf(reply);
+      return flatReplyToMap(reply);
     }),
   );
   const valuesOf = (name: string): string =>
@@ -54,11 +62,13 @@ export async function settingsToCompare(
     masters: String(topologyStructure(topology).shards.length),
     replicas: String(shard?.replicas.filter(observedRole).length ?? 0),
     sentinels: String(sentinels.length),
-    ...Object.fromEntries(views.length === 0 ? [] : OF_SENTINELS.map((name) => [name, valuesOf(name)])),
-    ...pickSettings((await settingsOf(monitor, master)).config),
+    ...Object.fromEntries(
+      views.length === 0 ? [] : COMPARED_SENTINEL_SETTINGS.map((name) => [name, valuesOf(name)]),
+    ),
+    ...pickSettings((await readNodeSettings(monitor, master)).config),
   };
 }
 
 /** Picks settings from all that a server reported. */
-const pickSettings = (all: ReadonlyMap<string, string> | undefined): DrillSettings =>
-  Object.fromEntries([...(all ?? [])].filter(([name]) => DRILL_SETTINGS.includes(name)));
+const pickSettings = (config: ReadonlyMap<string, string> | undefined): DrillSettings =>
+  Object.fromEntries([...(config ?? [])].filter(([name]) => DRILL_SETTINGS.includes(name)));

@@ -1,38 +1,38 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { attachContainer } from '../../core/docker/containers/helper-container';
+import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import { LABEL } from '../../core/docker/labels';
-import { causedBy, Failure, ignoring, isA, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, Failure, ignoreErrors, isInstanceOf, throwIfCancelled } from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
-import { isBeingDemoted, sentinelViews } from '../../core/model/health/node-health';
+import { allSentinelViews, isBeingDemoted } from '../../core/model/health/node-health';
 import { topologyHealth } from '../../core/model/health/topology-health';
-import type { DrillReport, Fault, Occurrence, ScriptRun } from '../../core/model/observed/drill-report';
+import type { DrillEvent, DrillReport, Fault, ScriptRun } from '../../core/model/observed/drill-report';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { explained } from '../../topologies/nodes/node-handle';
+import { wrapServerError } from '../../topologies/nodes/node-handle';
 import type { NotedChanges } from '../../topologies/temporary-changes/note-changes';
 import {
-  describeProblems,
-  describeRefusals,
+  describeRefusedSettings,
+  describeUndoProblems,
   type UndoResult,
 } from '../../topologies/temporary-changes/undo-changes';
-import { FaultWitness } from '../faults/fault-witness';
-import { FAULT_KINDS, faultWords } from '../faults/faults';
-import { beginFault, continueFault, endFault, noteSettings, recordOf } from '../faults/inject-fault';
+import { FaultVerifier } from '../faults/fault-witness';
+import { FAULT_KINDS, faultTextsOf } from '../faults/faults';
+import { beginFault, continueFault, createDrillRecord, endFault, noteSettings } from '../faults/inject-fault';
 import { DrillClients } from './drill-clients';
 import { EarlyDemotion } from './early-demotion';
 import type { DrillPlan } from './plan-drill';
-import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-drill';
-import { settingsToCompare } from './read-drill-settings';
-import { type Runbook, rehearse } from './runbook';
+import { isSingleServer, planPossibleDrill, TRY_FAILOVER_ADVICE } from './prepare-drill';
+import { readComparedSettings } from './read-drill-settings';
+import { type Runbook, runRunbook } from './runbook';
 import type { RunningDrill } from './running-drills';
 import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/drill-observers';
-import type { DrillPrograms, DrillTimes } from './with-programs/drill-programs';
+import type { DrillProgramWatcher, DrillTimes } from './with-programs/drill-programs';
 
 /** A drill also reports several times a second how its clients are doing. */
 export interface DrillWork extends OperationContext, DrillTimes {
@@ -50,13 +50,13 @@ export interface DrillWork extends OperationContext, DrillTimes {
 }
 
 /** Clients count as recovered after this long without an interruption, in ms. */
-const CALM_MS = 2000;
+const STABLE_DURATION_MS = 2000;
 
 /** How often it is checked which nodes the programs use, ms. */
-const POSITIONS_MS = 250;
+const POSITIONS_INTERVAL_MS = 250;
 
 /** A killed master takes about 12 s to become a replica; a sentinel that was paused stays in TILT for 30 s. In ms. */
-const WELL_AGAIN_MS = 60_000;
+const RECOVERY_TIMEOUT_MS = 60_000;
 
 /**
  * Breaks a node on purpose while clients write, restores it, and measures what the clients noticed. However it ends,
@@ -65,7 +65,7 @@ const WELL_AGAIN_MS = 60_000;
  * @returns the result; its events are only those of the drill itself
  * @throws Failure, also if the fault had no effect; Cancelled
  */
-export async function drill(
+export async function executeDrill(
   monitor: Provisioner,
   topologyId: string,
   nodeId: string,
@@ -73,59 +73,81 @@ export async function drill(
   work: DrillWork,
   holdMs?: number,
 ): Promise<DrillReport> {
-  const topology = await monitor.askAll(topologyId);
+  const topology = await monitor.queryNodes(topologyId);
   const node = topology?.nodes.find((n) => n.id === nodeId);
   if (!topology || !node) throw new Failure(text('This node no longer exists.'));
   const plan = await planPossibleDrill(monitor, topology, node, fault, holdMs);
   const engine = await monitor.connect();
   const clients = new DrillClients(monitor, topology, plan, work.runbook !== undefined);
   const programs = watchDrilledPrograms(monitor, topology, plan, work.through, work);
-  const witness = new FaultWitness(monitor, topology, plan);
+  const verifier = new FaultVerifier(monitor, topology, plan);
   const { keepsServing = false } = FAULT_KINDS[fault];
   // A test client that is still on the old master would lose fewer writes than in real life.
   const demotion =
     !keepsServing && work.isDisposable && work.through && 'endpoint' in work.through
       ? new EarlyDemotion(monitor, work.through.endpoint.traffic, plan.victim)
       : undefined;
-  const settings = await settingsToCompare(monitor, topology, plan.written[0] ?? node);
-  const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverTried(topology)] : [])];
-  const record = await recordOf(monitor, node, plan, clients.keys);
-  await using noted = await noteSettings(monitor, node, plan);
+  const settings = await readComparedSettings(monitor, topology, plan.mastersToWrite[0] ?? node);
+  const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverRemark(topology)] : [])];
+  const record = await createDrillRecord(monitor, node, plan, clients.keyPrefixes);
+  await using notedChanges = await noteSettings(monitor, node, plan);
   // If this window crashes, another one finds the record on the engine and undoes the drill.
-  const held = await attachContainer(engine, {
-    image: containerOf(node).image,
+  const recordContainer = await startHelperContainer(engine, {
+    image: requireContainer(node).image,
     script: 'exec cat > /dev/null',
     labels: { [LABEL.topology]: topologyId, [LABEL.drill]: JSON.stringify(record) },
   });
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
-  const watcher = `drill:${topologyId}`;
-  monitor.attention(watcher, topologyId);
-  const drilled: Drilled = { monitor, topology, noted, plan, record, clients, programs, witness, work };
-  const positions = setInterval(() => work.show?.({ programs: programs.positions() }), POSITIONS_MS);
-  let isBroken = false;
+  const watcherId = `drill:${topologyId}`;
+  monitor.setViewing(watcherId, topologyId);
+  const context: DrillContext = {
+    monitor,
+    topology,
+    notedChanges,
+    plan,
+    record,
+    clients,
+    programs,
+    verifier,
+    work,
+  };
+  const positionsTimer = setInterval(
+    () => work.show?.({ programs: programs.positions() }),
+    POSITIONS_INTERVAL_MS,
+  );
+  let isStillBroken = false;
   try {
     work.show?.({ stage: 'preparing' });
-    await witness.open();
-    work.step(text('Writing to {0}', plan.written.map((ref) => ref.name).join(', ')));
+    await verifier.open();
+    work.step(text('Writing to {0}', plan.mastersToWrite.map((ref) => ref.name).join(', ')));
     await programs.start();
-    await clients.begin(work.signal);
+    await clients.start(work.signal);
     await work.programStarted;
-    await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
-    const { at, from, lastedMs, events, haveMoved, earlyEnd, script, restored } = await breakNode(drilled);
-    remarks.push(...restored.flatMap(describeForgotten), ...describeProblems(restored));
+    await Promise.all([programs.waitUntilWorking(work.signal), demotion?.prepare(topology)]);
+    const { at, from, lastedMs, events, haveMoved, earlyEnd, script, restored } = await breakNode(context);
+    remarks.push(...restored.flatMap(describeLostSettings), ...describeUndoProblems(restored));
     if (earlyEnd) remarks.push(earlyEnd);
     work.show?.({ stage: 'recovery' });
     work.step(text('Waiting for {0} to recover', topology.name));
     const mustSettle = keepsServing || script !== undefined;
-    const recovery = waitForRecovery(drilled, haveMoved ? demotion : undefined, mustSettle);
-    const { trouble, health } = await recovery.finally(() => demotion?.end());
+    const recovery = waitForRecovery(context, haveMoved ? demotion : undefined, mustSettle);
+    const { trouble, health } = await recovery.finally(() => demotion?.restorePeriods());
     if (demotion?.remark) remarks.push(demotion.remark);
-    const outcomes = await programs.settled(at, work);
+    const impactsFor = await programs.waitUntilSettled(at, work);
     work.show?.({ stage: 'checking' });
     work.step(text('Checking the written keys'));
     const { shape, victim, rescue, pausesInstead } = plan;
-    const result = { shape, fault, victim, rescue, at, lastedMs, ...(await clients.end(from)), trouble };
-    const impacts = outcomes(result.felt);
+    const result = {
+      shape,
+      fault,
+      victim,
+      rescue,
+      at,
+      lastedMs,
+      ...(await clients.stopAndVerify(from)),
+      trouble,
+    };
+    const impacts = impactsFor(result.felt);
     if (work.deadline && impacts.some(({ cutShort }) => cutShort))
       remarks.push(
         text(
@@ -143,164 +165,179 @@ export async function drill(
       ...(demotion?.remark && { demotedEarly: true }),
     };
   } catch (error) {
-    isBroken = error instanceof StillBroken;
+    isStillBroken = error instanceof StillBrokenFailure;
     throw error;
   } finally {
-    clearInterval(positions);
-    witness.close();
+    clearInterval(positionsTimer);
+    verifier.close();
     programs.stop();
     await clients.dispose();
-    monitor.attention(watcher, undefined);
+    monitor.setViewing(watcherId, undefined);
     // An abandoned record makes the next process that sees it try again.
-    if (isBroken) held.abandon();
-    else await held.release();
+    if (isStillBroken) recordContainer.abandon();
+    else await recordContainer.release();
   }
 }
 
 /** What the phases of a drill work with. */
-interface Drilled {
+interface DrillContext {
   readonly monitor: Provisioner;
   /** As it was before the fault. */
   readonly topology: TopologySnapshot;
-  readonly noted: NotedChanges;
+  readonly notedChanges: NotedChanges;
   readonly plan: DrillPlan;
   readonly record: DrillRecord;
   readonly clients: DrillClients;
-  readonly programs: DrillPrograms;
-  readonly witness: FaultWitness;
+  readonly programs: DrillProgramWatcher;
+  readonly verifier: FaultVerifier;
   readonly work: DrillWork;
 }
 
 /** Whether a node that was a replica of the victim is a master now. */
-async function isReplaced({ monitor, topology: before, plan }: Drilled): Promise<boolean> {
-  const heirs = shardFor(before, plan.victim.id)?.replicas.map(({ id }) => id) ?? [];
+async function isVictimReplaced({ monitor, topology: before, plan }: DrillContext): Promise<boolean> {
+  const replicaIds = shardFor(before, plan.victim.id)?.replicas.map(({ id }) => id) ?? [];
   const { nodes } = await monitor.query(before.id);
-  return nodes.some((node) => heirs.includes(node.id) && observedRole(node) === 'master');
+  return nodes.some((node) => replicaIds.includes(node.id) && observedRole(node) === 'master');
 }
 
 /** Breaks the node until the test clients can write again and programs have moved, or for the planned maximum. */
-async function breakNode(drilled: Drilled) {
-  const { monitor, record, plan, clients, programs, witness, work } = drilled;
-  const { begin, end } = faultWords(plan);
+async function breakNode(context: DrillContext) {
+  const { monitor, record, plan, clients, programs, verifier, work } = context;
+  const { begin, end } = faultTextsOf(plan);
   const { endsByItself, keepsServing } = FAULT_KINDS[plan.fault];
   await programs.beforeFault();
   const at = Date.now();
-  const from = performance.now();
-  const events: Occurrence[] = [];
-  const add = (remarks: readonly Text[]) => {
-    const afterMs = Math.round(performance.now() - from);
+  const startedAt = performance.now();
+  const events: DrillEvent[] = [];
+  const addEvents = (remarks: readonly Text[]) => {
+    const afterMs = Math.round(performance.now() - startedAt);
     events.push(...remarks.map((what) => ({ afterMs, what })));
   };
-  let restored: UndoResult[] = [];
-  let haveMoved = false;
-  let earlyEnd: Text | undefined;
+  let undoResults: UndoResult[] = [];
+  let haveProgramsMoved = false;
+  let earlyEndRemark: Text | undefined;
   let script: ScriptRun | undefined;
   let isEnding = false;
   const noteEarlyEnd = (remark: Text): void => {
-    if (!isEnding && plan.rescue.kind === 'failover') earlyEnd = remark;
+    if (!isEnding && plan.rescue.kind === 'failover') earlyEndRemark = remark;
   };
   try {
     await work.proveLock?.();
     work.step(begin(plan.victim.name));
-    add(await beginFault({ monitor, operation: work }, record, plan, noteEarlyEnd));
+    addEvents(await beginFault({ monitor, operation: work }, record, plan, noteEarlyEnd));
     // An engine can take seconds to act, and until then clients have nothing to recover from. A restart is over by now.
-    const begun = endsByItself === 'atOnce' ? from : performance.now();
-    await witness.confirm(work.signal);
+    const faultEffectiveAt = endsByItself === 'atOnce' ? startedAt : performance.now();
+    await verifier.confirm(work.signal);
     /** From when on acknowledged writes show that service is restored. */
-    let countsFrom = keepsServing && plan.rescue.kind === 'failover' ? undefined : performance.now();
+    let writesCountFrom = keepsServing && plan.rescue.kind === 'failover' ? undefined : performance.now();
     work.show?.({ stage: 'fault', faultAt: at });
-    let keptUpMs = 0;
-    const keepUp = async (): Promise<void> => {
-      const lastedMs = performance.now() - begun;
-      await continueFault({ monitor, operation: work }, record, { beforeMs: keptUpMs, lastedMs });
-      keptUpMs = lastedMs;
+    let sustainedMs = 0;
+    const sustainFault = async (): Promise<void> => {
+      const lastedMs = performance.now() - faultEffectiveAt;
+      await continueFault({ monitor, operation: work }, record, { beforeMs: sustainedMs, lastedMs });
+      sustainedMs = lastedMs;
     };
-    if (work.runbook) script = await rehearse(work.runbook, from, work, keepUp);
+    if (work.runbook) script = await runRunbook(work.runbook, startedAt, work, sustainFault);
     if (plan.rescue.kind === 'failover') work.step(text('Waiting for a replica to take over'));
-    let rescuedAt: number | undefined;
+    let recoveredAt: number | undefined;
     // What a canceled script has done so far is still reported.
     while (!(script && work.signal.aborted)) {
       throwIfCancelled(work.signal);
       // To end the fault may be the script's very purpose.
-      if (!script) witness.assertLasting();
-      const lastedMs = performance.now() - begun;
-      if (countsFrom === undefined && (await isReplaced(drilled))) countsFrom = performance.now();
+      if (!script) verifier.assertLasting();
+      const lastedMs = performance.now() - faultEffectiveAt;
+      if (writesCountFrom === undefined && (await isVictimReplaced(context)))
+        writesCountFrom = performance.now();
       const writingMs =
-        countsFrom === undefined ? 0 : Math.min(clients.calmMs, performance.now() - countsFrom);
-      if (plan.rescue.kind === 'failover' && rescuedAt === undefined && writingMs >= CALM_MS) {
-        rescuedAt = performance.now() - CALM_MS;
+        writesCountFrom === undefined
+          ? 0
+          : Math.min(clients.uninterruptedMs, performance.now() - writesCountFrom);
+      if (plan.rescue.kind === 'failover' && recoveredAt === undefined && writingMs >= STABLE_DURATION_MS) {
+        recoveredAt = performance.now() - STABLE_DURATION_MS;
         work.step(text('Holding the fault until your programs have moved'));
       }
       const isOverdue =
-        lastedMs >= plan.atMostMs && (rescuedAt === undefined || endsByItself === 'afterPlannedTime');
-      const waiting =
-        rescuedAt === undefined ? howTheyAre(clients) : programs.awaited(at, performance.now() - rescuedAt);
-      haveMoved = !waiting && rescuedAt !== undefined && performance.now() - rescuedAt < plan.holdMs;
-      if (isOverdue || !waiting) break;
-      work.report(waiting);
-      await keepUp();
+        lastedMs >= plan.maxFaultMs && (recoveredAt === undefined || endsByItself === 'afterPlannedTime');
+      const waitingStatus =
+        recoveredAt === undefined
+          ? describeClientState(clients)
+          : programs.describePending(at, performance.now() - recoveredAt);
+      haveProgramsMoved =
+        !waitingStatus && recoveredAt !== undefined && performance.now() - recoveredAt < plan.holdMs;
+      if (isOverdue || !waitingStatus) break;
+      work.report(waitingStatus);
+      await sustainFault();
     }
   } catch (error) {
-    throw explained(begin(plan.victim.name), error);
+    throw wrapServerError(begin(plan.victim.name), error);
   } finally {
     isEnding = true;
     programs.beforeUndoing();
     if (end) work.step(end(plan.victim.name));
-    const ended = await restoreNode(drilled);
-    add(ended.remarks);
-    restored = ended.restored;
+    const restoration = await restoreNode(context);
+    addEvents(restoration.remarks);
+    undoResults = restoration.restored;
   }
   return {
     at,
-    from,
-    lastedMs: Math.round(performance.now() - from),
+    from: startedAt,
+    lastedMs: Math.round(performance.now() - startedAt),
     events,
-    haveMoved,
-    earlyEnd,
+    haveMoved: haveProgramsMoved,
+    earlyEnd: earlyEndRemark,
     script,
-    restored,
+    restored: undoResults,
   };
 }
 
 /** Ends the fault, and gives the node its settings back. @throws StillBroken */
-async function restoreNode({ monitor, record, noted, plan, work }: Drilled): Promise<{
+async function restoreNode({ monitor, record, notedChanges, plan, work }: DrillContext): Promise<{
   readonly remarks: readonly Text[];
   readonly restored: UndoResult[];
 }> {
   const { name } = plan.victim;
   try {
-    const [setBack] = FAULT_KINDS[record.fault].settings ? await noted.undo() : [];
+    const [undoResult] = FAULT_KINDS[record.fault].settings ? await notedChanges.undo() : [];
     const remarks = await endFault({ monitor, operation: work }, record);
-    const [problem] = describeProblems(setBack ? [setBack] : []);
-    if (problem) throw new StillBroken(stillBroken(name), { next: problem, remedies: ['showLog'] });
+    const [problem] = describeUndoProblems(undoResult ? [undoResult] : []);
+    if (problem)
+      throw new StillBrokenFailure(describeStillBroken(name), { next: problem, remedies: ['showLog'] });
     // If this process stood still, the node may be another operation's by now, which then restores its settings.
-    const hasLock = await Promise.resolve(work.proveLock?.()).then(() => true, ignoring(isA(Failure)));
-    if (!hasLock) await noted.abandon();
-    return { remarks, restored: await noted.undo() };
+    const hasLock = await Promise.resolve(work.proveLock?.()).then(
+      () => true,
+      ignoreErrors(isInstanceOf(Failure)),
+    );
+    if (!hasLock) await notedChanges.abandon();
+    return { remarks, restored: await notedChanges.undo() };
   } catch (error) {
-    await noted.abandon();
-    if (error instanceof StillBroken) throw error;
-    const next = howToRestore(record);
-    throw new StillBroken(stillBroken(name), { ...causedBy(error), next, remedies: ['showLog'] });
+    await notedChanges.abandon();
+    if (error instanceof StillBrokenFailure) throw error;
+    const next = restoreAdvice(record);
+    throw new StillBrokenFailure(describeStillBroken(name), {
+      ...causedBy(error),
+      next,
+      remedies: ['showLog'],
+    });
   }
 }
 
-function describeForgotten(result: UndoResult): Text[] {
+function describeLostSettings(result: UndoResult): Text[] {
   const names = result.restart?.restored.join(', ');
-  const forgotten = text(
+  const lostSettingsRemark = text(
     'The restart made {0} lose settings that were only set at run time: {1}. The drill restored them, but after a real failure they would stay lost. Save them with CONFIG REWRITE or ACL SAVE.',
     result.node.name,
     names ?? '',
   );
-  return [...(names ? [forgotten] : []), ...describeRefusals(result)];
+  return [...(names ? [lostSettingsRemark] : []), ...describeRefusedSettings(result)];
 }
 
-class StillBroken extends Failure {}
+class StillBrokenFailure extends Failure {}
 
-const stillBroken = (node: string): Text => text('{0} is still broken: the drill could not restore it', node);
+const describeStillBroken = (nodeName: string): Text =>
+  text('{0} is still broken: the drill could not restore it', nodeName);
 
 /** What the user can do if the drill cannot undo its fault. */
-function howToRestore({ fault, processLimit, container }: DrillRecord): Text {
+function restoreAdvice({ fault, processLimit, container }: DrillRecord): Text {
   const { howToEnd } = FAULT_KINDS[fault];
   if (howToEnd) return howToEnd;
   if (processLimit !== undefined)
@@ -321,21 +358,21 @@ function howToRestore({ fault, processLimit, container }: DrillRecord): Text {
  * @returns the last health, and what is still wrong when the wait ends early
  */
 async function waitForRecovery(
-  { monitor, topology: before, clients, work }: Drilled,
+  { monitor, topology: before, clients, work }: DrillContext,
   demotion: EarlyDemotion | undefined,
   mustSettle: boolean,
 ): Promise<{ readonly health: Text; readonly trouble?: Text }> {
-  const usual = topologyHealth(before).level;
-  const begun = performance.now();
-  for (let unsettledAt = begun; ;) {
-    const now = await monitor.query(before.id);
-    const { level, sentence } = topologyHealth(now);
-    const isWell = level === 'ok' || level === usual;
-    if (!isWell || isFailingOver(now)) unsettledAt = performance.now();
-    const isSettled = !mustSettle || performance.now() - unsettledAt >= CALM_MS;
-    if (isWell && isSettled && clients.calmMs >= CALM_MS) return { health: sentence };
-    const waitedMs = performance.now() - begun;
-    if (waitedMs >= WELL_AGAIN_MS) return { health: sentence, trouble: sentence };
+  const levelBefore = topologyHealth(before).level;
+  const waitStartedAt = performance.now();
+  for (let unsettledAt = waitStartedAt; ;) {
+    const latest = await monitor.query(before.id);
+    const { level, sentence } = topologyHealth(latest);
+    const isHealthy = level === 'ok' || level === levelBefore;
+    if (!isHealthy || isFailingOver(latest)) unsettledAt = performance.now();
+    const isSettled = !mustSettle || performance.now() - unsettledAt >= STABLE_DURATION_MS;
+    if (isHealthy && isSettled && clients.uninterruptedMs >= STABLE_DURATION_MS) return { health: sentence };
+    const waitedMs = performance.now() - waitStartedAt;
+    if (waitedMs >= RECOVERY_TIMEOUT_MS) return { health: sentence, trouble: sentence };
     if (work.signal.aborted)
       return {
         health: sentence,
@@ -345,23 +382,25 @@ async function waitForRecovery(
           sentence,
         ),
       };
-    work.report(clients.waitingMs > 0 ? howTheyAre(clients) : text('Waiting for recovery: {0}', sentence));
-    await demotion?.attempt(now);
+    work.report(
+      clients.waitingMs > 0 ? describeClientState(clients) : text('Waiting for recovery: {0}', sentence),
+    );
+    await demotion?.attempt(latest);
     await sleep(250);
   }
 }
 
 /** The health of a topology that had a warning before the drill does not show this. */
 const isFailingOver = (topology: TopologySnapshot): boolean =>
-  sentinelViews(topology).some(({ view }) => view.failoverState !== undefined) ||
+  allSentinelViews(topology).some(({ view }) => view.failoverState !== undefined) ||
   topology.nodes.some((node) => isBeingDemoted(node, topology));
 
-function howTheyAre({ waitingMs }: DrillClients): Text {
+function describeClientState({ waitingMs }: DrillClients): Text {
   return waitingMs > 0
     ? text('Clients have been waiting for {0}', formatDuration(waitingMs))
     : text('Clients can write');
 }
 
 /** Without it, a program that passes would seem ready for a managed service, where the server is replaced. */
-const noFailoverTried = ({ name }: TopologySnapshot): Text =>
-  text('No failover was tried, because {0} is a single server. {1}', name, TRY_A_FAILOVER);
+const noFailoverRemark = ({ name }: TopologySnapshot): Text =>
+  text('No failover was tried, because {0} is a single server. {1}', name, TRY_FAILOVER_ADVICE);

@@ -8,7 +8,7 @@ import { type Text, text } from '../../core/model/text';
 import { type BackgroundProgram, isWindows } from '../programs/child-program';
 
 /** How long a script may run unless the user gives another limit, ms. */
-export const USUAL_SCRIPT_MS = 300_000;
+export const DEFAULT_SCRIPT_TIMEOUT_MS = 300_000;
 
 /** The user's own procedure, which a drill runs in place of a fault or during one. */
 export interface Runbook {
@@ -24,23 +24,23 @@ export interface Runbook {
  * Runs a script until it exits, its time is up or the operation is canceled, and ends all processes that it has left. The
  * topology is unlocked meanwhile, because a runbook may call our own command line.
  * @param since when the drill's measurement began (performance.now())
- * @param keepUp waits for a moment, and keeps the drill's fault going
+ * @param sustainFault waits for a moment, and keeps the drill's fault going
  * @throws Failure; what `keepUp` throws
  */
-export function rehearse(
+export function runRunbook(
   { name, limitMs, start }: Runbook,
   since: number,
   { signal, step, withoutLock = (act) => act() }: OperationContext,
-  keepUp: () => Promise<void>,
+  sustainFault: () => Promise<void>,
 ): Promise<ScriptRun> {
   step(text('Running {0}', name));
   return withoutLock(async (): Promise<ScriptRun> => {
-    const begun = performance.now();
+    const startedAt = performance.now();
     const { exited, stop } = await start();
-    const tookMs = (): number => Math.round(performance.now() - begun);
+    const elapsedMs = (): number => Math.round(performance.now() - startedAt);
     try {
-      while (!exited.aborted && !signal.aborted && tookMs() < limitMs) await keepUp();
-      const run = { name, fromMs: Math.round(begun - since), tookMs: tookMs() };
+      while (!exited.aborted && !signal.aborted && elapsedMs() < limitMs) await sustainFault();
+      const run = { name, fromMs: Math.round(startedAt - since), tookMs: elapsedMs() };
       if (exited.aborted) return { ...run, ending: 'exited', exitCode: Number(exited.reason) };
       return { ...run, ending: signal.aborted ? 'canceled' : 'timedOut' };
     } finally {
@@ -55,17 +55,17 @@ interface Interpreter {
   readonly options?: readonly string[];
 }
 
-const SHELL: Interpreter = { names: ['bash', 'sh'] };
-const NODE: Interpreter = { names: ['node'] };
+const SHELL_INTERPRETER: Interpreter = { names: ['bash', 'sh'] };
+const NODE_INTERPRETER: Interpreter = { names: ['node'] };
 
 /** For scripts without a #! line. */
-const BY_EXTENSION: Readonly<Record<string, Interpreter>> = {
-  '': SHELL,
-  '.sh': SHELL,
-  '.bash': SHELL,
-  '.js': NODE,
-  '.mjs': NODE,
-  '.cjs': NODE,
+const INTERPRETERS_BY_EXTENSION: Readonly<Record<string, Interpreter>> = {
+  '': SHELL_INTERPRETER,
+  '.sh': SHELL_INTERPRETER,
+  '.bash': SHELL_INTERPRETER,
+  '.js': NODE_INTERPRETER,
+  '.mjs': NODE_INTERPRETER,
+  '.cjs': NODE_INTERPRETER,
   '.py': { names: isWindows ? ['py', 'python'] : ['python3', 'python'] },
   // By default, Windows lets PowerShell run no file at all.
   '.ps1': { names: ['pwsh', 'powershell'], options: ['-NoProfile', '-ExecutionPolicy', 'Bypass', '-File'] },
@@ -73,7 +73,7 @@ const BY_EXTENSION: Readonly<Record<string, Interpreter>> = {
 
 const isShell = (program: string): boolean => /^(?:ba|da|a|k|z)?sh$/.test(basename(program));
 
-const cannotRun = (file: string, why: Text, next?: Text): Failure =>
+const cannotRunFailure = (file: string, why: Text, next?: Text): Failure =>
   new Failure(text('The script {0} cannot be run: {1}', file, why), { next });
 
 /**
@@ -87,20 +87,21 @@ export async function scriptCommand(file: string): Promise<[string, ...string[]]
   const extension = extname(file).toLowerCase();
   if (['.cmd', '.bat', '.exe'].includes(extension)) {
     if (isWindows) return [path];
-    throw cannotRun(file, text('only Windows runs {0} files', extension));
+    throw cannotRunFailure(file, text('only Windows runs {0} files', extension));
   }
   const source = new TextDecoder().decode(bytes);
-  if (source.trim() === '') throw cannotRun(file, text('it is empty'));
+  if (source.trim() === '') throw cannotRunFailure(file, text('it is empty'));
   const isUtf16 = /^(?:fffe|feff)/.test(bytes.toString('hex', 0, 2));
   const saveAsUtf8 = text('Save it as UTF-8 without a byte order mark (BOM).');
-  if (isUtf16 && extension !== '.ps1') throw cannotRun(file, text('it is encoded as UTF-16'), saveAsUtf8);
+  if (isUtf16 && extension !== '.ps1')
+    throw cannotRunFailure(file, text('it is encoded as UTF-16'), saveAsUtf8);
   if (!isUtf16 && bytes.includes(0)) {
     if (!isWindows && (await isExecutable(path))) return [path];
-    throw cannotRun(file, text('it is neither text nor an executable program'));
+    throw cannotRunFailure(file, text('it is neither text nor an executable program'));
   }
-  const interpreter = namedInterpreter(source) ?? BY_EXTENSION[extension];
+  const interpreter = shebangInterpreter(source) ?? INTERPRETERS_BY_EXTENSION[extension];
   if (!interpreter)
-    throw cannotRun(
+    throw cannotRunFailure(
       file,
       text('it does not say which program runs it'),
       text('Begin it with a line such as #!/bin/sh.'),
@@ -108,18 +109,22 @@ export async function scriptCommand(file: string): Promise<[string, ...string[]]
   const { names, options = [] } = interpreter;
   // A shell takes either for a part of a command, and may still exit with 0.
   if (names.some(isShell) && source.includes('\r'))
-    throw cannotRun(
+    throw cannotRunFailure(
       file,
       text('it has Windows line endings (CRLF), which shells cannot read'),
       text('Save it with LF line endings.'),
     );
   if (names.some(isShell) && bytes.toString('hex', 0, 3) === 'efbbbf')
-    throw cannotRun(file, text('it begins with a byte order mark, which shells cannot read'), saveAsUtf8);
+    throw cannotRunFailure(
+      file,
+      text('it begins with a byte order mark, which shells cannot read'),
+      saveAsUtf8,
+    );
   for (const name of names) {
     const program = await findProgram(name);
     if (program) return [program, ...options, path];
   }
-  throw cannotRun(
+  throw cannotRunFailure(
     file,
     text('it needs {0}, which was not found', String(names[0])),
     isWindows && names.some(isShell)
@@ -135,23 +140,23 @@ async function readScript(file: string): Promise<Buffer> {
     if ((await stat(file)).isFile()) return await readFile(file);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT')
-      throw cannotRun(
+      throw cannotRunFailure(
         file,
         text('there is no such file'),
         text('Give the path of a file, without arguments.'),
       );
     throw new Failure(text('{0} could not be read', file), { why: errorMessage(error) });
   }
-  throw cannotRun(file, text('it is a folder, or not a regular file'));
+  throw cannotRunFailure(file, text('it is a folder, or not a regular file'));
 }
 
-function namedInterpreter(source: string): Interpreter | undefined {
+function shebangInterpreter(source: string): Interpreter | undefined {
   const line = /^#![ \t]*(?:\S*\/env[ \t]+(?:-S[ \t]*)?)?(\S.*)/.exec(source)?.[1];
   const [name, ...options] = line?.trim().split(/\s+/) ?? [];
   if (name === undefined) return undefined;
   if (!isWindows) return { names: [name], options };
   // Windows has no /bin, and its Python is rarely called python3.
-  return name.includes('python') ? BY_EXTENSION['.py'] : { names: [basename(name)], options };
+  return name.includes('python') ? INTERPRETERS_BY_EXTENSION['.py'] : { names: [basename(name)], options };
 }
 
 const isExecutable = (path: string): Promise<boolean> =>

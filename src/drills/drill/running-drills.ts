@@ -3,7 +3,7 @@ import type { OperationContext } from '../../core/model/operation-context';
 import { isText, type Text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { Emitter } from '../../core/model/util/emitter';
-import { each, isString, listOf, objectWith, oneOf, optional } from '../../core/model/util/guards';
+import { guardForFields, isString, listOf, objectWith, oneOf, optional } from '../../core/model/util/guards';
 import type { ProgramPosition } from '../programs/forwarded/program-positions';
 
 /** `starting`: a program was started for the drill, and does not work yet. `fault`: the fault has taken effect. */
@@ -29,7 +29,10 @@ export interface RunningDrill {
   readonly programs?: readonly ProgramPosition[];
 }
 
-const isPosition = objectWith({ ...each(isString, 'name', 'library', 'host'), nodes: listOf(isString) });
+const isPosition = objectWith({
+  ...guardForFields(isString, 'name', 'library', 'host'),
+  nodes: listOf(isString),
+});
 
 /** Whether a value read from a message is a running drill. */
 export const isRunningDrill = objectWith<RunningDrill>({
@@ -39,9 +42,9 @@ export const isRunningDrill = objectWith<RunningDrill>({
   programs: optional(listOf(isPosition)),
 });
 
-interface Entry {
+interface RunningDrillEntry {
   state: RunningDrill;
-  readonly canceled: AbortController;
+  readonly cancellation: AbortController;
 }
 
 /** What a drill uses to say how it is doing. */
@@ -57,39 +60,39 @@ export interface DrillTracker {
  */
 class RunningDrills {
   /** By topology id. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, RunningDrillEntry>();
   readonly #changed = new Emitter<string>();
   /** Calls back with the id of each topology whose drill has changed. */
   readonly onChange = this.#changed.subscribe;
 
   /** The same object until it changes. */
-  of(topologyId: string): RunningDrill | undefined {
+  get(topologyId: string): RunningDrill | undefined {
     return this.#entries.get(topologyId)?.state;
   }
 
   cancel(topologyId: string): void {
     this.#update(topologyId, { isCanceling: true });
-    this.#entries.get(topologyId)?.canceled.abort();
+    this.#entries.get(topologyId)?.cancellation.abort();
   }
 
   /** Lists a drill while `act` runs. If one is listed already, because its program was started first, this continues it. */
   async track<T>(
     topologyId: string,
     state: RunningDrill,
-    act: (tracker: DrillTracker) => Promise<T>,
+    run: (tracker: DrillTracker) => Promise<T>,
   ): Promise<T> {
-    const outer = this.#entries.get(topologyId);
-    const entry = outer ?? { state, canceled: new AbortController() };
+    const existingEntry = this.#entries.get(topologyId);
+    const entry = existingEntry ?? { state, cancellation: new AbortController() };
     entry.state = { ...entry.state, ...state };
     this.#entries.set(topologyId, entry);
     this.#changed.emit(topologyId);
     try {
-      return await act({
-        canceled: entry.canceled.signal,
+      return await run({
+        canceled: entry.cancellation.signal,
         update: (changes) => this.#update(topologyId, changes),
       });
     } finally {
-      if (!outer) this.#entries.delete(topologyId);
+      if (!existingEntry) this.#entries.delete(topologyId);
       this.#changed.emit(topologyId);
     }
   }
@@ -105,7 +108,7 @@ class RunningDrills {
 export const runningDrills = new RunningDrills();
 
 /** An operation that the tracker can cancel, and whose steps it shows. */
-export const trackedBy = <O extends OperationContext>(
+export const withDrillTracker = <O extends OperationContext>(
   { canceled, update }: DrillTracker,
   operation: O,
 ): O => ({

@@ -1,26 +1,29 @@
 import type { Application } from '../../core/application';
-import { takeOverAttached } from '../../core/docker/containers/helper-container';
+import { takeOverHelperContainer } from '../../core/docker/containers/helper-container';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import { isAbsent, isPaused, isUp } from '../../core/model/node-presence';
+import { hasProcess, isPaused, isPausedOrCutOff } from '../../core/model/node-presence';
 import type { InterruptedDrill } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
-import { drillsOf } from '../../topologies/find-topologies';
-import { explained, type Remark, type Task, type Work } from '../../topologies/nodes/node-handle';
+import { interruptedDrillsOf } from '../../topologies/find-topologies';
+import { type Remark, type Task, type Work, wrapServerError } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { runHeal } from '../../topologies/partition/run-heal';
 import { runOperation } from '../../topologies/run-operation';
 import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
-import { describeProblems, undoChanges } from '../../topologies/temporary-changes/undo-changes';
-import { describeLeftSettings, undoLeftChanges } from '../../topologies/temporary-changes/undo-left-changes';
+import { describeUndoProblems, undoChanges } from '../../topologies/temporary-changes/undo-changes';
+import {
+  describeUndoneSettings,
+  undoLeftoverChanges,
+} from '../../topologies/temporary-changes/undo-left-changes';
 import { FAULT_KINDS } from '../faults/faults';
 import { endFault } from '../faults/inject-fault';
-import { ClientConnections, removeKeys } from './drill-client';
+import { ClientConnections, removeDrillKeys } from './drill-client';
 
 /** Clusters and sentinels that have lost a master need this long to agree on a new one. In ms. */
-const MASTER_MS = 60_000;
+const NEW_MASTER_TIMEOUT_MS = 60_000;
 
 /**
  * Undoes a failure drill whose process died: restores the node and deletes the keys of the drill's clients. If the node
@@ -33,19 +36,19 @@ export async function undoDrill(
   drill: InterruptedDrill,
 ): Promise<{ readonly keysDeleted: boolean; readonly remarks: readonly Text[] } | undefined> {
   const { monitor, operation } = work;
-  const record = await takeOverAttached(await monitor.connect(), drill.id);
+  const record = await takeOverHelperContainer(await monitor.connect(), drill.id);
   if (!record) return undefined;
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
   const remarks: Text[] = [];
   // Whoever removed or recreated the container has undone the fault.
   if (topology && node?.container?.id === drill.container && drill.fault !== 'none') {
-    const doing = text('Restoring {0} after an interrupted failure drill', node.name);
-    operation.step(doing);
+    const title = text('Restoring {0} after an interrupted failure drill', node.name);
+    operation.step(title);
     try {
       remarks.push(...(await restoreWithSettings({ ...work, topology }, drill, node)));
     } catch (error) {
       record.abandon();
-      throw explained(doing, error);
+      throw wrapServerError(title, error);
     }
   }
   try {
@@ -55,7 +58,7 @@ export async function undoDrill(
     };
   } finally {
     await record.release();
-    await monitor.relistAfterwards();
+    await monitor.relistAfterOperation();
   }
 }
 
@@ -66,27 +69,32 @@ async function restoreWithSettings(
 ): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const { changes = [], saved } = drill.unnoted ?? {};
-  const undoSettings = async (started: readonly string[]): Promise<Text[]> => {
-    const results = await undoChanges(monitor, changes, 0, { isLeft: true, saved, started });
-    const problems = describeProblems(results);
-    const said = [
-      ...describeLeftSettings(results),
+  const undoSettings = async (startedNodeIds: readonly string[]): Promise<Text[]> => {
+    const results = await undoChanges(monitor, changes, 0, {
+      isLeftover: true,
+      saved,
+      started: startedNodeIds,
+    });
+    const problems = describeUndoProblems(results);
+    const messages = [
+      ...describeUndoneSettings(results),
       ...problems,
-      ...(await undoLeftChanges(monitor, topology.id, started)),
+      ...(await undoLeftoverChanges(monitor, topology.id, startedNodeIds)),
     ];
-    const areLeft = problems.length > 0 || monitor.store.get(topology.id)?.temporaryChanges === 'left';
+    const areSettingsLeft =
+      problems.length > 0 || monitor.store.get(topology.id)?.temporaryChanges === 'left';
     // These settings are the fault itself.
-    const why = areLeft && FAULT_KINDS[drill.fault].settings && joinTexts(said, ' ');
+    const why = areSettingsLeft && FAULT_KINDS[drill.fault].settings && joinTexts(messages, ' ');
     if (why) throw new Failure(why);
-    return said;
+    return messages;
   };
-  const before = FAULT_KINDS[drill.fault].settings ? await undoSettings([]) : [];
+  const settingRemarks = FAULT_KINDS[drill.fault].settings ? await undoSettings([]) : [];
   // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
   const remarks =
     drill.fault === 'partition'
       ? (await runHeal(monitor, topology.id, operation)).remarks
       : (await restoreNode(task, drill, node)).map(({ what }) => what);
-  return [...before, ...remarks, ...(await undoSettings(isUp(node) ? [] : [node.id]))];
+  return [...settingRemarks, ...remarks, ...(await undoSettings(hasProcess(node) ? [] : [node.id]))];
 }
 
 /** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */
@@ -96,13 +104,14 @@ async function restoreNode(
   node: NodeSnapshot,
 ): Promise<readonly Remark[]> {
   const { monitor, operation } = work;
-  const end = () => endFault(work, drill);
-  if (isAbsent(node) && !isPaused(node)) return reconnectNode(monitor, node, operation, end);
+  const endDrillFault = () => endFault(work, drill);
+  if (isPausedOrCutOff(node) && !isPaused(node))
+    return reconnectNode(monitor, node, operation, endDrillFault);
   const unsaved = drill.persistence === 'none' ? [node.id] : [];
   const remarks = isPaused(node)
     ? await unpauseNodes(monitor, [node.id], operation)
-    : await startNodes(monitor, isUp(node) ? [] : [node.id], operation, { comesBack: true, unsaved });
-  await end();
+    : await startNodes(monitor, hasProcess(node) ? [] : [node.id], operation, { comesBack: true, unsaved });
+  await endDrillFault();
   return remarks;
 }
 
@@ -116,12 +125,12 @@ async function deleteKeys(work: Work, topologyId: string, { keys }: InterruptedD
   try {
     for (const prefix of keys) {
       using connections = new ClientConnections(monitor, true);
-      const removed = async () =>
-        removeKeys(await monitor.query(topologyId), prefix, connections).catch(
+      const tryRemoveKeys = async () =>
+        removeDrillKeys(await monitor.query(topologyId), prefix, connections).catch(
           (error: unknown) => new NotYet(errorMessage(error)),
         );
-      const pace = { signal, timeoutMs: MASTER_MS, everyMs: 500 };
-      await waitUntil(text('Deleting the keys of the drill'), removed, pace);
+      const waitOptions = { signal, timeoutMs: NEW_MASTER_TIMEOUT_MS, everyMs: 500 };
+      await waitUntil(text('Deleting the keys of the drill'), tryRemoveKeys, waitOptions);
     }
     return true;
   } catch (error) {
@@ -137,21 +146,21 @@ async function deleteKeys(work: Work, topologyId: string, { keys }: InterruptedD
  * @returns sentences for the user
  * @throws Cancelled
  */
-export async function undoInterruptedDrills(
+export async function undoInterruptedDrillsOf(
   app: Application,
   topologyId: string,
   operation: OperationContext,
 ): Promise<Text[]> {
-  const notes: Text[] = [];
-  for (const [drill, node] of drillsOf(app, topologyId)) {
-    const note = await undoInterruptedDrill(app, drill, operation).catch((error: unknown) => {
+  const remarks: Text[] = [];
+  for (const [drill, node] of interruptedDrillsOf(app, topologyId)) {
+    const remark = await undoInterruptedDrill(app, drill, operation).catch((error: unknown) => {
       if (error instanceof Cancelled) throw error;
       const what = text('{0} could not be restored after an interrupted failure drill', node);
       return text('{0}: {1}', what, errorMessage(error));
     });
-    if (note) notes.push(note);
+    if (remark) remarks.push(remark);
   }
-  return notes;
+  return remarks;
 }
 
 /**
@@ -166,15 +175,19 @@ export async function undoInterruptedDrill(
 ): Promise<Text | undefined> {
   const { topology, node } = app.monitor.store.findNode(drill.node) ?? {};
   if (!topology || !node) return undefined;
-  const doing = text('Restoring {0} after an interrupted failure drill', node.name);
-  const undone = await runOperation(app, topology, { doing, leavesNothing: true }, operation, (own) =>
-    undoDrill({ monitor: app.monitor, operation: own }, drill),
+  const title = text('Restoring {0} after an interrupted failure drill', node.name);
+  const result = await runOperation(
+    app,
+    topology,
+    { doing: title, leavesNothing: true },
+    operation,
+    (lockedOperation) => undoDrill({ monitor: app.monitor, operation: lockedOperation }, drill),
   );
-  if (!undone) return undefined;
-  const done =
+  if (!result) return undefined;
+  const summary =
     drill.fault === 'none'
       ? text('A failure drill on {0} was interrupted. What its script did was not undone.', topology.name)
-      : undone.keysDeleted
+      : result.keysDeleted
         ? text(
             'A failure drill on {0} was interrupted. Its fault was undone, and its keys were deleted.',
             node.name,
@@ -183,7 +196,7 @@ export async function undoInterruptedDrill(
             'A failure drill on {0} was interrupted. Its fault was undone, and its keys expire within an hour.',
             node.name,
           );
-  const what = joinTexts([done, ...undone.remarks], ' ');
-  app.timeline.note(topology.id, { severity: 'good', what, nodes: [node.id] });
+  const what = joinTexts([summary, ...result.remarks], ' ');
+  app.activity.addEvent(topology.id, { severity: 'good', what, nodes: [node.id] });
   return what;
 }

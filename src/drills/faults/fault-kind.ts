@@ -1,5 +1,5 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { capabilities } from '../../core/model/capabilities';
+import { containerCapabilities } from '../../core/model/capabilities';
 import type { TemporaryValues } from '../../core/model/observed/change-note';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
@@ -10,13 +10,13 @@ import { observedRole } from '../../core/model/topology';
 
 /** Everything that is special about one fault. */
 export interface FaultKind {
-  readonly words: FaultWords;
+  readonly words: FaultTexts;
   /** For a node that shares its network, and is paused where the fault would disconnect it. */
-  readonly wordsIfPaused?: FaultWords;
+  readonly textsIfPaused?: FaultTexts;
   /** A clearer name. Stored reports and existing scripts have the original one. */
   readonly alias?: string;
   /** Explains it to AI assistants. */
-  readonly meaning: string;
+  readonly description: string;
   /** What a drill with this fault teaches. */
   readonly lesson?: Text;
   /** How the user ends it if the drill cannot, unless the drill's record says that. */
@@ -36,42 +36,46 @@ export interface FaultKind {
   /** When it ends if the drill does not end it. By default, never. */
   readonly endsByItself?: 'atOnce' | 'afterPlannedTime' | 'repeatedly';
   /** How long it lasts when no failover is expected, if that is longer than usual. ms */
-  readonly briefMs?: number;
+  readonly durationMs?: number;
 
   /** Why a running node cannot have it. */
-  whyNot?(node: NodeSnapshot, topology: TopologySnapshot): Text | undefined;
+  whyImpossible?(node: NodeSnapshot, topology: TopologySnapshot): Text | undefined;
   /** Why it would be harmful or pointless now. */
-  objection?(facts: DataFacts): Text | undefined;
+  objection?(facts: NodeDataFacts): Text | undefined;
   /** What restores service, if that differs from `usual`, which holds for a node that is gone. */
-  recovery?(node: NodeSnapshot, usual: ExpectedRecovery, shape: Shape): ExpectedRecovery | undefined;
+  recovery?(
+    node: NodeSnapshot,
+    defaultRecovery: ExpectedRecovery,
+    shape: Shape,
+  ): ExpectedRecovery | undefined;
 
   /** The settings that the node has while the fault lasts. They are set before `begin`, and set back before `end`. */
   readonly settings?: TemporaryValues;
   /** Whether it limits the processes of the container, so that the record needs the previous limit. */
   readonly limitsProcesses?: true;
-  begin?(victim: Victim, record: DrillRecord, beginning: Beginning): Promise<void>;
+  begin?(victim: VictimControl, record: DrillRecord, context: FaultStartContext): Promise<void>;
   /** True if the servers show its effect; otherwise what they show instead. */
-  shows(probe: Probe): Promise<true | string>;
+  checkEffect(probe: FaultProbe): Promise<true | string>;
   /** Waits for a moment, and does what keeps it going. The times are those since it began, at the last call and now. */
-  keepUp?(victim: Victim, beforeMs: number, lastedMs: number): Promise<void>;
+  sustain?(victim: VictimControl, beforeMs: number, lastedMs: number): Promise<void>;
   /** Also called by another process, and for a fault that has already ended or never fully began. */
-  end?(victim: Victim, record: DrillRecord): Promise<void>;
+  end?(victim: VictimControl, record: DrillRecord): Promise<void>;
 }
 
 /** What only the process that begins a fault has. */
-interface Beginning {
-  readonly atMostMs: number;
+interface FaultStartContext {
+  readonly maxFaultMs: number;
   /** Tells the drill that the fault was ended before its time, with the remark for the report. */
-  endedEarly(remark: (node: string) => Text): void;
+  onEndedEarly(remark: (node: string) => Text): void;
 }
 
-export interface FaultWords {
+export interface FaultTexts {
   /** The option a user picks. */
   readonly name: Text;
   /** What it resembles in real life. */
-  readonly like: Text;
+  readonly analogy: Text;
   /** The question before a drill, with how long the fault lasts. */
-  readonly ask: (node: TextArg, time: string) => Text;
+  readonly question: (node: TextArg, time: string) => Text;
   /** The steps that start and end the fault; a restart needs no end. */
   readonly begin: (node: string) => Text;
   readonly end?: (node: string) => Text;
@@ -79,7 +83,7 @@ export interface FaultWords {
   readonly done: (node: string) => Text;
 }
 
-interface DataFacts {
+interface NodeDataFacts {
   readonly isMaster: boolean;
   readonly persistence: Persistence;
   /** Whether the node is a master without a replica that has its data. */
@@ -87,7 +91,7 @@ interface DataFacts {
 }
 
 /** What a fault can do to its node. `drills/faults/victim.ts` does it. */
-export interface Victim {
+export interface VictimControl {
   /** A server that has stopped has forgotten its script and what CONFIG SET told it. */
   readonly hasStopped: boolean;
   kill(): Promise<void>;
@@ -121,7 +125,7 @@ export interface Victim {
 }
 
 /** Looks at a node that should have a fault. Each check gives true, or what it saw instead. */
-export interface Probe {
+export interface FaultProbe {
   hasExited(): Promise<true | string>;
   isSilent(): Promise<true | string>;
   /** Whether commands have to wait while a script runs for this time. */
@@ -131,7 +135,7 @@ export interface Probe {
 
 // Why a node cannot have a fault, for the reasons that several faults share.
 /** Containers of the built-in engine are ordinary processes that use the machine's own network. */
-export const onBuiltInEngine = ({ container }: NodeSnapshot): boolean =>
+export const isOnBuiltInEngine = ({ container }: NodeSnapshot): boolean =>
   isLoopback(container?.sharedNetwork?.ip ?? container?.ip ?? '');
 
 export const needsMaster = (node: NodeSnapshot): Text | undefined =>
@@ -147,7 +151,7 @@ export function needsFixedAddress(
   node: NodeSnapshot,
   { origin }: Pick<TopologySnapshot, 'origin'>,
 ): Text | undefined {
-  if (onBuiltInEngine(node)) return text('the built-in engine cannot disconnect it from the network');
+  if (isOnBuiltInEngine(node)) return text('the built-in engine cannot disconnect it from the network');
   return origin === 'created'
     ? undefined
     : text(
@@ -155,20 +159,22 @@ export function needsFixedAddress(
       );
 }
 
-export const needsSecondCopy = ({ persistence, hasOnlyCopy }: DataFacts): Text | undefined =>
+export const needsSecondCopy = ({ persistence, hasOnlyCopy }: NodeDataFacts): Text | undefined =>
   persistence !== 'aof' && hasOnlyCopy
     ? text('no connected replica has a copy of the node’s data, so any unsaved data would be lost')
     : undefined;
 
 /** The other nodes on the same machine of a Swarm that are running. */
 export function neighborsOf(
-  { id, container: own }: NodeSnapshot,
+  { id, container: nodeContainer }: NodeSnapshot,
   nodes: readonly NodeSnapshot[],
 ): NodeSnapshot[] {
-  const machine = own?.machine;
+  const machine = nodeContainer?.machine;
   if (machine === undefined) return [];
   return nodes.filter(
     (other) =>
-      other.id !== id && other.container?.machine === machine && capabilities(other).includes('pausable'),
+      other.id !== id &&
+      other.container?.machine === machine &&
+      containerCapabilities(other).includes('pausable'),
   );
 }

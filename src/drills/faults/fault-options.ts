@@ -1,5 +1,5 @@
 import { Failure } from '../../core/model/failure';
-import { exactDuration } from '../../core/model/format';
+import { formatExactDuration } from '../../core/model/format';
 import { FAULTS, type Fault } from '../../core/model/observed/drill-report';
 import { text } from '../../core/model/text';
 import { FAULT_KINDS } from './faults';
@@ -26,26 +26,28 @@ export function faultNamed(name: string): Fault {
 }
 
 /** Every fault with its names, for AI assistants. */
-export const FAULT_MEANINGS: string = FAULTS.map((fault) => {
-  const { alias, meaning } = FAULT_KINDS[fault];
-  return `${alias ? `${alias} (or ${fault})` : fault}${fault === 'kill' ? ' (default)' : ''}: ${meaning}`;
+export const FAULT_DESCRIPTIONS: string = FAULTS.map((fault) => {
+  const { alias, description } = FAULT_KINDS[fault];
+  return `${alias ? `${alias} (or ${fault})` : fault}${fault === 'kill' ? ' (default)' : ''}: ${description}`;
 }).join(' ');
 
 /**
  * How long programs get to come back, ms. Most libraries try at least every 2 s; Lettuce doubles its pauses, so that after
  * an outage of 10 s it may take 16 s longer.
  */
-export const USUAL_FAULT_MS = 20_000;
+export const DEFAULT_HOLD_DURATION_MS = 20_000;
 
 /** The test clients go on writing meanwhile, about 15 MB each in this time. ms */
-export const MAX_FAULT_MS = 600_000;
+export const MAX_HOLD_DURATION_MS = 600_000;
 
 /** @throws Failure if it is not a time for which a fault can be held */
-export function checkedFaultMs(ms: unknown = USUAL_FAULT_MS): number {
-  if (typeof ms === 'number' && ms >= 0 && ms <= MAX_FAULT_MS) return Math.round(ms);
-  throw new Failure(text('The time to hold a fault must be between 0 and {0}', exactDuration(MAX_FAULT_MS)));
+export function checkedHoldMs(ms: unknown = DEFAULT_HOLD_DURATION_MS): number {
+  if (typeof ms === 'number' && ms >= 0 && ms <= MAX_HOLD_DURATION_MS) return Math.round(ms);
+  throw new Failure(
+    text('The time to hold a fault must be between 0 and {0}', formatExactDuration(MAX_HOLD_DURATION_MS)),
+  );
 }
 
 /** A slow job that runs at the end of the watch gets the whole hold to move. ms */
-export const faultMsAfterWatching = (holdMs: number, watchMs: number): number =>
-  Math.min(holdMs + watchMs, MAX_FAULT_MS);
+export const holdMsAfterWatching = (holdMs: number, watchMs: number): number =>
+  Math.min(holdMs + watchMs, MAX_HOLD_DURATION_MS);

@@ -5,38 +5,38 @@ import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NoRoute } from '../../core/redis/dial';
-import { ConnectionLost, ServerError, within } from '../../core/redis/reply';
+import { ConnectionLost, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { settleAll } from '../../topologies/nodes/wait';
-import { ClientConnections, NOTICED_MS } from '../drill/drill-client';
+import { ClientConnections, WRITE_GAP_TOLERANCE_MS } from '../drill/drill-client';
 import type { DrillPlan } from '../drill/plan-drill';
 import { failBeforeFault } from '../drill/read-drill-settings';
-import { disconnects, FAULT_KINDS } from './faults';
+import { FAULT_KINDS, faultDisconnects } from './faults';
 import { runScript } from './scripts';
 
 /** A server that does not reply for this long is silent. A bad connection is only away for a second. ms */
-const SILENT_MS = 500;
+const SILENCE_TIMEOUT_MS = 500;
 
-const REPLY_MS = 5000;
+const REPLY_TIMEOUT_MS = 5000;
 
 /** How long a fault may take to show after the engine or the server has accepted it, ms. */
-const EFFECT_MS = 5000;
+const EFFECT_TIMEOUT_MS = 5000;
 
 /** Longer than any drill. ms */
-const PENDING_MS = 3_600_000;
+const PENDING_PING_TIMEOUT_MS = 3_600_000;
 
 /**
  * Observes on the servers themselves that a fault takes effect. Without that, clients that noticed nothing prove
  * nothing.
  */
-export class FaultWitness {
+export class FaultVerifier {
   readonly #monitor: ServerAccess;
   readonly #plan: DrillPlan;
   readonly #nodes: readonly NodeSnapshot[];
   readonly #connections: ClientConnections;
   readonly #runIds = new Map<NodeSnapshot, string | undefined>();
   /** A node that replied after it had fallen silent. */
-  #back: NodeSnapshot | undefined;
+  #returnedNode: NodeSnapshot | undefined;
 
   constructor(monitor: ServerAccess, { nodes }: TopologySnapshot, plan: DrillPlan) {
     this.#monitor = monitor;
@@ -44,7 +44,7 @@ export class FaultWitness {
     this.#nodes = nodes.filter(
       (node) => node.id === plan.victim.id || (plan.neighbors.includes(node.id) && observedRole(node)),
     );
-    this.#connections = new ClientConnections(monitor, !disconnects(plan.fault));
+    this.#connections = new ClientConnections(monitor, !faultDisconnects(plan.fault));
   }
 
   /** Connects before the fault, so that silence can only be its effect. @throws Failure */
@@ -59,16 +59,16 @@ export class FaultWitness {
   async confirm(signal: AbortSignal): Promise<void> {
     await settleAll(
       this.#nodes.map(async (node) => {
-        const pace = { timeoutMs: EFFECT_MS, everyMs: 50, signal };
-        const seen = await poll(
-          () => this.#look(node),
-          (found) => found === true,
-          pace,
+        const pollOptions = { timeoutMs: EFFECT_TIMEOUT_MS, everyMs: 50, signal };
+        const effect = await poll(
+          () => this.#checkEffect(node),
+          (result) => result === true,
+          pollOptions,
         );
-        if (seen !== true)
-          throw inconclusive(
+        if (effect !== true)
+          throw inconclusiveFailure(
             text('The drill proves nothing: its fault had no effect on {0}', node.name),
-            seen,
+            effect,
           );
       }),
     );
@@ -76,9 +76,12 @@ export class FaultWitness {
 
   /** @throws Failure if somebody else has ended the fault, which makes the outage look shorter than it would be */
   assertLasting(): void {
-    if (this.#back && !FAULT_KINDS[this.#plan.fault].endsByItself)
-      throw inconclusive(
-        text('The drill proves nothing: {0} came back before the drill ended the fault', this.#back.name),
+    if (this.#returnedNode && !FAULT_KINDS[this.#plan.fault].endsByItself)
+      throw inconclusiveFailure(
+        text(
+          'The drill proves nothing: {0} came back before the drill ended the fault',
+          this.#returnedNode.name,
+        ),
       );
   }
 
@@ -86,8 +89,8 @@ export class FaultWitness {
     this.#connections.close();
   }
 
-  #look(node: NodeSnapshot): Promise<true | string> {
-    return FAULT_KINDS[this.#plan.fault].shows({
+  #checkEffect(node: NodeSnapshot): Promise<true | string> {
+    return FAULT_KINDS[this.#plan.fault].checkEffect({
       hasExited: () => this.#hasExited(node),
       isSilent: () => this.#isSilent(node),
       isSlowedBy: (scriptMs) => this.#isSlow(node, scriptMs),
@@ -97,7 +100,7 @@ export class FaultWitness {
 
   async #hasExited(node: NodeSnapshot): Promise<true | string> {
     try {
-      const runId = (await this.#info(node, 'server', SILENT_MS)).get('run_id');
+      const runId = (await this.#info(node, 'server', SILENCE_TIMEOUT_MS)).get('run_id');
       return runId !== this.#runIds.get(node) || 'the same server process still replies';
     } catch (error) {
       // A reply that is merely late does not show that the process is gone.
@@ -107,44 +110,45 @@ export class FaultWitness {
   }
 
   async #isSilent(node: NodeSnapshot): Promise<true | string> {
-    const served = this.#connections.run(node, ['PING'], PENDING_MS).then(
+    const pingAnswered = this.#connections.run(node, ['PING'], PENDING_PING_TIMEOUT_MS).then(
       () => true,
       (error: unknown) => error instanceof ServerError && error.code !== 'BUSY',
     );
-    if (await within(SILENT_MS, served).catch(() => false)) return 'it still replies';
-    void served.then((isBack) => {
-      if (isBack) this.#back = node;
+    if (await withReplyTimeout(SILENCE_TIMEOUT_MS, pingAnswered).catch(() => false))
+      return 'it still replies';
+    void pingAnswered.then((isBack) => {
+      if (isBack) this.#returnedNode = node;
     });
     return true;
   }
 
   async #isSlow(node: NodeSnapshot, scriptMs: number): Promise<true | string> {
     let isOver = false;
-    let longest = 0;
+    let longestMs = 0;
     const measure = async (): Promise<void> => {
       while (!isOver) {
-        const sent = performance.now();
-        await this.#connections.run(node, ['PING'], 3 * REPLY_MS);
-        longest = Math.max(longest, performance.now() - sent);
+        const sentAt = performance.now();
+        await this.#connections.run(node, ['PING'], 3 * REPLY_TIMEOUT_MS);
+        longestMs = Math.max(longestMs, performance.now() - sentAt);
       }
     };
     const script = runScript(this.#monitor, this.#plan.victim, scriptMs).finally(() => {
       isOver = true;
     });
     await settleAll([script, measure()]);
-    return longest >= NOTICED_MS || `it replies within ${Math.ceil(longest)} ms`;
+    return longestMs >= WRITE_GAP_TOLERANCE_MS || `it replies within ${Math.ceil(longestMs)} ms`;
   }
 
   async #info(
     node: NodeSnapshot,
     section: string,
-    timeoutMs = REPLY_MS,
+    timeoutMs = REPLY_TIMEOUT_MS,
   ): Promise<ReadonlyMap<string, string>> {
     return parseInfo(String(await this.#connections.run(node, ['INFO', section], timeoutMs)));
   }
 }
 
-const inconclusive = (what: Text, why?: string): Failure =>
+const inconclusiveFailure = (what: Text, why?: string): Failure =>
   new Failure(what, {
     why,
     next: text(

@@ -1,41 +1,41 @@
 // Runs the steps of a fault, which its `FaultKind` describes.
 
-import { processLimit } from '../../core/docker/containers/containers';
-import { attachedNetworks } from '../../core/docker/networks/networks';
+import { readProcessLimit } from '../../core/docker/containers/containers';
+import { readAttachedNetworks } from '../../core/docker/networks/networks';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
 import { failWith, type Work } from '../../topologies/nodes/node-handle';
 import {
   type NotedChanges,
   noteChanges,
   noteRestart,
-  planSettings,
+  planSettingChanges,
 } from '../../topologies/temporary-changes/note-changes';
 import type { DrillPlan } from '../drill/plan-drill';
 import { failBeforeFault } from '../drill/read-drill-settings';
-import { disconnects, FAULT_KINDS } from './faults';
-import { victimOf } from './victim';
+import { FAULT_KINDS, faultDisconnects } from './faults';
+import { createVictimControl } from './victim';
 
 /** Records the fault and what undoing it requires. Nothing has been done yet. @throws Failure */
-export async function recordOf(
+export async function createDrillRecord(
   monitor: Provisioner,
   target: NodeSnapshot,
   { fault, persistence, neighbors, pausesInstead }: DrillPlan,
   keys: readonly string[],
 ): Promise<DrillRecord> {
   const node = target.id;
-  const container = containerOf(target).id;
-  const attached =
-    disconnects(fault) && !pausesInstead
-      ? [...(await attachedNetworks(await monitor.connect(), container))]
+  const container = requireContainer(target).id;
+  const attachedEntries =
+    faultDisconnects(fault) && !pausesInstead
+      ? [...(await readAttachedNetworks(await monitor.connect(), container))]
       : [];
-  const networks = attached.map(([name, endpoint]) => ({ name, ...endpoint }));
+  const networks = attachedEntries.map(([name, endpoint]) => ({ name, ...endpoint }));
   const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead };
   if (!FAULT_KINDS[fault].limitsProcesses) return record;
-  return { ...record, processLimit: await processLimit(await monitor.connect(), container) };
+  return { ...record, processLimit: await readProcessLimit(await monitor.connect(), container) };
 }
 
 /** Notes the settings that a fault will change, or make its node forget. @throws Failure */
@@ -56,7 +56,7 @@ export async function noteSettings(
       .catch(failWith(text('The setting {0} of {1} could not be read', name, target.name)));
   return noteChanges(
     monitor,
-    await planSettings(target, server, settings).catch(failBeforeFault(target.name)),
+    await planSettingChanges(target, server, settings).catch(failBeforeFault(target.name)),
   );
 }
 
@@ -72,11 +72,14 @@ export async function beginFault(
   onEndedEarly?: (remark: Text) => void,
 ): Promise<readonly Text[]> {
   const remarks: Text[] = [];
-  const endedEarly = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
-  const victim = victimOf(work, record, remarks);
+  const reportEarlyEnd = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
+  const victim = createVictimControl(work, record, remarks);
   const { settings } = FAULT_KINDS[record.fault];
   if (settings) await victim.configure(settings);
-  await FAULT_KINDS[record.fault].begin?.(victim, record, { atMostMs: plan.atMostMs, endedEarly });
+  await FAULT_KINDS[record.fault].begin?.(victim, record, {
+    maxFaultMs: plan.maxFaultMs,
+    onEndedEarly: reportEarlyEnd,
+  });
   return remarks;
 }
 
@@ -91,8 +94,8 @@ export function continueFault(
   record: DrillRecord,
   { beforeMs, lastedMs }: { readonly beforeMs: number; readonly lastedMs: number },
 ): Promise<void> {
-  const victim = victimOf(work, record);
-  return FAULT_KINDS[record.fault].keepUp?.(victim, beforeMs, lastedMs) ?? victim.wait();
+  const victim = createVictimControl(work, record);
+  return FAULT_KINDS[record.fault].sustain?.(victim, beforeMs, lastedMs) ?? victim.wait();
 }
 
 /**
@@ -102,6 +105,6 @@ export function continueFault(
  */
 export async function endFault(work: Work<Provisioner>, record: DrillRecord): Promise<readonly Text[]> {
   const remarks: Text[] = [];
-  await FAULT_KINDS[record.fault].end?.(victimOf(work, record, remarks), record);
+  await FAULT_KINDS[record.fault].end?.(createVictimControl(work, record, remarks), record);
   return remarks;
 }

@@ -3,56 +3,57 @@ import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { type FaultKind, needsScripts } from './fault-kind';
 
-const wasKilled = (node: string): Text =>
+const scriptKilledRemark = (node: string): Text =>
   text(
     'The script on {0} ended before the drill ended it. Sentinels kill a long script after about 5 s. The old master then accepts writes until its clients have moved, and these writes are lost. To hold a fault for longer, freeze the node.',
     node,
   );
 
-export const busy: FaultKind = {
+export const busyFault: FaultKind = {
   words: {
     name: text('Keep it busy'),
-    like: text(
+    analogy: text(
       'Like KEYS on millions of keys: the server is busy with one command, and all other clients wait.',
     ),
-    ask: (node, time) => text('Keep {0} busy for about {1}?', node, time),
+    question: (node, time) => text('Keep {0} busy for about {1}?', node, time),
     begin: (node) => text('Running a long script on {0}', node),
     end: (node) => text('Ending the script on {0}', node),
     done: (node) => text('{0} was busy', node),
   },
-  meaning: 'a long script runs, and everyone else waits.',
+  description: 'a long script runs, and everyone else waits.',
   howToEnd: text('The script that blocks the node ends by itself within about a minute.'),
   silences: true,
   isTakenForDown: true,
   endsByItself: 'afterPlannedTime',
-  whyNot: needsScripts,
-  begin: (victim, _, { atMostMs, endedEarly }) => victim.startScript(atMostMs, () => endedEarly(wasKilled)),
-  shows: (probe) => probe.isSilent(),
+  whyImpossible: needsScripts,
+  begin: (victim, _, { maxFaultMs, onEndedEarly }) =>
+    victim.startScript(maxFaultMs, () => onEndedEarly(scriptKilledRemark)),
+  checkEffect: (probe) => probe.isSilent(),
   async end(victim) {
     if (!victim.hasStopped) await victim.endScript();
   },
 };
 
 /** How long commands have to wait. ms */
-const SLOW_MS = 500;
+const SLOW_SCRIPT_DURATION_MS = 500;
 
 /**
  * Short scripts run all the time, and every command has to wait for one. Less processor time for the container would slow
  * the server down too, but engines cannot undo that completely: a quota of -1 remains, and once the container is
  * restarted, it overrides `docker update --cpus` (moby, getCPUResources).
  */
-export const slow: FaultKind = {
+export const slowFault: FaultKind = {
   words: {
     name: text('Slow it down'),
-    like: text('Like an overloaded machine: every command has to wait, for up to half a second.'),
-    ask: (node, time) => text('Slow down {0} for about {1}?', node, time),
+    analogy: text('Like an overloaded machine: every command has to wait, for up to half a second.'),
+    question: (node, time) => text('Slow down {0} for about {1}?', node, time),
     begin: (node) => text('Slowing down {0}', node),
     end: (node) => text('Restoring the CPU time of {0}', node),
     done: (node) => text('{0} was slow', node),
   },
-  meaning: 'every command has to wait, for up to half a second.',
+  description: 'every command has to wait, for up to half a second.',
   endsByItself: 'repeatedly',
-  whyNot: needsScripts,
+  whyImpossible: needsScripts,
   recovery: (node) =>
     observedRole(node) === 'master'
       ? {
@@ -63,6 +64,6 @@ export const slow: FaultKind = {
           ),
         }
       : undefined,
-  shows: (probe) => probe.isSlowedBy(SLOW_MS),
-  keepUp: (victim) => victim.runScript(SLOW_MS),
+  checkEffect: (probe) => probe.isSlowedBy(SLOW_SCRIPT_DURATION_MS),
+  sustain: (victim) => victim.runScript(SLOW_SCRIPT_DURATION_MS),
 };

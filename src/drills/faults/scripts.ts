@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { ownConnection } from '../../topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../topologies/nodes/node-handle';
 
-type Node = Pick<NodeRef, 'id' | 'name'>;
+type NamedNode = Pick<NodeRef, 'id' | 'name'>;
 
 /**
  * A script that does nothing for the given number of seconds. It ends by itself then, whatever happens to us. A script that
@@ -21,46 +21,46 @@ local deadline = clock() + ARGV[1]
 while clock() < deadline do end`;
 
 /** A command that is not refused at once has begun. ms */
-const BEGUN_MS = 100;
+const REFUSAL_TIMEOUT_MS = 100;
 
 /** Servers read no commands in the first 5 s of a script (busy-reply-threshold). ms */
-const KILL_MS = 15_000;
+const SCRIPT_KILL_TIMEOUT_MS = 15_000;
 
 /** Runs a long script on a connection of its own. @throws Failure if the node is gone; ServerError if it is refused */
 export async function startScript(
   monitor: ServerAccess,
-  victim: Node,
+  victim: NamedNode,
   forMs: number,
   onKilled?: () => void,
 ): Promise<void> {
-  const connection = ownConnection(monitor, victim);
+  const connection = openDedicatedConnection(monitor, victim);
   // Opening a connection can take longer than a refusal is waited for.
   await connection.run(['PING']).catch((error: unknown) => {
     connection.close();
     throw error;
   });
   const running = connection
-    .run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], forMs + KILL_MS)
+    .run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], forMs + SCRIPT_KILL_TIMEOUT_MS)
     .finally(() => connection.close());
   running.catch((error: unknown) => {
     // A refusal is thrown below, and the loss of the node shows in the drill.
     if (error instanceof ServerError && error.message.includes('Script killed')) onKilled?.();
   });
-  await Promise.race([running, sleep(BEGUN_MS)]);
+  await Promise.race([running, sleep(REFUSAL_TIMEOUT_MS)]);
 }
 
 /** @throws NoRoute, NoReply, ServerError */
 export async function endScript(monitor: ServerAccess, nodeId: string): Promise<void> {
   const connection = await monitor.connectionTo(nodeId);
-  await connection.run(['SCRIPT', 'KILL'], KILL_MS).catch((error: unknown) => {
+  await connection.run(['SCRIPT', 'KILL'], SCRIPT_KILL_TIMEOUT_MS).catch((error: unknown) => {
     // It has ended by itself, or a sentinel has ended it.
     if (!(error instanceof ServerError && error.code === 'NOTBUSY')) throw error;
   });
 }
 
 /** Runs a short script to its end. @throws NoRoute, NoReply, ServerError */
-export async function runScript(monitor: ServerAccess, victim: Node, forMs: number): Promise<void> {
+export async function runScript(monitor: ServerAccess, victim: NamedNode, forMs: number): Promise<void> {
   // On a connection of its own: whoever else gets no reply in time closes a shared one.
-  using connection = ownConnection(monitor, victim);
-  await connection.run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], KILL_MS);
+  using connection = openDedicatedConnection(monitor, victim);
+  await connection.run(['EVAL', LONG_SCRIPT, '0', String(forMs / 1000)], SCRIPT_KILL_TIMEOUT_MS);
 }

@@ -2,33 +2,33 @@
 import { text } from '../../core/model/text';
 import { type FaultKind, needsSecondCopy } from './fault-kind';
 
-export const kill: FaultKind = {
+export const killFault: FaultKind = {
   words: {
     name: text('Kill it'),
-    like: text('Like a crash or power failure: nothing is saved, and connections break.'),
-    ask: (node, time) => text('Kill {0}, and start it again after about {1}?', node, time),
+    analogy: text('Like a crash or power failure: nothing is saved, and connections break.'),
+    question: (node, time) => text('Kill {0}, and start it again after about {1}?', node, time),
     begin: (node) => text('Killing {0}', node),
     end: (node) => text('Starting {0} again', node),
     done: (node) => text('{0} was killed', node),
   },
-  meaning: 'its process ends at once, as in a crash.',
+  description: 'its process ends at once, as in a crash.',
   stopsServer: true,
   isTakenForDown: true,
   objection: needsSecondCopy,
   begin: (victim) => victim.kill(),
-  shows: (probe) => probe.hasExited(),
+  checkEffect: (probe) => probe.hasExited(),
   end: (victim) => victim.start(),
 };
 
-export const restart: FaultKind = {
+export const restartFault: FaultKind = {
   words: {
     name: text('Restart it'),
-    like: text('Like maintenance: the server may save its data, stops, and starts again at once.'),
-    ask: (node) => text('Restart {0}?', node),
+    analogy: text('Like maintenance: the server may save its data, stops, and starts again at once.'),
+    question: (node) => text('Restart {0}?', node),
     begin: (node) => text('Restarting {0}', node),
     done: (node) => text('{0} was restarted', node),
   },
-  meaning: 'as for maintenance.',
+  description: 'as for maintenance.',
   stopsServer: true,
   endsByItself: 'atOnce',
   objection: ({ isMaster, persistence }) =>
@@ -42,7 +42,7 @@ export const restart: FaultKind = {
     expect: text('Clients should only have to wait until {0} has restarted.', name),
   }),
   begin: (victim) => victim.restart(),
-  shows: (probe) => probe.hasExited(),
+  checkEffect: (probe) => probe.hasExited(),
   // The restart may have been cut short.
   end: (victim) => victim.start(),
 };

@@ -1,82 +1,86 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   killContainer,
-  limitProcesses,
   pauseContainer,
+  setProcessLimit,
   unpauseContainer,
 } from '../../core/docker/containers/containers';
-import { startServer } from '../../core/docker/containers/start-server';
+import { startServerContainer } from '../../core/docker/containers/start-server';
 import { disconnectNetworks, reconnectNetworks } from '../../core/docker/networks/networks';
-import { existing, Failure } from '../../core/model/failure';
+import { Failure, requireExisting } from '../../core/model/failure';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import {
-  dumpFileOf,
-  hasSaved,
-  idle,
-  saveAgain,
-  tidy,
+  lastSaveSucceeded,
+  readDumpFileLocation,
+  removeUnwantedSnapshot,
+  retryFailedSave,
   trySaving,
+  waitUntilNotSaving,
 } from '../../topologies/backup/snapshots/consistent-save';
 import type { Work } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
-import { cutOff, reconnect } from '../../topologies/partition/cut';
+import { cutOffNodes, removePartition } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
-import { bringBack } from '../../topologies/start-stop/bring-back';
+import { bringNodesBack } from '../../topologies/start-stop/bring-back';
 import { restartNodes } from '../../topologies/start-stop/lifecycle';
 import { confirmStarted } from '../../topologies/verify/node-states';
-import type { Victim } from './fault-kind';
+import type { VictimControl } from './fault-kind';
 import { endScript, runScript, startScript } from './scripts';
 
 /**
  * The node of a drill's record. Its methods throw Failure, NoRoute, NoReply and ServerError.
  * @param remarks receives what the user should know, such as that a replica had to become master
  */
-export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: Text[] = []): Victim {
+export function createVictimControl(
+  work: Work<Provisioner>,
+  record: DrillRecord,
+  remarks: Text[] = [],
+): VictimControl {
   const { monitor, operation } = work;
   const { node: id, container, neighbors = [], pausesInstead } = record;
-  const { node: known, topology } = monitor.store.findNode(id) ?? {};
-  const name = known?.name ?? id;
-  const containers = () =>
+  const { node: knownNode, topology } = monitor.store.findNode(id) ?? {};
+  const name = knownNode?.name ?? id;
+  const affectedContainers = () =>
     [id, ...neighbors].flatMap((one) => monitor.store.findNode(one)?.node.container ?? []);
   const endpoints = new Map(record.networks.map(({ name, ...endpoint }) => [name, endpoint]));
-  const server = async () => ({ name, connection: await monitor.connectionTo(id) });
+  const connectToServer = async () => ({ name, connection: await monitor.connectionTo(id) });
   const limit = async (processes: number): Promise<void> =>
-    limitProcesses(await monitor.connect(), container, processes);
+    setProcessLimit(await monitor.connect(), container, processes);
   const unpause = async (): Promise<void> => {
     const engine = await monitor.connect();
     await monitor.relist();
     // The user may have unpaused some by hand.
-    const paused = containers().filter(({ state }) => state === 'paused');
+    const paused = affectedContainers().filter(({ state }) => state === 'paused');
     await settleAll(paused.map((one) => unpauseContainer(engine, one.id)));
   };
   return {
-    hasStopped: known?.container?.state === 'exited',
+    hasStopped: knownNode?.container?.state === 'exited',
     kill: async () => killContainer(await monitor.connect(), container, 'SIGKILL'),
     async restart() {
-      const said = await restartNodes(monitor, [id], operation, { isFault: true });
-      remarks.push(...said.map(({ what }) => what));
+      const restartRemarks = await restartNodes(monitor, [id], operation, { isFault: true });
+      remarks.push(...restartRemarks.map(({ what }) => what));
     },
     async start() {
       const engine = await monitor.connect();
       // Not cancelable: the node must be restored even if the drill was canceled.
-      const uncancelable = { ...operation, signal: NEVER };
+      const uncancelable = { ...operation, signal: NEVER_ABORTED };
       await monitor.relist();
       const start = async (): Promise<void> => {
-        await startServer(engine, container);
+        await startServerContainer(engine, container);
         await monitor.relist();
       };
       const unsaved = record.persistence === 'none' ? [id] : [];
       const options = { comesBack: true, isFault: true, unsaved };
-      const said = await bringBack(monitor, [id], uncancelable, start, options);
-      const found = await confirmStarted(monitor, [id], uncancelable);
-      remarks.push(...[...said, ...found].map(({ what }) => what));
+      const startRemarks = await bringNodesBack(monitor, [id], uncancelable, start, options);
+      const confirmationRemarks = await confirmStarted(monitor, [id], uncancelable);
+      remarks.push(...[...startRemarks, ...confirmationRemarks].map(({ what }) => what));
     },
     async pause() {
       const engine = await monitor.connect();
-      await settleAll(containers().map((one) => pauseContainer(engine, one.id)));
+      await settleAll(affectedContainers().map((one) => pauseContainer(engine, one.id)));
     },
     unpause,
     async disconnect() {
@@ -88,9 +92,9 @@ export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: 
     reconnect: async () =>
       pausesInstead ? unpause() : reconnectNetworks(await monitor.connect(), container, endpoints),
     async partition() {
-      await cutOff(work, planPartition(await monitor.query(existing(topology).id), [id]));
+      await cutOffNodes(work, planPartition(await monitor.query(requireExisting(topology).id), [id]));
     },
-    heal: () => reconnect(monitor, existing(topology).id, operation),
+    heal: () => removePartition(monitor, requireExisting(topology).id, operation),
     async configure(settings) {
       const connection = await monitor.connectionTo(id);
       for (const setting of Object.entries(settings)) await connection.run(['CONFIG', 'SET', ...setting]);
@@ -100,8 +104,8 @@ export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: 
     endScript: () => endScript(monitor, id),
     limitProcesses: limit,
     async failSnapshot(limitAfter) {
-      const master = await server();
-      await idle(master, operation.signal);
+      const master = await connectToServer();
+      await waitUntilNotSaving(master, operation.signal);
       await limit(1);
       try {
         await trySaving(master);
@@ -109,16 +113,22 @@ export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: 
         // At once: no command can be run in the container until then.
         await limit(limitAfter);
       }
-      if (await hasSaved(master))
+      if (await lastSaveSucceeded(master))
         throw new Failure(text('The drill could not make the snapshot of {0} fail', name), {
           why: 'the engine did not limit the number of processes in its container',
         });
     },
     async saveSnapshot() {
-      const master = await server();
+      const master = await connectToServer();
       // A server without save points has an append-only file, and no use for the snapshot.
-      if (await saveAgain(master))
-        await tidy(await monitor.connect(), container, master, await dumpFileOf(master), monitor.log);
+      if (await retryFailedSave(master))
+        await removeUnwantedSnapshot(
+          await monitor.connect(),
+          container,
+          master,
+          await readDumpFileLocation(master),
+          monitor.log,
+        );
     },
     proveLock: async () => operation.proveLock?.(),
     wait: () => sleep(100),

@@ -2,12 +2,12 @@
 
 import { formatDuration } from '../../core/model/format';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
-import { NEVER_DUE } from '../../core/model/observed/interrupted-drill';
+import { NEVER_DUE_SAVE_POINTS } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { type FaultKind, needsMaster, needsSecondCopy, onBuiltInEngine } from './fault-kind';
+import { type FaultKind, isOnBuiltInEngine, needsMaster, needsSecondCopy } from './fault-kind';
 
-const writesFail = ({ name }: NodeSnapshot): ExpectedRecovery => ({
+const failingWritesRecovery = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   kind: 'none',
   expect: text(
     'Writes should fail, and reads should not. No replica takes over, because {0} still responds.',
@@ -15,28 +15,28 @@ const writesFail = ({ name }: NodeSnapshot): ExpectedRecovery => ({
   ),
 });
 
-export const full: FaultKind = {
+export const fullMemoryFault: FaultKind = {
   words: {
     name: text('Fill its memory'),
-    like: text(
+    analogy: text(
       'Like a memory limit that is too low: the server answers reads but refuses writes. No data is evicted.',
     ),
-    ask: (node, time) => text('Fill the memory of {0} for about {1}?', node, time),
+    question: (node, time) => text('Fill the memory of {0} for about {1}?', node, time),
     begin: (node) => text('Lowering the memory limit of {0}', node),
     end: (node) => text('Restoring the memory limit of {0}', node),
     done: (node) => text('{0} was out of memory', node),
   },
   alias: 'maxmemory',
-  meaning: 'its memory is used up, so that it refuses writes; only for masters.',
+  description: 'its memory is used up, so that it refuses writes; only for masters.',
   lesson: text(
     'Programs must be prepared for writes to fail (OOM). A cache should evict keys instead (maxmemory-policy); for other data, watch used_memory and raise maxmemory in time.',
   ),
   // A replica takes what its master sends, whatever its own limit.
-  whyNot: needsMaster,
-  recovery: writesFail,
+  whyImpossible: needsMaster,
+  recovery: failingWritesRecovery,
   // In this order: with a policy that evicts, a limit of one byte would delete the user's data.
   settings: { 'maxmemory-policy': 'noeviction', maxmemory: '1' },
-  async shows(probe) {
+  async checkEffect(probe) {
     const info = await probe.info('memory');
     const limit = Number(info.get('maxmemory'));
     const used = Number(info.get('used_memory'));
@@ -45,44 +45,44 @@ export const full: FaultKind = {
 };
 
 /** A snapshot fails, as on a full disk but without touching any file. A master then refuses writes until one succeeds. */
-export const cannotSave: FaultKind = {
+export const cannotSaveFault: FaultKind = {
   words: {
     name: text('Make a snapshot fail'),
-    like: text(
+    analogy: text(
       'Like a full disk: the server cannot save its data and refuses writes, but still serves reads.',
     ),
-    ask: (node, time) => text('Prevent {0} from saving its data for about {1}?', node, time),
+    question: (node, time) => text('Prevent {0} from saving its data for about {1}?', node, time),
     begin: (node) => text('Making a snapshot of {0} fail', node),
     end: (node) => text('Saving a snapshot of {0}', node),
     done: (node) => text('{0} could not save its data', node),
   },
   alias: 'save-error',
-  meaning:
+  description:
     'a snapshot fails, as if its disk were full, so that it refuses writes; only for masters, and not on the built-in engine.',
   lesson: text(
     'Programs must be prepared for writes to fail (MISCONF). Watch rdb_last_bgsave_status, and the free space on the disk.',
   ),
   isTakenForDown: true,
-  whyNot: (node) =>
+  whyImpossible: (node) =>
     needsMaster(node) ??
-    (onBuiltInEngine(node) ? text('the built-in engine cannot make a snapshot fail') : undefined),
+    (isOnBuiltInEngine(node) ? text('the built-in engine cannot make a snapshot fail') : undefined),
   objection: (facts) =>
     facts.persistence === 'none'
       ? text('the node keeps no data on disk, so a failure to save would have no effect')
       : needsSecondCopy(facts),
-  recovery(node, usual, shape) {
-    if (shape !== 'sentinel' || usual.kind !== 'failover') return writesFail(node);
+  recovery(node, defaultRecovery, shape) {
+    if (shape !== 'sentinel' || defaultRecovery.kind !== 'failover') return failingWritesRecovery(node);
     const expect = text(
       '{0} should refuse writes and even PING, so the sentinels should consider it down after {1} and promote a replica.',
       node.name,
-      formatDuration(usual.silenceMs),
+      formatDuration(defaultRecovery.silenceMs),
     );
-    return { ...usual, expect };
+    return { ...defaultRecovery, expect };
   },
-  settings: { save: NEVER_DUE },
+  settings: { save: NEVER_DUE_SAVE_POINTS },
   limitsProcesses: true,
   begin: (victim, { processLimit = -1 }) => victim.failSnapshot(processLimit),
-  async shows(probe) {
+  async checkEffect(probe) {
     const status = (await probe.info('persistence')).get('rdb_last_bgsave_status');
     return status === 'err' || `rdb_last_bgsave_status is ${status}`;
   },

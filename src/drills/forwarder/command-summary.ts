@@ -1,8 +1,8 @@
-import { KNOWN_WAITING, waitsOnRequest } from '../../core/model/parse/command-flags';
+import { blocksOnlyWithOption, KNOWN_BLOCKING_COMMANDS } from '../../core/model/parse/command-flags';
 import type { ForwardedCommand } from '../programs/exchange';
 
 /** Where a command has its first key. A number is its position. */
-type Layout =
+type ArgumentLayout =
   | number
   | 'none'
   | 'countAt1'
@@ -20,60 +20,60 @@ type Layout =
   | 'hello'
   | 'subcommand';
 
-const layouts = (layout: Layout, names: string): [string, Layout][] =>
+const layoutEntries = (layout: ArgumentLayout, names: string): [string, ArgumentLayout][] =>
   names.split(' ').map((name) => [name, layout]);
 
 /** All other commands, including those of modules, begin with their key. */
-const LAYOUTS: ReadonlyMap<string, Layout> = new Map([
-  ...layouts('none', 'acl asking auth bgrewriteaof bgsave command commandlog config dbsize debug'),
-  ...layouts('none', 'discard echo exec failover flushall flushdb function info keys lastsave latency'),
-  ...layouts('none', 'lolwut migrate module monitor multi ping psync pubsub quit randomkey readonly'),
-  ...layouts('none', 'readwrite replconf replicaof reset role save scan script sentinel shutdown'),
-  ...layouts('none', 'slaveof slowlog swapdb sync time unwatch'),
-  ...layouts(2, 'bitop memory object xgroup xinfo'),
-  ...layouts('countAt1', 'lmpop msetex sintercard zdiff zinter zintercard zmpop zunion'),
-  ...layouts('set', 'set'),
-  ...layouts('script', 'eval eval_ro evalsha evalsha_ro fcall fcall_ro'),
-  ...layouts('channels', 'psubscribe punsubscribe ssubscribe subscribe sunsubscribe unsubscribe'),
-  ...layouts('queues', 'blpop brpop bzpopmax bzpopmin'),
-  ...layouts('move', 'blmove brpoplpush'),
-  ...layouts('timeoutFirst', 'blmpop bzmpop'),
-  ...layouts('select', 'select'),
-  ...layouts('wait', 'wait waitaof'),
-  ...layouts('streams', 'xread xreadgroup'),
-  ...layouts('series', 'ts.read'),
-  ...layouts('client', 'client'),
-  ...layouts('hello', 'hello'),
-  ...layouts('subcommand', 'cluster'),
+const LAYOUTS: ReadonlyMap<string, ArgumentLayout> = new Map([
+  ...layoutEntries('none', 'acl asking auth bgrewriteaof bgsave command commandlog config dbsize debug'),
+  ...layoutEntries('none', 'discard echo exec failover flushall flushdb function info keys lastsave latency'),
+  ...layoutEntries('none', 'lolwut migrate module monitor multi ping psync pubsub quit randomkey readonly'),
+  ...layoutEntries('none', 'readwrite replconf replicaof reset role save scan script sentinel shutdown'),
+  ...layoutEntries('none', 'slaveof slowlog swapdb sync time unwatch'),
+  ...layoutEntries(2, 'bitop memory object xgroup xinfo'),
+  ...layoutEntries('countAt1', 'lmpop msetex sintercard zdiff zinter zintercard zmpop zunion'),
+  ...layoutEntries('set', 'set'),
+  ...layoutEntries('script', 'eval eval_ro evalsha evalsha_ro fcall fcall_ro'),
+  ...layoutEntries('channels', 'psubscribe punsubscribe ssubscribe subscribe sunsubscribe unsubscribe'),
+  ...layoutEntries('queues', 'blpop brpop bzpopmax bzpopmin'),
+  ...layoutEntries('move', 'blmove brpoplpush'),
+  ...layoutEntries('timeoutFirst', 'blmpop bzmpop'),
+  ...layoutEntries('select', 'select'),
+  ...layoutEntries('wait', 'wait waitaof'),
+  ...layoutEntries('streams', 'xread xreadgroup'),
+  ...layoutEntries('series', 'ts.read'),
+  ...layoutEntries('client', 'client'),
+  ...layoutEntries('hello', 'hello'),
+  ...layoutEntries('subcommand', 'cluster'),
 ]);
 
 /** A script's text may contain values, so only a hash of it is kept. */
-function hashOf(word: string): number {
+function hashOf(script: string): number {
   let hash = 0;
-  for (let i = 0; i < word.length; i++) hash = (Math.imul(hash, 31) + word.charCodeAt(i)) | 0;
+  for (let i = 0; i < script.length; i++) hash = (Math.imul(hash, 31) + script.charCodeAt(i)) | 0;
   return hash;
 }
 
 interface CommandType {
   readonly name: string;
   readonly blocks: boolean;
-  readonly layout: Layout;
+  readonly layout: ArgumentLayout;
 }
 
 /** A client can make up any number of names. */
-const MAX_TYPES = 2000;
+const MAX_COMMAND_TYPES = 2000;
 
 /** By the name as the client has spelled it. */
-const types = new Map<string, CommandType>();
+const commandTypes = new Map<string, CommandType>();
 
-function newType(spelled: string): CommandType {
-  const name = spelled.toLowerCase();
+function createCommandType(rawName: string): CommandType {
+  const name = rawName.toLowerCase();
   const type = {
     name,
-    blocks: KNOWN_WAITING.has(name) && !waitsOnRequest(name),
+    blocks: KNOWN_BLOCKING_COMMANDS.has(name) && !blocksOnlyWithOption(name),
     layout: LAYOUTS.get(name) ?? 1,
   };
-  if (types.size < MAX_TYPES) types.set(spelled, type);
+  if (commandTypes.size < MAX_COMMAND_TYPES) commandTypes.set(rawName, type);
   return type;
 }
 
@@ -95,77 +95,77 @@ export class CommandSummary implements ForwardedCommand {
   sentAt = 0;
   /** The argument of CLIENT REPLY. */
   replyMode: string | undefined;
-  readonly #layout: Layout;
+  readonly #layout: ArgumentLayout;
   /** The position of the next argument that matters; 0 if none does. */
-  #next: number;
+  #nextPosition: number;
   /** The keyword to which that argument belongs. */
   #keyword = '';
 
   constructor(
-    spelled: string,
+    rawName: string,
     readonly argumentCount: number,
   ) {
-    const { name, blocks, layout } = types.get(spelled) ?? newType(spelled);
+    const { name, blocks, layout } = commandTypes.get(rawName) ?? createCommandType(rawName);
     this.name = name;
     this.blocks = blocks;
     this.#layout = layout;
-    if (typeof layout === 'number') this.#next = layout;
-    else if (layout === 'none') this.#next = 0;
-    else this.#next = layout === 'hello' || this.name === 'waitaof' ? 2 : 1;
+    if (typeof layout === 'number') this.#nextPosition = layout;
+    else if (layout === 'none') this.#nextPosition = 0;
+    else this.#nextPosition = layout === 'hello' || this.name === 'waitaof' ? 2 : 1;
   }
 
   /** Other arguments are not even decoded. */
-  wants(position: number): boolean {
-    return position === this.#next;
+  needsArgument(position: number): boolean {
+    return position === this.#nextPosition;
   }
 
-  /** Takes the argument that it {@link wants}. */
-  take(word: string): void {
-    const distance = this.#read(word);
-    this.#next = distance === 0 ? 0 : this.#next + distance;
+  /** Takes the argument that it {@link needsArgument}. */
+  takeArgument(arg: string): void {
+    const distance = this.#readArgument(arg);
+    this.#nextPosition = distance === 0 ? 0 : this.#nextPosition + distance;
   }
 
   /** @returns how far away the next argument that matters is; 0 if none does */
-  #read(word: string): number {
+  #readArgument(arg: string): number {
     const layout = this.#layout;
     if (typeof layout === 'number' || this.#keyword === 'key') {
-      this.key = word;
+      this.key = arg;
       return 0;
     }
-    if (layout === 'set') return this.#readSetOption(word);
+    if (layout === 'set') return this.#readSetOption(arg);
     if (layout === 'script' && this.script === undefined) {
-      this.script = hashOf(word);
+      this.script = hashOf(arg);
       return 1;
     }
     if (layout === 'subcommand') {
-      this.subcommand = word.toLowerCase();
+      this.subcommand = arg.toLowerCase();
       return 0;
     }
     if (layout === 'channels') {
-      this.key ??= word;
+      this.key ??= arg;
       this.channels ??= [];
-      this.channels.push(word);
+      this.channels.push(arg);
       return 1;
     }
     if (layout === 'select' || layout === 'wait') {
-      this[layout === 'select' ? 'database' : 'replicas'] = Number(word) || 0;
+      this[layout === 'select' ? 'database' : 'replicas'] = Number(arg) || 0;
       return 0;
     }
-    if (layout === 'queues' || layout === 'move' || layout === 'timeoutFirst') return this.#readQueue(word);
-    if (layout === 'series') return this.#readSeriesOption(word);
-    if (layout === 'streams') return this.#readStreamOption(word.toLowerCase());
-    if (layout === 'client' || layout === 'hello') return this.#readClientOption(word);
+    if (layout === 'queues' || layout === 'move' || layout === 'timeoutFirst') return this.#readQueue(arg);
+    if (layout === 'series') return this.#readSeriesOption(arg);
+    if (layout === 'streams') return this.#readStreamOption(arg.toLowerCase());
+    if (layout === 'client' || layout === 'hello') return this.#readClientOption(arg);
     this.#keyword = 'key';
-    return Number(word) > 0 ? 1 : 0;
+    return Number(arg) > 0 ? 1 : 0;
   }
 
-  #readSetOption(word: string): number {
+  #readSetOption(arg: string): number {
     if (this.key === undefined) {
-      this.key = word;
+      this.key = arg;
       // We take four arguments for `SET key value EX 60`, as caches send it, and do not look for NX or XX in them.
       return this.argumentCount === 4 ? 0 : 2;
     }
-    const option = word.toLowerCase();
+    const option = arg.toLowerCase();
     if (option === 'nx' || option === 'xx') this.condition = option;
     else if (option === 'get') {
       // The reply is then the old value, and no longer says yes or no.
@@ -176,15 +176,15 @@ export class CommandSummary implements ForwardedCommand {
   }
 
   /** Workers change the order of their queues, so the first in the alphabet stands for all. */
-  #readQueue(word: string): number {
-    const left = this.argumentCount - this.#next;
-    if (this.#layout === 'timeoutFirst' || left === 0) {
-      this.blockMs = Number(word) * 1000 || 0;
+  #readQueue(arg: string): number {
+    const remainingCount = this.argumentCount - this.#nextPosition;
+    if (this.#layout === 'timeoutFirst' || remainingCount === 0) {
+      this.blockMs = Number(arg) * 1000 || 0;
       this.#keyword = 'key';
-      return left === 0 ? 0 : 2;
+      return remainingCount === 0 ? 0 : 2;
     }
-    if (this.key === undefined || word < this.key) this.key = word;
-    return this.#layout === 'move' ? left : 1;
+    if (this.key === undefined || arg < this.key) this.key = arg;
+    return this.#layout === 'move' ? remainingCount : 1;
   }
 
   #readStreamOption(option: string): number {
@@ -195,21 +195,21 @@ export class CommandSummary implements ForwardedCommand {
   }
 
   /** The key is followed by a timestamp, and MAX_COUNT by a number. */
-  #readSeriesOption(word: string): number {
-    if (this.key === undefined) this.key = word;
-    else this.blocks = word.toLowerCase() === 'block';
+  #readSeriesOption(arg: string): number {
+    if (this.key === undefined) this.key = arg;
+    else this.blocks = arg.toLowerCase() === 'block';
     return this.blocks ? 0 : 2;
   }
 
-  #readClientOption(word: string): number {
-    const lower = word.toLowerCase();
-    if (this.#keyword === 'setname') this.clientName = word;
-    else if (this.#keyword === 'lib-name') this.library = word;
-    else if (this.#keyword === 'lib-ver') this.libraryVersion = word;
-    else if (this.#keyword === 'reply') this.replyMode = this.argumentCount === 2 ? lower : undefined;
-    else if (lower === 'auth') return 3;
-    else if (['setname', 'setinfo', 'lib-name', 'lib-ver', 'reply'].includes(lower)) {
-      this.#keyword = lower;
+  #readClientOption(arg: string): number {
+    const lowerCaseArg = arg.toLowerCase();
+    if (this.#keyword === 'setname') this.clientName = arg;
+    else if (this.#keyword === 'lib-name') this.library = arg;
+    else if (this.#keyword === 'lib-ver') this.libraryVersion = arg;
+    else if (this.#keyword === 'reply') this.replyMode = this.argumentCount === 2 ? lowerCaseArg : undefined;
+    else if (lowerCaseArg === 'auth') return 3;
+    else if (['setname', 'setinfo', 'lib-name', 'lib-ver', 'reply'].includes(lowerCaseArg)) {
+      this.#keyword = lowerCaseArg;
       return 1;
     }
     return 0;

@@ -1,13 +1,13 @@
-import { ProtocolError, type Tokenizer } from '../../core/redis/tokenizer';
+import { ProtocolError, type RespTokenizer } from '../../core/redis/tokenizer';
 import type { ExchangeListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
 import type { CommandSummary } from './command-summary';
-import { type CommandBounds, CommandScanner, type Frame, ReplyScanner } from './scanners';
+import { type CommandBoundsListener, CommandScanner, ReplyScanner, type RespFrame } from './scanners';
 
 /** A server goes on reading from a blocked client, so backpressure alone does not bound the unanswered commands. */
-export const MAX_UNANSWERED = 200_000;
+export const MAX_UNANSWERED_COMMANDS = 200_000;
 
 /** Answered commands leave the queue together, which saves copying it for each. */
-const MIN_DROPPED = 32;
+const MIN_DROPPED_COMMANDS = 32;
 
 type SubscriptionKind = 'channels' | 'patterns' | 'shards';
 
@@ -21,30 +21,30 @@ const SUBSCRIPTION_KINDS: ReadonlyMap<string, SubscriptionKind> = new Map([
   ['sunsubscribe', 'shards'],
 ]);
 
-const MESSAGE = /^[ps]?message$/;
+const MESSAGE_PATTERN = /^[ps]?message$/;
 
-const MONITOR_LINE = /^\d+\.\d+ \[/;
+const MONITOR_LINE_PATTERN = /^\d+\.\d+ \[/;
 
 /** @param end where the frame ends in its chunk @param answered undefined for a message or another push */
-type FrameEndListener = (end: number, answered: CommandSummary | undefined) => void;
+type FrameEndListener = (end: number, answeredCommand: CommandSummary | undefined) => void;
 
 /** Matches the replies on one connection with its commands. */
-export class Conversation {
-  readonly #commands = new CommandScanner((command) => this.#onCommand(command));
-  readonly #replies = new ReplyScanner({
+export class ReplyMatcher {
+  readonly #commandScanner = new CommandScanner((command) => this.#onCommand(command));
+  readonly #replyScanner = new ReplyScanner({
     expectsPushes: () => !this.#isResp3 && (this.#isSubscribed || SUBSCRIPTION_KINDS.has(this.#oldestName)),
-    expectsCount: () => this.oldest?.replicas !== undefined,
+    expectsCount: () => this.oldestCommand?.replicas !== undefined,
     onFrameStart: (type) => this.#onFrameStart(type),
     onFrame: (frame) => this.#onFrame(frame),
   });
   /** A queue that begins at {@link #head}. */
-  #waiting: CommandSummary[] = [];
+  #pendingCommands: CommandSummary[] = [];
   #head = 0;
-  #now = 0;
+  #chunkArrivedAt = 0;
   #replyMode: 'on' | 'off' | 'skip' = 'on';
   #subscriptions = { channels: 0, patterns: 0, shards: 0 };
   /** How many of its channels the oldest command has had confirmed. */
-  #confirmed = 0;
+  #confirmedChannelCount = 0;
   #isResp3 = false;
   #isMonitoring = false;
   #isInTransaction = false;
@@ -55,12 +55,12 @@ export class Conversation {
 
   /** The commands that wait for a reply, the oldest first. */
   get unanswered(): readonly ForwardedCommand[] {
-    return this.#waiting.slice(this.#head);
+    return this.#pendingCommands.slice(this.#head);
   }
 
   /** The command that the next reply will answer. */
-  get oldest(): CommandSummary | undefined {
-    return this.#waiting[this.#head];
+  get oldestCommand(): CommandSummary | undefined {
+    return this.#pendingCommands[this.#head];
   }
 
   /** Whether it has given up following the streams. */
@@ -69,20 +69,20 @@ export class Conversation {
   }
 
   /** @param at ms since 1970 */
-  fromClient(chunk: Buffer, at: number, bounds?: CommandBounds): void {
-    this.#commands.bounds = bounds;
-    this.#scan(this.#commands, chunk, at);
-    if (this.#commands.isBetweenCommands) this.listener.onBatchEnd?.();
+  onClientData(chunk: Buffer, at: number, bounds?: CommandBoundsListener): void {
+    this.#commandScanner.bounds = bounds;
+    this.#scan(this.#commandScanner, chunk, at);
+    if (this.#commandScanner.isBetweenCommands) this.listener.onBatchEnd?.();
   }
 
   /** @param at ms since 1970 */
-  fromServer(chunk: Buffer, at: number, onFrameEnd?: FrameEndListener): void {
+  onServerData(chunk: Buffer, at: number, onFrameEnd?: FrameEndListener): void {
     this.#onFrameEnd = onFrameEnd;
-    this.#scan(this.#replies, chunk, at);
+    this.#scan(this.#replyScanner, chunk, at);
   }
 
   get #oldestName(): string {
-    return this.oldest?.name ?? '';
+    return this.oldestCommand?.name ?? '';
   }
 
   get #isSubscribed(): boolean {
@@ -90,8 +90,8 @@ export class Conversation {
     return channels + patterns + shards > 0;
   }
 
-  #scan(scanner: Tokenizer, chunk: Buffer, at: number): void {
-    this.#now = at;
+  #scan(scanner: RespTokenizer, chunk: Buffer, at: number): void {
+    this.#chunkArrivedAt = at;
     try {
       scanner.push(chunk);
     } catch (error) {
@@ -104,14 +104,14 @@ export class Conversation {
 
   #stop(): void {
     this.#isStopped = true;
-    this.#commands.stop();
-    this.#replies.stop();
-    this.#waiting = [];
+    this.#commandScanner.stop();
+    this.#replyScanner.stop();
+    this.#pendingCommands = [];
     this.#head = 0;
   }
 
   #onCommand(command: CommandSummary): void {
-    command.sentAt = this.#now;
+    command.sentAt = this.#chunkArrivedAt;
     this.listener.onCommand(command);
     const { name, replyMode } = command;
     const changesReplies = replyMode !== undefined || name === 'monitor' || SUBSCRIPTION_KINDS.has(name);
@@ -123,72 +123,74 @@ export class Conversation {
     if (name === 'multi') this.#isInTransaction = true;
     else if (name === 'exec' || name === 'discard' || name === 'reset') this.#isInTransaction = false;
     if (!this.#getsReply(command)) this.#report(command, 'none');
-    else if (this.#waiting.push(command) - this.#head > MAX_UNANSWERED)
-      throw new ProtocolError(`more than ${MAX_UNANSWERED} commands wait for a reply`);
+    else if (this.#pendingCommands.push(command) - this.#head > MAX_UNANSWERED_COMMANDS)
+      throw new ProtocolError(`more than ${MAX_UNANSWERED_COMMANDS} commands wait for a reply`);
   }
 
   /** Also applies CLIENT REPLY. */
   #getsReply({ name, replyMode }: CommandSummary): boolean {
-    const before = this.#replyMode;
-    if (replyMode === 'on' || (name === 'reset' && before === 'off')) {
+    const previousMode = this.#replyMode;
+    if (replyMode === 'on' || (name === 'reset' && previousMode === 'off')) {
       this.#replyMode = 'on';
       return true;
     }
     if (replyMode === 'off' || replyMode === 'skip') {
-      if (before !== 'off') this.#replyMode = replyMode;
+      if (previousMode !== 'off') this.#replyMode = replyMode;
       return false;
     }
-    if (before === 'skip') this.#replyMode = 'on';
-    return before === 'on';
+    if (previousMode === 'skip') this.#replyMode = 'on';
+    return previousMode === 'on';
   }
 
   /** Once a master accepts a replica, it sends a snapshot and its own commands, and replies to nothing. */
   #onFrameStart(type: string): void {
     const name = this.#oldestName;
     if ((name !== 'psync' && name !== 'sync') || type === '-') return;
-    this.#answer('value');
+    this.#answerOldest('value');
     this.#stop();
   }
 
-  #onFrame(frame: Readonly<Frame>): void {
+  #onFrame(frame: Readonly<RespFrame>): void {
     if (this.#isStopped) return;
-    const { oldest } = this;
+    const { oldestCommand } = this;
     const isReply = !this.#takeUnsolicited(frame);
     if (isReply) this.#takeReply(frame);
-    else if (frame.channel !== undefined) this.listener.onMessage?.(frame.channel, this.#now);
-    this.#onFrameEnd?.(this.#replies.position, isReply ? oldest : undefined);
+    else if (frame.channel !== undefined) this.listener.onMessage?.(frame.channel, this.#chunkArrivedAt);
+    this.#onFrameEnd?.(this.#replyScanner.position, isReply ? oldestCommand : undefined);
   }
 
-  #takeReply(frame: Readonly<Frame>): void {
+  #takeReply(frame: Readonly<RespFrame>): void {
     const { type, code, word, isNull } = frame;
-    if (type === '-' || type === '!') this.#answer('error', { code });
-    else if (word === 'QUEUED' && type === '+') this.#answer('queued');
+    if (type === '-' || type === '!') this.#answerOldest('error', { code });
+    else if (word === 'QUEUED' && type === '+') this.#answerOldest('queued');
     else {
       this.#applyState(this.#oldestName, type);
-      this.#answer(isNull ? 'null' : 'value', frame);
+      this.#answerOldest(isNull ? 'null' : 'value', frame);
     }
   }
 
   /** @returns whether the frame is a push, a confirmation or a line of MONITOR */
-  #takeUnsolicited({ type, word = '', count }: Readonly<Frame>): boolean {
-    if (type === '+') return this.#isMonitoring && MONITOR_LINE.test(word);
+  #takeUnsolicited({ type, word = '', count }: Readonly<RespFrame>): boolean {
+    if (type === '+') return this.#isMonitoring && MONITOR_LINE_PATTERN.test(word);
     const kind = SUBSCRIPTION_KINDS.get(word);
     if (kind) this.#confirm(word, kind, count);
-    return kind !== undefined || type === '>' || MESSAGE.test(word);
+    return kind !== undefined || type === '>' || MESSAGE_PATTERN.test(word);
   }
 
   #confirm(name: string, kind: SubscriptionKind, count: number): void {
     const subscriptions = this.#subscriptions;
     // Channels and patterns are counted together.
-    const others = { channels: subscriptions.patterns, patterns: subscriptions.channels, shards: 0 }[kind];
-    subscriptions[kind] = count - others;
-    const command = this.#waiting[this.#head];
+    const otherKindCount = { channels: subscriptions.patterns, patterns: subscriptions.channels, shards: 0 }[
+      kind
+    ];
+    subscriptions[kind] = count - otherKindCount;
+    const command = this.#pendingCommands[this.#head];
     // A cluster node ends subscriptions by itself when their slot moves.
     if (command?.name !== name) return;
-    this.#confirmed++;
+    this.#confirmedChannelCount++;
     const { argumentCount } = command;
-    if (argumentCount === 0 ? subscriptions[kind] === 0 : this.#confirmed === argumentCount)
-      this.#answer('value');
+    if (argumentCount === 0 ? subscriptions[kind] === 0 : this.#confirmedChannelCount === argumentCount)
+      this.#answerOldest('value');
   }
 
   #applyState(name: string, replyType: string): void {
@@ -201,25 +203,25 @@ export class Conversation {
     }
   }
 
-  #answer(kind: ForwardedReply['kind'], frame?: Partial<Frame>): void {
-    const command = this.#waiting[this.#head];
+  #answerOldest(kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
+    const command = this.#pendingCommands[this.#head];
     if (!command) throw new ProtocolError('the server sent a reply to no command');
-    this.#confirmed = 0;
-    if (++this.#head >= MIN_DROPPED && this.#head * 2 >= this.#waiting.length) {
-      this.#waiting = this.#waiting.slice(this.#head);
+    this.#confirmedChannelCount = 0;
+    if (++this.#head >= MIN_DROPPED_COMMANDS && this.#head * 2 >= this.#pendingCommands.length) {
+      this.#pendingCommands = this.#pendingCommands.slice(this.#head);
       this.#head = 0;
     }
     this.#report(command, kind, frame);
   }
 
-  #report(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<Frame>): void {
+  #report(command: CommandSummary, kind: ForwardedReply['kind'], frame?: Partial<RespFrame>): void {
     this.listener.onReply(command, {
       kind,
       code: frame?.code,
       replicas: frame?.count,
       scalar: frame?.scalar,
       isSubscribed: this.#isSubscribed,
-      at: this.#now,
+      at: this.#chunkArrivedAt,
     });
   }
 }

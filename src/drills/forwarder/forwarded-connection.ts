@@ -1,12 +1,12 @@
 import type { Duplex } from 'node:stream';
 import type { ConnectionListener, ForwardedCommand } from '../programs/exchange';
-import { Conversation } from './conversation';
-import { CommandTranslator, ReplyTranslator, type Translation } from './translate-addresses';
+import { ReplyMatcher } from './conversation';
+import { type AddressTranslation, CommandTranslator, ReplyTranslator } from './translate-addresses';
 
 const LARGE_CHUNK_BYTES = 16 * 1024;
 
 /** What frees a large chunk once it has been written. The garbage collector would let some 70 MB of them pile up first. */
-function releaseOf({ buffer, length }: Buffer): (() => void) | undefined {
+function releaseCallbackFor({ buffer, length }: Buffer): (() => void) | undefined {
   if (length < LARGE_CHUNK_BYTES || length !== buffer.byteLength) return undefined;
   return () => void (buffer as ArrayBuffer).transfer(0);
 }
@@ -17,39 +17,39 @@ function releaseOf({ buffer, length }: Buffer): (() => void) | undefined {
  */
 export class ForwardedConnection {
   readonly #listener: ConnectionListener;
-  readonly #conversation: Conversation;
+  readonly #matcher: ReplyMatcher;
   #isSilent = false;
   #hasClientEnded = false;
   #hasServerEnded = false;
 
   /**
-   * @param listen is given a function that returns the commands that wait for a reply
+   * @param createListener is given a function that returns the commands that wait for a reply
    * @param hidesServerEnd whether the link should go silent, rather than close, if the server closes it now
    */
   constructor(
     private readonly client: Duplex,
     private readonly server: Duplex,
-    listen: (unanswered: () => readonly ForwardedCommand[]) => ConnectionListener,
+    createListener: (unanswered: () => readonly ForwardedCommand[]) => ConnectionListener,
     hidesServerEnd: () => boolean = () => false,
-    translation?: Translation,
+    translation?: AddressTranslation,
   ) {
-    this.#listener = listen(() => this.#conversation.unanswered);
-    this.#conversation = new Conversation(this.#listener);
-    const translator = translation && new ReplyTranslator(this.#conversation, translation);
-    const commands = translation && new CommandTranslator(this.#conversation, translation);
+    this.#listener = createListener(() => this.#matcher.unanswered);
+    this.#matcher = new ReplyMatcher(this.#listener);
+    const replyTranslator = translation && new ReplyTranslator(this.#matcher, translation);
+    const commandTranslator = translation && new CommandTranslator(this.#matcher, translation);
     // Without a translation, writing comes first, so that the other side works while the bytes are read here.
     client.on('data', (chunk: Buffer) => {
-      const bytes = commands?.translate(chunk, Date.now()) ?? chunk;
-      if (server.writable && !server.write(bytes, releaseOf(bytes))) {
+      const bytes = commandTranslator?.translate(chunk, Date.now()) ?? chunk;
+      if (server.writable && !server.write(bytes, releaseCallbackFor(bytes))) {
         client.pause();
         this.#listener.onPause?.(true);
       }
-      if (!commands) this.#conversation.fromClient(chunk, Date.now());
+      if (!commandTranslator) this.#matcher.onClientData(chunk, Date.now());
     });
     server.on('data', (chunk: Buffer) => {
-      const bytes = translator?.translate(chunk, Date.now()) ?? chunk;
-      if (client.writable && !client.write(bytes, releaseOf(bytes))) server.pause();
-      if (!translator) this.#conversation.fromServer(chunk, Date.now());
+      const bytes = replyTranslator?.translate(chunk, Date.now()) ?? chunk;
+      if (client.writable && !client.write(bytes, releaseCallbackFor(bytes))) server.pause();
+      if (!replyTranslator) this.#matcher.onServerData(chunk, Date.now());
     });
     server.on('drain', () => {
       this.#listener.onPause?.(false);

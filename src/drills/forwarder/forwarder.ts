@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
 import type { ConnectionListener, NewConnection } from '../programs/exchange';
 import { ForwardedConnection } from './forwarded-connection';
-import type { Translation } from './translate-addresses';
+import type { AddressTranslation } from './translate-addresses';
 
 /** An open connection to the server that a client is to use. */
 export interface Upstream {
@@ -24,7 +24,7 @@ export interface ForwarderOptions {
   /** Whether a connection that this node closes now should go silent instead. */
   hidesEndOf?(node: string): boolean;
   /** If given, the addresses of nodes in replies and commands are replaced. */
-  readonly translation?: Translation | undefined;
+  readonly translation?: AddressTranslation | undefined;
 }
 
 /** Listens on a port, passes each connection on to a server, and reports its commands and replies. */
@@ -59,7 +59,7 @@ export class Forwarder {
   }
 
   linksTo(node: string): ForwardedConnection[] {
-    return [...this.#links].flatMap(([link, to]) => (to === node ? [link] : []));
+    return [...this.#links].flatMap(([link, linkedNode]) => (linkedNode === node ? [link] : []));
   }
 
   /** Stops listening and closes all connections. */

@@ -1,9 +1,9 @@
-import { ProtocolError, parseInteger, Tokenizer } from '../../core/redis/tokenizer';
+import { ProtocolError, parseInteger, RespTokenizer } from '../../core/redis/tokenizer';
 import type { ForwardedReply } from '../programs/exchange';
 import { CommandSummary } from './command-summary';
 
 /** The outline of a reply or a push. The scanner reuses it for the next one. */
-export interface Frame {
+export interface RespFrame {
   /** Its first byte, such as `+` or `*`. */
   type: string;
   isNull: boolean;
@@ -25,22 +25,22 @@ export interface FrameHandler {
   expectsCount(): boolean;
   /** Called with the first byte of each frame, which may be followed by something other than RESP. */
   onFrameStart(type: string): void;
-  onFrame(frame: Readonly<Frame>): void;
+  onFrame(frame: Readonly<RespFrame>): void;
 }
 
 /** Enough for an error code, and for the time stamp that begins a line of MONITOR. */
 const MAX_STATUS_BYTES = 32;
 
-const MAX_DEPTH = 1024;
+const MAX_NESTING_DEPTH = 1024;
 
-const [ZERO, ONE, FALSE, TRUE] = Buffer.from('01ft');
+const [ZERO_BYTE, ONE_BYTE, FALSE_BYTE, TRUE_BYTE] = Buffer.from('01ft');
 
 /** Scripts can return any text as an error, so only a word in capitals counts as a code. */
 const errorCode = (message: string): string => /^[A-Z]+(?= |$)/.exec(message)?.[0] ?? 'ERR';
 
 /** Finds the frames in what a server sends, in RESP2 or RESP3. */
-export class ReplyScanner extends Tokenizer {
-  readonly #frame: Frame = {
+export class ReplyScanner extends RespTokenizer {
+  readonly #frame: RespFrame = {
     type: '',
     isNull: false,
     scalar: undefined,
@@ -49,8 +49,8 @@ export class ReplyScanner extends Tokenizer {
     count: 0,
   };
   /** The aggregates that are open, with the number of elements that each still lacks. */
-  readonly #open: { left: number; readonly isAttribute: boolean }[] = [];
-  #wantsWord = false;
+  readonly #openAggregates: { remaining: number; readonly isAttribute: boolean }[] = [];
+  #decodesNextBulk = false;
   #isBulkError = false;
 
   constructor(private readonly handler: FrameHandler) {
@@ -58,14 +58,14 @@ export class ReplyScanner extends Tokenizer {
   }
 
   protected onLine(bytes: Buffer, start: number, end: number): void {
-    const depth = this.#open.length;
+    const depth = this.#openAggregates.length;
     // A master sends empty lines while it prepares a snapshot for a replica.
     if (start === end && depth === 0) return;
     const type = String.fromCharCode(bytes[start] ?? 0);
     const frame = this.#frame;
-    const wantsWord = this.#wantsWord;
-    this.#wantsWord = false;
-    if (depth === 0) this.#begin(type);
+    const decodesBulk = this.#decodesNextBulk;
+    this.#decodesNextBulk = false;
+    if (depth === 0) this.#beginFrame(type);
     switch (type) {
       case '+':
         if (depth === 0) frame.word = statusOf(bytes, start, end);
@@ -89,22 +89,22 @@ export class ReplyScanner extends Tokenizer {
       case '(':
         break;
       default:
-        if (this.#openSized(type, bytes, start, end, wantsWord)) return;
+        if (this.#openSized(type, bytes, start, end, decodesBulk)) return;
     }
     this.#endElement();
   }
 
-  protected onBulk(word: string | undefined): void {
-    if (word !== undefined && this.#isBulkError) this.#frame.code ??= errorCode(word);
-    else if (word !== undefined && this.#frame.word !== undefined) this.#frame.channel = word;
-    else if (word !== undefined) {
-      this.#frame.word = word;
-      this.#wantsWord = word.endsWith('message') && (this.#open[0]?.left ?? 0) > 1;
+  protected onBulk(content: string | undefined): void {
+    if (content !== undefined && this.#isBulkError) this.#frame.code ??= errorCode(content);
+    else if (content !== undefined && this.#frame.word !== undefined) this.#frame.channel = content;
+    else if (content !== undefined) {
+      this.#frame.word = content;
+      this.#decodesNextBulk = content.endsWith('message') && (this.#openAggregates[0]?.remaining ?? 0) > 1;
     }
     this.#endElement();
   }
 
-  #begin(type: string): void {
+  #beginFrame(type: string): void {
     const frame = this.#frame;
     frame.type = type;
     frame.isNull = false;
@@ -117,9 +117,9 @@ export class ReplyScanner extends Tokenizer {
   }
 
   /** Begins a string or an aggregate. @returns whether more of it follows */
-  #openSized(type: string, bytes: Buffer, start: number, end: number, wantsWord: boolean): boolean {
+  #openSized(type: string, bytes: Buffer, start: number, end: number, decodesBulk: boolean): boolean {
     if (!'$=!*>~%|'.includes(type)) throw new ProtocolError('the server does not speak RESP');
-    const depth = this.#open.length;
+    const depth = this.#openAggregates.length;
     const length = parseInteger(bytes, start + 1, end);
     if (length < 0) {
       this.#frame.isNull = depth === 0;
@@ -127,32 +127,35 @@ export class ReplyScanner extends Tokenizer {
     }
     if ('$=!'.includes(type)) {
       this.#isBulkError = type === '!';
-      this.expectBulk(length, this.#isBulkError ? depth <= 1 : wantsWord);
+      this.expectBulk(length, this.#isBulkError ? depth <= 1 : decodesBulk);
       return true;
     }
     if (length === 0) return type === '|';
-    if (depth === MAX_DEPTH) throw new ProtocolError('a reply is nested too deeply');
-    this.#open.push({ left: type === '%' || type === '|' ? length * 2 : length, isAttribute: type === '|' });
-    this.#wantsWord = depth === 0 && (type === '>' || (type === '*' && this.handler.expectsPushes()));
+    if (depth === MAX_NESTING_DEPTH) throw new ProtocolError('a reply is nested too deeply');
+    this.#openAggregates.push({
+      remaining: type === '%' || type === '|' ? length * 2 : length,
+      isAttribute: type === '|',
+    });
+    this.#decodesNextBulk = depth === 0 && (type === '>' || (type === '*' && this.handler.expectsPushes()));
     return true;
   }
 
   #endElement(): void {
-    for (let inner = this.#open.at(-1); inner; inner = this.#open.at(-1)) {
-      if (--inner.left > 0) return;
-      this.#open.pop();
+    for (let innermost = this.#openAggregates.at(-1); innermost; innermost = this.#openAggregates.at(-1)) {
+      if (--innermost.remaining > 0) return;
+      this.#openAggregates.pop();
       // An attribute only annotates the element that follows it.
-      if (inner.isAttribute) return;
+      if (innermost.isAttribute) return;
     }
     this.handler.onFrame(this.#frame);
   }
 }
 
-function scalarOf(bytes: Buffer, start: number, end: number): Frame['scalar'] {
+function scalarOf(bytes: Buffer, start: number, end: number): RespFrame['scalar'] {
   if (end - start !== 2) return 'number';
   const byte = bytes[start + 1];
-  if (byte === ZERO || byte === FALSE) return 'zero';
-  return byte === ONE || byte === TRUE ? 'one' : 'number';
+  if (byte === ZERO_BYTE || byte === FALSE_BYTE) return 'zero';
+  return byte === ONE_BYTE || byte === TRUE_BYTE ? 'one' : 'number';
 }
 
 function statusOf(bytes: Buffer, start: number, end: number): string {
@@ -161,22 +164,22 @@ function statusOf(bytes: Buffer, start: number, end: number): string {
   return bytes.toString('latin1', start + 1, Math.min(end, start + 1 + MAX_STATUS_BYTES));
 }
 
-const [ARRAY, BULK] = Buffer.from('*$');
+const [ARRAY_BYTE, BULK_BYTE] = Buffer.from('*$');
 
-const INLINE_WORD = /"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|\S+/g;
+const INLINE_ARGUMENT_PATTERN = /"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|\S+/g;
 
 /** Hears where the parts of a command end in the current chunk. An inline command has no such parts. */
-export interface CommandBounds {
+export interface CommandBoundsListener {
   onNameEnd(end: number, name: string): void;
   onCommandEnd(end: number): void;
 }
 
 /** Finds the commands in what a client sends: arrays of bulk strings, or inline commands. */
-export class CommandScanner extends Tokenizer {
-  bounds: CommandBounds | undefined;
+export class CommandScanner extends RespTokenizer {
+  bounds: CommandBoundsListener | undefined;
   /** The number of words of the current command; 0 between commands. */
-  #length = 0;
-  #position = 0;
+  #argumentCount = 0;
+  #argumentIndex = 0;
   #command: CommandSummary | undefined;
 
   constructor(private readonly onCommand: (command: CommandSummary) => void) {
@@ -184,41 +187,44 @@ export class CommandScanner extends Tokenizer {
   }
 
   get isBetweenCommands(): boolean {
-    return this.#length === 0;
+    return this.#argumentCount === 0;
   }
 
   protected onLine(bytes: Buffer, start: number, end: number): void {
-    if (this.#length > 0) {
-      const length = bytes[start] === BULK ? parseInteger(bytes, start + 1, end) : -1;
+    if (this.#argumentCount > 0) {
+      const length = bytes[start] === BULK_BYTE ? parseInteger(bytes, start + 1, end) : -1;
       if (length < 0) throw new ProtocolError('an argument is not a bulk string');
-      this.expectBulk(length, this.#command?.wants(this.#position) ?? true);
-    } else if (bytes[start] === ARRAY) this.#length = Math.max(0, parseInteger(bytes, start + 1, end));
+      this.expectBulk(length, this.#command?.needsArgument(this.#argumentIndex) ?? true);
+    } else if (bytes[start] === ARRAY_BYTE)
+      this.#argumentCount = Math.max(0, parseInteger(bytes, start + 1, end));
     else this.#readInline(bytes.toString('latin1', start, end));
   }
 
-  protected onBulk(word: string | undefined): void {
+  protected onBulk(arg: string | undefined): void {
     if (!this.#command) {
-      this.#command = new CommandSummary(word ?? '', this.#length - 1);
+      this.#command = new CommandSummary(arg ?? '', this.#argumentCount - 1);
       this.bounds?.onNameEnd(this.position, this.#command.name);
-    } else if (word !== undefined) this.#command.take(word);
-    if (++this.#position < this.#length) return;
+    } else if (arg !== undefined) this.#command.takeArgument(arg);
+    if (++this.#argumentIndex < this.#argumentCount) return;
     const command = this.#command;
     this.#command = undefined;
-    this.#length = 0;
-    this.#position = 0;
+    this.#argumentCount = 0;
+    this.#argumentIndex = 0;
     this.bounds?.onCommandEnd(this.position);
     this.onCommand(command);
   }
 
   #readInline(line: string): void {
-    const words = [...line.matchAll(INLINE_WORD)].map(([word, double, single]) => double ?? single ?? word);
-    const [name] = words;
+    const args = [...line.matchAll(INLINE_ARGUMENT_PATTERN)].map(
+      ([word, doubleQuoted, singleQuoted]) => doubleQuoted ?? singleQuoted ?? word,
+    );
+    const [name] = args;
     // Servers ignore empty lines.
     if (name === undefined) return;
     if (!/^[!-~]+$/.test(name)) throw new ProtocolError('the client does not speak RESP');
-    const command = new CommandSummary(name, words.length - 1);
-    for (const [position, word] of words.entries())
-      if (position > 0 && command.wants(position)) command.take(word);
+    const command = new CommandSummary(name, args.length - 1);
+    for (const [position, arg] of args.entries())
+      if (position > 0 && command.needsArgument(position)) command.takeArgument(arg);
     this.onCommand(command);
   }
 }

@@ -1,12 +1,12 @@
 import { isIPv4 } from 'node:net';
 import type { ForwardedCommand } from '../programs/exchange';
-import type { Conversation } from './conversation';
+import type { ReplyMatcher } from './conversation';
 
 /** The only address on which the forwarders of nodes listen. */
 export const FORWARDER_HOST = '127.0.0.1';
 
 /** How to lead a client to the forwarders of other nodes. */
-export interface Translation {
+export interface AddressTranslation {
   /** The port of the forwarder for the node with this port, if there is one. Ports are unique in a topology. */
   portFor(port: number): number | undefined;
   /** How other nodes reach the node whose forwarder has this port, if there is one. */
@@ -16,22 +16,22 @@ export interface Translation {
 }
 
 /** A RESP value. Aggregates have `items`, and maps count their keys and values separately. */
-interface Value {
+interface RespValue {
   readonly type: string;
   text: string;
-  readonly items?: Value[];
+  readonly items?: RespValue[];
 }
 
-const SIZED = '$=!';
+const BULK_TYPES = '$=!';
 
-const AGGREGATES = '*>~%|';
+const AGGREGATE_TYPES = '*>~%|';
 
-const REDIRECTION = /^-(?:(?:MOVED|ASK) \d+|REDIRECT) \S*:\d+\r\n$/;
+const REDIRECTION_PATTERN = /^-(?:(?:MOVED|ASK) \d+|REDIRECT) \S*:\d+\r\n$/;
 
 /** As in redirections, CLUSTER NODES, the messages of sentinels, and INFO. A node may leave its own host out. */
-const ADDRESS = /(\b\d+\.\d+\.\d+\.\d+|(?<= )(?=:))(:| |,port=|\r\nmaster_port:)(\d+)(?![\d.])/g;
+const ADDRESS_PATTERN = /(\b\d+\.\d+\.\d+\.\d+|(?<= )(?=:))(:| |,port=|\r\nmaster_port:)(\d+)(?![\d.])/g;
 
-const PORT_FIELD = /^(?:tls-|master-)?port$/;
+const PORT_FIELD_PATTERN = /^(?:tls-|master-)?port$/;
 
 /** Whether the reply of a data node to this command may list nodes. */
 const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolean =>
@@ -44,98 +44,106 @@ const listsNodes = (command: Pick<ForwardedCommand, 'name'> | undefined): boolea
 function translateFrame(
   frame: Buffer,
   command: Pick<ForwardedCommand, 'name' | 'subcommand'> | undefined,
-  { isSentinel, portFor }: Translation,
+  { isSentinel, portFor }: AddressTranslation,
 ): Buffer {
   const source = frame.toString('latin1');
   const hasUserData = !listsNodes(command) || command?.subcommand === 'getkeysinslot';
-  if (!isSentinel && hasUserData && !REDIRECTION.test(source)) return frame;
-  const values = parse(source);
-  for (const value of values) translate(value, portFor, false);
-  return Buffer.from(values.map(serialize).join(''), 'latin1');
+  if (!isSentinel && hasUserData && !REDIRECTION_PATTERN.test(source)) return frame;
+  const values = parseResp(source);
+  for (const value of values) translateValue(value, portFor, false);
+  return Buffer.from(values.map(serializeResp).join(''), 'latin1');
 }
 
-const TAKE_ADDRESSES: ReadonlySet<string> = new Set(
+const COMMANDS_WITH_ADDRESS: ReadonlySet<string> = new Set(
   'replicaof slaveof migrate failover cluster sentinel'.split(' '),
 );
 
 /** Whether this command may tell a server to connect to another one. */
-const takesAddress = (name: string): boolean => TAKE_ADDRESSES.has(name);
+const takesAddress = (name: string): boolean => COMMANDS_WITH_ADDRESS.has(name);
 
 /**
  * Replaces the address of a forwarder, which servers cannot reach, with that of its node.
  * @param bytes the complete arguments of a command that {@link takesAddress}
  */
-function translateArguments(bytes: Buffer, { nodeBehind }: Translation): Buffer {
-  const words = parse(bytes.toString('latin1'));
-  const at = words.findIndex(({ text }) => text === FORWARDER_HOST || text === 'localhost');
-  const host = words[at];
-  const port = words[at + 1];
+function translateArguments(bytes: Buffer, { nodeBehind }: AddressTranslation): Buffer {
+  const args = parseResp(bytes.toString('latin1'));
+  const hostIndex = args.findIndex(({ text }) => text === FORWARDER_HOST || text === 'localhost');
+  const host = args[hostIndex];
+  const port = args[hostIndex + 1];
   const node = host && port && nodeBehind(Number(port.text));
   if (!node) return bytes;
   host.text = node.host;
   port.text = String(node.port);
-  return Buffer.from(words.map(serialize).join(''), 'latin1');
+  return Buffer.from(args.map(serializeResp).join(''), 'latin1');
 }
 
-/** @param isOfNode whether it is part of the description of a node that has a forwarder */
-function translate(value: Value, portFor: Translation['portFor'], isOfNode: boolean): void {
+/** @param describesNode whether it is part of the description of a node that has a forwarder */
+function translateValue(
+  value: RespValue,
+  portFor: AddressTranslation['portFor'],
+  describesNode: boolean,
+): void {
   const { items, text } = value;
   if (!items) {
     value.text =
-      isOfNode && isIPv4(text)
+      describesNode && isIPv4(text)
         ? FORWARDER_HOST
-        : text.replace(ADDRESS, (address, _, separator: string, port: string) => {
-            const forwarded = portFor(Number(port));
-            return forwarded === undefined ? address : `${FORWARDER_HOST}${separator}${forwarded}`;
+        : text.replace(ADDRESS_PATTERN, (address, _, separator: string, port: string) => {
+            const forwarderPort = portFor(Number(port));
+            return forwarderPort === undefined ? address : `${FORWARDER_HOST}${separator}${forwarderPort}`;
           });
     return;
   }
   let hasPort = false;
-  for (const [i, item] of items.entries()) {
-    const before = items[i - 1];
-    const forwarded = before && precedesPort(before) ? portFor(Number(item.text)) : undefined;
-    if (forwarded === undefined) continue;
-    item.text = String(forwarded);
+  for (const [index, item] of items.entries()) {
+    const previousItem = items[index - 1];
+    const forwarderPort = previousItem && precedesPort(previousItem) ? portFor(Number(item.text)) : undefined;
+    if (forwarderPort === undefined) continue;
+    item.text = String(forwarderPort);
     hasPort = true;
   }
-  for (const item of items) translate(item, portFor, isOfNode || hasPort);
+  for (const item of items) translateValue(item, portFor, describesNode || hasPort);
 }
 
 /** A port follows the name of its field, or its host. That is empty or null if a node does not know it. */
-const precedesPort = ({ type, text, items }: Value): boolean =>
-  !items && (isIPv4(text) || PORT_FIELD.test(text) || text === '' || (type === '$-' && text === '1'));
+const precedesPort = ({ type, text, items }: RespValue): boolean =>
+  !items && (isIPv4(text) || PORT_FIELD_PATTERN.test(text) || text === '' || (type === '$-' && text === '1'));
 
 /** The scanner has checked the frame. An attribute makes it more than one value. */
-function parse(source: string): Value[] {
-  let at = 0;
-  const next = (): Value => {
-    const end = source.indexOf('\r\n', at);
-    const type = source.charAt(at);
-    const text = source.slice(at + 1, end);
+function parseResp(source: string): RespValue[] {
+  let offset = 0;
+  const readValue = (): RespValue => {
+    const end = source.indexOf('\r\n', offset);
+    const type = source.charAt(offset);
+    const text = source.slice(offset + 1, end);
     const length = Number(text);
-    at = end + 2;
-    if (!SIZED.includes(type) && !AGGREGATES.includes(type)) return { type, text };
+    offset = end + 2;
+    if (!BULK_TYPES.includes(type) && !AGGREGATE_TYPES.includes(type)) return { type, text };
     // The RESP2 null `$-1` has no body. As type `$-` with text `1`, it is written back like any one-line value.
     if (length < 0) return { type: `${type}-`, text: text.slice(1) };
-    if (AGGREGATES.includes(type))
-      return { type, text, items: Array.from({ length: '%|'.includes(type) ? 2 * length : length }, next) };
-    at += length + 2;
-    return { type, text: source.slice(end + 2, at - 2) };
+    if (AGGREGATE_TYPES.includes(type))
+      return {
+        type,
+        text,
+        items: Array.from({ length: '%|'.includes(type) ? 2 * length : length }, readValue),
+      };
+    offset += length + 2;
+    return { type, text: source.slice(end + 2, offset - 2) };
   };
-  const values: Value[] = [];
-  while (at < source.length) values.push(next());
+  const values: RespValue[] = [];
+  while (offset < source.length) values.push(readValue());
   return values;
 }
 
-function serialize({ type, text, items = [] }: Value): string {
-  if (SIZED.includes(type)) return `${type}${text.length}\r\n${text}\r\n`;
-  return `${type}${text}\r\n${items.map(serialize).join('')}`;
+function serializeResp({ type, text, items = [] }: RespValue): string {
+  if (BULK_TYPES.includes(type)) return `${type}${text.length}\r\n${text}\r\n`;
+  return `${type}${text}\r\n${items.map(serializeResp).join('')}`;
 }
 
-const ERROR = '-'.charCodeAt(0);
+const ERROR_BYTE = '-'.charCodeAt(0);
 
 /** Marks the parts of a chunk that are translated, by their positions in it. A part may span several chunks. */
-interface Parts {
+interface ChunkPartMarker {
   begin(start: number): void;
   /** Does nothing unless a part has begun. */
   end(end: number, translate: (part: Buffer) => Buffer): void;
@@ -144,53 +152,53 @@ interface Parts {
 /** Holds back what may have addresses until it is complete, and translates it. All else passes as it comes. */
 abstract class Translator {
   /** The beginning of the part that is being held back. */
-  #held: Buffer[] | undefined;
+  #heldChunks: Buffer[] | undefined;
 
   constructor(
-    protected readonly conversation: Conversation,
-    protected readonly translation: Translation,
+    protected readonly matcher: ReplyMatcher,
+    protected readonly translation: AddressTranslation,
   ) {}
 
   /** Passes a chunk to the conversation. @param at ms since 1970 @returns what the other side gets */
   translate(chunk: Buffer, at: number): Buffer {
-    const ready: Buffer[] = [];
-    let taken = 0;
-    const take = (end: number): Buffer => {
-      const part = chunk.subarray(taken, end);
-      taken = end;
+    const output: Buffer[] = [];
+    let consumedUpTo = 0;
+    const consumeUpTo = (end: number): Buffer => {
+      const part = chunk.subarray(consumedUpTo, end);
+      consumedUpTo = end;
       return part;
     };
     this.scan(chunk, at, {
       begin: (start) => {
-        ready.push(take(start));
-        this.#held = [];
+        output.push(consumeUpTo(start));
+        this.#heldChunks = [];
       },
       end: (end, translate) => {
-        const held = this.#held;
-        this.#held = undefined;
-        if (held) ready.push(translate(Buffer.concat([...held, take(end)])));
+        const heldChunks = this.#heldChunks;
+        this.#heldChunks = undefined;
+        if (heldChunks) output.push(translate(Buffer.concat([...heldChunks, consumeUpTo(end)])));
       },
     });
-    if (this.conversation.isStopped && this.#held) {
-      ready.push(...this.#held);
-      this.#held = undefined;
+    if (this.matcher.isStopped && this.#heldChunks) {
+      output.push(...this.#heldChunks);
+      this.#heldChunks = undefined;
     }
-    if (ready.length === 0 && !this.#held) return chunk;
-    (this.#held ?? ready).push(take(chunk.length));
-    return Buffer.concat(ready);
+    if (output.length === 0 && !this.#heldChunks) return chunk;
+    (this.#heldChunks ?? output).push(consumeUpTo(chunk.length));
+    return Buffer.concat(output);
   }
 
-  protected abstract scan(chunk: Buffer, at: number, parts: Parts): void;
+  protected abstract scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void;
 }
 
 /** Translates the arguments of each command that may name a node. */
 export class CommandTranslator extends Translator {
-  protected scan(chunk: Buffer, at: number, parts: Parts): void {
-    this.conversation.fromClient(chunk, at, {
+  protected scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void {
+    this.matcher.onClientData(chunk, at, {
       onNameEnd: (end, name) => {
-        if (takesAddress(name)) parts.begin(end);
+        if (takesAddress(name)) marker.begin(end);
       },
-      onCommandEnd: (end) => parts.end(end, (bytes) => translateArguments(bytes, this.translation)),
+      onCommandEnd: (end) => marker.end(end, (bytes) => translateArguments(bytes, this.translation)),
     });
   }
 }
@@ -199,17 +207,17 @@ export class CommandTranslator extends Translator {
 export class ReplyTranslator extends Translator {
   #isBetweenFrames = true;
 
-  protected scan(chunk: Buffer, at: number, parts: Parts): void {
-    const { conversation, translation } = this;
+  protected scan(chunk: Buffer, at: number, marker: ChunkPartMarker): void {
+    const { matcher, translation } = this;
     const beginFrame = (start: number): void => {
       this.#isBetweenFrames = start === chunk.length;
       if (this.#isBetweenFrames) return;
-      if (translation.isSentinel || chunk[start] === ERROR || listsNodes(conversation.oldest))
-        parts.begin(start);
+      if (translation.isSentinel || chunk[start] === ERROR_BYTE || listsNodes(matcher.oldestCommand))
+        marker.begin(start);
     };
     if (this.#isBetweenFrames) beginFrame(0);
-    conversation.fromServer(chunk, at, (end, answered) => {
-      parts.end(end, (frame) => translateFrame(frame, answered, translation));
+    matcher.onServerData(chunk, at, (end, answeredCommand) => {
+      marker.end(end, (frame) => translateFrame(frame, answeredCommand, translation));
       beginFrame(end);
     });
   }

@@ -8,11 +8,11 @@ import { type Text, text } from '../../core/model/text';
 import { waitWhile } from '../../core/wait';
 
 /** How long a program may take to end when its time is up, ms. */
-export const GRACE_MS = 10_000;
+export const PROGRAM_EXIT_GRACE_MS = 10_000;
 
 export const isWindows = process.platform === 'win32';
 
-const wholeTree = ({ pid }: ChildProcess): string[] => ['/pid', `${pid}`, '/T', '/F'];
+const taskkillTreeArgs = ({ pid }: ChildProcess): string[] => ['/pid', `${pid}`, '/T', '/F'];
 
 /** The exit code of taskkill if a process has ended by itself. */
 const NO_SUCH_PROCESS = 128;
@@ -21,21 +21,26 @@ const NO_SUCH_PROCESS = 128;
  * Windows has no signals, and would end a script's shell without the programs that it runs. If taskkill fails, at least
  * the program itself is ended.
  */
-export const endOnWindows = (child: ChildProcess, warn: (what: Text) => void): Promise<void> =>
+export const killTreeOnWindows = (child: ChildProcess, warn: (what: Text) => void): Promise<void> =>
   new Promise((resolve) =>
-    execFile('taskkill', wholeTree(child), { timeout: GRACE_MS, windowsHide: true }, (error, _, said) => {
-      if (error && (child.kill() || error.code !== NO_SUCH_PROCESS))
-        warn(
-          text(
-            'Processes that the program started may still be running, because taskkill failed: {0}. End them in Task Manager.',
-            (said.trim() || errorMessage(error).trim()).replace(/\.$/, ''),
-          ),
-        );
-      resolve();
-    }),
+    execFile(
+      'taskkill',
+      taskkillTreeArgs(child),
+      { timeout: PROGRAM_EXIT_GRACE_MS, windowsHide: true },
+      (error, _, stderr) => {
+        if (error && (child.kill() || error.code !== NO_SUCH_PROCESS))
+          warn(
+            text(
+              'Processes that the program started may still be running, because taskkill failed: {0}. End them in Task Manager.',
+              (stderr.trim() || errorMessage(error).trim()).replace(/\.$/, ''),
+            ),
+          );
+        resolve();
+      },
+    ),
   );
 
-export const notStarted = (program: string, error: unknown): Failure =>
+export const notStartedFailure = (program: string, error: unknown): Failure =>
   new Failure(text('{0} could not be started', program), {
     why: errorMessage(error),
     ...(/[ =]/.test(program) && {
@@ -51,12 +56,12 @@ export function startProcess(program: string, args: readonly string[], options: 
     return spawn(program, args, options);
   } catch (error) {
     // What cannot be escaped for cmd.exe is refused at once, such as a path with % or an argument with a line break.
-    throw notStarted(program, error);
+    throw notStartedFailure(program, error);
   }
 }
 
 /** As a shell would report it. */
-export const exitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
+export const shellExitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? 128 + (signal ? constants.signals[signal] : 0);
 
 const isPlainWord = (word: string): boolean => /^[\w.][\w./-]*$/.test(word);
@@ -65,41 +70,42 @@ const isPlainWord = (word: string): boolean => /^[\w.][\w./-]*$/.test(word);
 export const isScriptName = (word: string): boolean => /^\w[\w.:-]*$/.test(word);
 
 /** Programs whose first argument is the script, task or subcommand that they run. */
-const RUNNER =
+const RUNNER_PATTERN =
   /^(?:node|tsx|ts-node|nodemon|deno|bun|bunx|npm|npx|pnpm|yarn|python[\d.]*|py|uv|poetry|pipenv|ruby|bundle|rake|php|composer|perl|java|mvnw?|gradlew?|go|cargo|dotnet|make|(?:ba|da|z)?sh|pwsh|powershell)$/i;
 
 /** Subcommands that the script follows. After `cargo run` or `dotnet run`, the program's own arguments do. */
-const BEFORE_SCRIPT =
+const SCRIPT_SUBCOMMAND_PATTERN =
   /^(?:(?:npm|pnpm|yarn|bun|deno|uv|poetry|pipenv|composer|go) run|deno task|(?:npm|pnpm|bundle) exec)$/i;
 
-const SCRIPT_FILE = /\.(?:[cm]?[jt]s|py|rb|php|pl|sh|ps1)$/;
+const SCRIPT_FILE_PATTERN = /\.(?:[cm]?[jt]s|py|rb|php|pl|sh|ps1)$/;
 
 /**
  * The first words of a command that name its program: the executable and its script, such as `npm run start`. Any other
  * argument may be a secret, and nothing about a word shows that it is not.
  */
-export function namingWords([program = '', ...args]: readonly string[]): string[] {
+export function programNameArgsOf([program = '', ...args]: readonly string[]): string[] {
   const [first = '', second = ''] = args;
   const name = basename(program).replace(/\.(?:exe|cmd|bat)$/i, '');
   const isPath = (word: string): boolean => /^(?:[a-z]:)?[\w./\\][\w./\\-]*$/i.test(word);
-  if (!isPath(first) || !(RUNNER.test(name) || SCRIPT_FILE.test(first))) return [program];
-  const hasScript = BEFORE_SCRIPT.test(`${name} ${first}`) && (isPath(second) || isScriptName(second));
+  if (!isPath(first) || !(RUNNER_PATTERN.test(name) || SCRIPT_FILE_PATTERN.test(first))) return [program];
+  const hasScript =
+    SCRIPT_SUBCOMMAND_PATTERN.test(`${name} ${first}`) && (isPath(second) || isScriptName(second));
   return hasScript ? [program, first, second] : [program, first];
 }
 
 /** What to call a program. Absolute paths are left out, because CI systems follow a test by its name. */
-export function commandLabel(words: readonly string[]): string {
-  const [program = '', ...script] = namingWords(words);
+export function commandLabel(argv: readonly string[]): string {
+  const [program = '', ...script] = programNameArgsOf(argv);
   return [basename(program), ...script.filter((word) => isPlainWord(word) || isScriptName(word))].join(' ');
 }
 
 /** The same for a line of a shell, without the variables that it sets first: they may hold secrets too. */
 export function shellCommandLabel(line: string): string {
-  const words = line
+  const argv = line
     .trim()
     .replace(/^(?:\w+=(?:"(?:[^"\\]|\\.)*"|'[^']*'|\\.|[^\s"'\\$`])*\s+)+/, '')
     .split(/\s+/);
-  return /^[\w./\\:-]+$/.test(words[0] ?? '') ? commandLabel(words) : 'program';
+  return /^[\w./\\:-]+$/.test(argv[0] ?? '') ? commandLabel(argv) : 'program';
 }
 
 /** A program that runs until it is stopped. */
@@ -120,13 +126,13 @@ export async function superviseProgram(
   warn: (what: Text) => void,
 ): Promise<BackgroundProgram> {
   const exited = new AbortController();
-  child.once('exit', (code, signal) => exited.abort(exitCodeOf(code, signal)));
+  child.once('exit', (code, signal) => exited.abort(shellExitCodeOf(code, signal)));
   child.on('error', () => exited.abort(1));
   await once(child, 'spawn').catch((error: unknown) => {
-    throw notStarted(program, error);
+    throw notStartedFailure(program, error);
   });
   /** @returns whether any process of its group was left */
-  const send = (signal: NodeJS.Signals | 0): boolean => {
+  const signalGroup = (signal: NodeJS.Signals | 0): boolean => {
     try {
       return process.kill(-Number(child.pid), signal);
     } catch {
@@ -135,18 +141,18 @@ export async function superviseProgram(
   };
   // It has a process group of its own, so it would outlive a window that is closed during a drill.
   const kill = (): void => {
-    if (!isWindows) send('SIGKILL');
+    if (!isWindows) signalGroup('SIGKILL');
     // Windows would end a taskkill that is still running together with this process.
     else if (!exited.signal.aborted)
-      spawnSync('taskkill', wholeTree(child), { timeout: GRACE_MS, windowsHide: true });
+      spawnSync('taskkill', taskkillTreeArgs(child), { timeout: PROGRAM_EXIT_GRACE_MS, windowsHide: true });
   };
   process.once('exit', kill);
   const stop = async (): Promise<void> => {
-    if (isWindows && !exited.signal.aborted) await endOnWindows(child, warn);
-    if (!isWindows) send('SIGTERM');
-    const isLeft = (): boolean => (isWindows ? !exited.signal.aborted : send(0));
-    await waitWhile(isLeft, { timeoutMs: GRACE_MS, everyMs: 50 });
-    if (!isWindows) send('SIGKILL');
+    if (isWindows && !exited.signal.aborted) await killTreeOnWindows(child, warn);
+    if (!isWindows) signalGroup('SIGTERM');
+    const isStillRunning = (): boolean => (isWindows ? !exited.signal.aborted : signalGroup(0));
+    await waitWhile(isStillRunning, { timeoutMs: PROGRAM_EXIT_GRACE_MS, everyMs: 50 });
+    if (!isWindows) signalGroup('SIGKILL');
     process.off('exit', kill);
   };
   return { exited: exited.signal, stop };

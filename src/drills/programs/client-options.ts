@@ -11,18 +11,18 @@ const MAX_NAMES = 1000;
  * The interval at which requests for the slots count as a periodic refresh. Quicker ones follow a start or an error;
  * slower ones are too slow for a failover, as the default of go-redis is. ms
  */
-const REFRESH_MS = { least: 1000, most: 6000 };
+const REFRESH_INTERVAL_MS = { min: 1000, max: 6000 };
 
-interface Refreshes {
+interface SlotRefreshes {
   readonly arrivals: ArrivalTimes;
   /** When a request for the slots first followed another at such an interval, ms since 1970. */
   periodicAt?: number;
 }
 
 /** Notices how clients follow a topology, by client name. They do that on connections that carry no work. */
-export class ClientOptions {
-  readonly #refreshes = new Map<string, Refreshes>();
-  readonly #listening = new Set<string>();
+export class ClientBehaviorTracker {
+  readonly #refreshes = new Map<string, SlotRefreshes>();
+  readonly #sentinelSubscribers = new Set<string>();
 
   add(clientName: string, { subcommand, sentAt }: ForwardedCommand): void {
     if (!subcommand || !/^(?:slots|nodes|shards)$/.test(subcommand) || this.#refreshes.size >= MAX_NAMES)
@@ -30,21 +30,21 @@ export class ClientOptions {
     const refreshes = getOrCreate(
       this.#refreshes,
       clientName,
-      (): Refreshes => ({ arrivals: new ArrivalTimes() }),
+      (): SlotRefreshes => ({ arrivals: new ArrivalTimes() }),
     );
     const gapMs = sentAt - refreshes.arrivals.lastAt;
-    if (gapMs >= REFRESH_MS.least && gapMs <= REFRESH_MS.most) refreshes.periodicAt ??= sentAt;
+    if (gapMs >= REFRESH_INTERVAL_MS.min && gapMs <= REFRESH_INTERVAL_MS.max) refreshes.periodicAt ??= sentAt;
     refreshes.arrivals.add(sentAt);
   }
 
   /** Hears a connection to a sentinel. */
-  openSentinel(): ConnectionListener {
+  createSentinelListener(): ConnectionListener {
     let clientName = '';
     return {
       onCommand: (command) => {
         clientName = plainClientName(command.clientName ?? clientName);
-        if (/^p?subscribe$/.test(command.name) && this.#listening.size < MAX_NAMES)
-          this.#listening.add(clientName);
+        if (/^p?subscribe$/.test(command.name) && this.#sentinelSubscribers.size < MAX_NAMES)
+          this.#sentinelSubscribers.add(clientName);
       },
       onReply() {},
       onUnknown() {},
@@ -54,17 +54,18 @@ export class ClientOptions {
   }
 
   /** @param clientName undefined if all connections are those of one program */
-  of(clientName: string | undefined, faultAt: number, now: number): ClientBehavior {
-    const isOwn = (name: string): boolean => clientName === undefined || name === clientName;
+  behaviorOf(clientName: string | undefined, faultAt: number, now: number): ClientBehavior {
+    const isThisClient = (name: string): boolean => clientName === undefined || name === clientName;
     const refreshesSlots = [...this.#refreshes].some(
       // Lettuce's refresh stalls on a frozen master, so it may only show before the fault.
       ([name, { arrivals, periodicAt = now }]) =>
-        isOwn(name) &&
-        (periodicAt < faultAt || (arrivals.isGoingOn(now) && arrivals.longestGapMs <= REFRESH_MS.most)),
+        isThisClient(name) &&
+        (periodicAt < faultAt ||
+          (arrivals.isOngoing(now) && arrivals.longestGapMs <= REFRESH_INTERVAL_MS.max)),
     );
     return {
       ...(refreshesSlots && { refreshesSlots }),
-      ...([...this.#listening].some(isOwn) && { listensToSentinels: true }),
+      ...([...this.#sentinelSubscribers].some(isThisClient) && { listensToSentinels: true }),
     };
   }
 }

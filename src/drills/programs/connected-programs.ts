@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { filedAt, type TimelineEntry } from '../../core/activity/entry';
-import { debugOf, warnOf } from '../../core/model/failure';
+import { type ActivityEntry, sortTimeOf } from '../../core/activity/entry';
+import { debugOnError, warnOnError } from '../../core/model/failure';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, observedRole } from '../../core/model/topology';
@@ -10,19 +10,19 @@ import type { TrafficLog } from './forwarded/traffic-log';
 import {
   type ConnectedProgram,
   groupByProgram,
-  identityOf,
   mayBeSameProgram,
+  programIdentityOf,
   programKey,
 } from './program-identity';
-import { programsIn } from './sampled/unnamed-nodes';
+import { parseProgramClients } from './sampled/unnamed-nodes';
 
-type Monitor = Pick<TopologySource, 'connectionTo' | 'log' | 'now'>;
+type ProgramMonitor = Pick<TopologySource, 'connectionTo' | 'log' | 'now'>;
 
 /**
  * Time between two listings of a node's clients, ms. Listing thousands of connections blocks a server for milliseconds,
  * so it is rare while their number, which every poll reports anyway, stays the same.
  */
-const EVERY_MS = { changing: 2000, steady: 30_000 };
+const LISTING_INTERVAL_MS = { changing: 2000, steady: 30_000 };
 
 /**
  * A node with more connections is not asked. Each adds about 350 bytes to the reply, which over a slow tunnel would hold up
@@ -31,27 +31,28 @@ const EVERY_MS = { changing: 2000, steady: 30_000 };
 const MAX_CLIENTS = 1000;
 
 /** A program that disconnects this soon after a node failed or changed its role probably did so because of that. ms */
-const AFFECTED_MS = 20_000;
+const MAX_FAILURE_AGE_MS = 20_000;
 
 /** How long such a program stays in the list: as long as the dashboard's chart shows the failure. ms */
-const REMEMBERED_MS = 5 * 60_000;
+const MAX_MISSING_AGE_MS = 5 * 60_000;
 
 /** How long a program stays that has left around a failure of other nodes, ms. */
-const QUIT_MS = 10_000;
+const MAX_QUIT_AGE_MS = 10_000;
 
-const isOver = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
-  goneAt !== undefined && now - goneAt > (hasQuit ? QUIT_MS : REMEMBERED_MS);
+const hasExpired = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
+  goneAt !== undefined && now - goneAt > (hasQuit ? MAX_QUIT_AGE_MS : MAX_MISSING_AGE_MS);
 
 /** Whether a drill has started a program, and has stopped it at its end. Its report says how that program fared. */
-const wasStoppedByDrill = (program: ConnectedProgram, entry: TimelineEntry): boolean =>
+const wasStoppedByDrill = (program: ConnectedProgram, entry: ActivityEntry): boolean =>
   program.goneAt !== undefined &&
   entry.drill !== undefined &&
   program.goneAt >= entry.drill.at &&
-  program.goneAt <= filedAt(entry) + AFFECTED_MS &&
+  program.goneAt <= sortTimeOf(entry) + MAX_FAILURE_AGE_MS &&
   // Servers see the proxy's address in place of the program's.
   (entry.drill.programs ?? []).some(
-    (one) =>
-      one.stillRunning && mayBeSameProgram({ ...one, host: program.host, user: program.user }, program),
+    (drilledProgram) =>
+      drilledProgram.stillRunning &&
+      mayBeSameProgram({ ...drilledProgram, host: program.host, user: program.user }, program),
   );
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
@@ -61,31 +62,31 @@ async function listPrograms(
   nodes: readonly NodeSnapshot[],
 ): Promise<ListedClient[]> {
   const reply = await (await monitor.connectionTo(id)).run(['CLIENT', 'LIST']);
-  return programsIn(String(reply), nodes);
+  return parseProgramClients(String(reply), nodes);
 }
 
 /** Undefined if the node does not list them. Polling reports one that does not respond, and a user may lack the permission. */
-const programsOn = (monitor: Monitor, node: NodeSnapshot, nodes: readonly NodeSnapshot[]) =>
-  listPrograms(monitor, node.id, nodes).catch(debugOf(monitor.log, `programs on ${node.name}`));
+const tryListPrograms = (monitor: ProgramMonitor, node: NodeSnapshot, nodes: readonly NodeSnapshot[]) =>
+  listPrograms(monitor, node.id, nodes).catch(debugOnError(monitor.log, `programs on ${node.name}`));
 
 export const connectionCount = ({ connections }: ConnectedProgram): number =>
   Object.values(connections).reduce((sum, one) => sum + one, 0);
 
 /** The programs that are connected to some nodes now. Nodes that do not respond have none. */
-export async function connectedPrograms(
-  monitor: Monitor & Pick<TopologySource, 'store'>,
+export async function listConnectedPrograms(
+  monitor: ProgramMonitor & Pick<TopologySource, 'store'>,
   nodes: readonly NodeSnapshot[],
 ): Promise<ConnectedProgram[]> {
-  const listed = nodes.map(async (node) => ({
+  const listings = nodes.map(async (node) => ({
     node: node.name,
     clients:
-      (await programsOn(monitor, node, monitor.store.findNode(node.id)?.topology.nodes ?? nodes)) ?? [],
+      (await tryListPrograms(monitor, node, monitor.store.findNode(node.id)?.topology.nodes ?? nodes)) ?? [],
   }));
-  return groupByProgram(await Promise.all(listed));
+  return groupByProgram(await Promise.all(listings));
 }
 
 /** Longer than a server takes to notice that a connection was closed. ms */
-const PAUSE_MS = 200;
+const CLOSE_NOTICE_DELAY_MS = 200;
 
 /**
  * The names of the programs that have connections to the nodes themselves, past our forwarders. Behind a published port,
@@ -97,36 +98,40 @@ export async function directClientNames(
   traffic: TrafficLog,
 ): Promise<Set<string>> {
   const responding = dataNodes(topology).filter(observedRole);
-  const names = await Promise.all(responding.map((node) => directOn(monitor, node, traffic)));
+  const names = await Promise.all(responding.map((node) => directClientNamesOn(monitor, node, traffic)));
   return new Set(names.flat());
 }
 
-async function directOn(monitor: ServerAccess, node: NodeSnapshot, traffic: TrafficLog): Promise<string[]> {
-  const earlier = new Set((await clientsOf(monitor, node)).map(({ id }) => id));
-  const open = [...traffic.connections].filter((one) => one.node === node.name);
-  await sleep(PAUSE_MS);
-  const forwarded = open.filter((one) => traffic.connections.has(one) && !one.isCutOff);
-  await sleep(PAUSE_MS);
-  const lasting = (await clientsOf(monitor, node)).filter(({ id }) => earlier.has(id));
-  const count = (all: readonly { readonly name: string }[], name: string): number =>
-    all.filter((one) => one.name === name).length;
-  return lasting
-    .filter(({ name }) => count(lasting, name) > count(forwarded, name))
-    .map((client) => identityOf(client).name);
+async function directClientNamesOn(
+  monitor: ServerAccess,
+  node: NodeSnapshot,
+  traffic: TrafficLog,
+): Promise<string[]> {
+  const earlierIds = new Set((await clientsOf(monitor, node)).map(({ id }) => id));
+  const openConnections = [...traffic.connections].filter((one) => one.node === node.name);
+  await sleep(CLOSE_NOTICE_DELAY_MS);
+  const forwarded = openConnections.filter((one) => traffic.connections.has(one) && !one.isCutOff);
+  await sleep(CLOSE_NOTICE_DELAY_MS);
+  const lastingClients = (await clientsOf(monitor, node)).filter(({ id }) => earlierIds.has(id));
+  const countNamed = (clients: readonly { readonly name: string }[], name: string): number =>
+    clients.filter((one) => one.name === name).length;
+  return lastingClients
+    .filter(({ name }) => countNamed(lastingClients, name) > countNamed(forwarded, name))
+    .map((client) => programIdentityOf(client).name);
 }
 
 async function clientsOf(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<ListedClient[]> {
   // A node that does not list them cannot be sampled either.
-  const unlisted = warnOf(monitor.log, `the clients of ${name} could not be listed`);
+  const warnNotListed = warnOnError(monitor.log, `the clients of ${name} could not be listed`);
   const nodes = monitor.store.findNode(id)?.topology.nodes ?? [];
-  return (await listPrograms(monitor, id, nodes).catch(unlisted)) ?? [];
+  return (await listPrograms(monitor, id, nodes).catch(warnNotListed)) ?? [];
 }
 
 /** What is known of the clients of a responding data node. */
-interface Listing {
+interface ClientListing {
   readonly node: string;
   /** The server process and its role. If either changes, its clients are affected. */
-  readonly tenure: string;
+  readonly runIdAndRole: string;
   clients: readonly ListedClient[];
   /** The number of connections that the node reported before it was last asked. */
   count?: number;
@@ -139,24 +144,24 @@ interface Listing {
 /** The programs that use a topology, and those that a failure has driven away. Has no timer: it follows the polls. */
 export class ProgramList {
   /** By node id. */
-  #listings = new Map<string, Listing>();
+  #listings = new Map<string, ClientListing>();
   /** When a node last failed, restarted or changed its role. */
   #failedAt = Number.NEGATIVE_INFINITY;
   /** By key, the programs that were connected to such a node then, and have not connected anew since. */
-  readonly #affected = new Set<string>();
+  readonly #affectedKeys = new Set<string>();
   #programs: readonly ConnectedProgram[] = [];
   /** By key, when each listed program last connected to another node. */
   #joinedAt = new Map<string, number>();
-  #stale = false;
+  #isStale = false;
 
   /**
    * @param onListed called when a node has listed its clients, so that {@link update} has something new
    * @param activity the latest entries of the topology, which include the drills of other processes
    */
   constructor(
-    private readonly monitor: Monitor,
+    private readonly monitor: ProgramMonitor,
     private onListed: (() => void) | undefined,
-    private readonly activity: () => readonly TimelineEntry[] = () => [],
+    private readonly activity: () => readonly ActivityEntry[] = () => [],
   ) {}
 
   /** The programs as of the last {@link update}; the same array until they change. */
@@ -167,25 +172,32 @@ export class ProgramList {
   /** Takes in the answers so far, and asks the nodes that are due without waiting for them. */
   update({ nodes }: TopologySnapshot): void {
     const now = this.monitor.now();
-    const before = this.#listings;
+    const previousListings = this.#listings;
     this.#listings = new Map();
     for (const node of nodes) {
       if (node.answer.kind !== 'data') continue;
       const { server, replication } = node.answer;
-      const tenure = `${server.runId} ${replication.role}`;
-      const known = before.get(node.id);
-      const clients = known?.clients ?? [];
-      const listing = known?.tenure === tenure ? known : { node: node.name, tenure, clients };
+      const runIdAndRole = `${server.runId} ${replication.role}`;
+      const previousListing = previousListings.get(node.id);
+      const clients = previousListing?.clients ?? [];
+      const listing =
+        previousListing?.runIdAndRole === runIdAndRole
+          ? previousListing
+          : { node: node.name, runIdAndRole, clients };
       this.#listings.set(node.id, listing);
-      void this.#askIfDue(node, listing, server.connectedClients, now, nodes);
+      void this.#listIfDue(node, listing, server.connectedClients, now, nodes);
     }
-    const failed = [...before].flatMap(([id, listing]) =>
+    const failedListings = [...previousListings].flatMap(([id, listing]) =>
       this.#listings.get(id) === listing ? [] : listing,
     );
-    if (now - this.#failedAt > AFFECTED_MS) this.#affected.clear();
-    if (failed.length > 0) this.#failedAt = now;
-    for (const program of groupByProgram(failed)) this.#affected.add(programKey(program));
-    if (failed.length > 0 || this.#stale || this.#programs.some((one) => this.#isForgotten(one, now)))
+    if (now - this.#failedAt > MAX_FAILURE_AGE_MS) this.#affectedKeys.clear();
+    if (failedListings.length > 0) this.#failedAt = now;
+    for (const program of groupByProgram(failedListings)) this.#affectedKeys.add(programKey(program));
+    if (
+      failedListings.length > 0 ||
+      this.#isStale ||
+      this.#programs.some((one) => this.#isForgotten(one, now))
+    )
       this.#regroup(now);
   }
 
@@ -194,44 +206,47 @@ export class ProgramList {
     this.onListed = undefined;
   }
 
-  async #askIfDue(
+  async #listIfDue(
     node: NodeSnapshot,
-    listing: Listing,
+    listing: ClientListing,
     count: number,
     now: number,
     nodes: readonly NodeSnapshot[],
   ): Promise<void> {
-    const same = count === listing.count;
-    const everyMs = same && listing.steady ? EVERY_MS.steady : EVERY_MS.changing;
-    if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < everyMs)) return;
-    Object.assign(listing, { count, steady: same, askedAt: now, asking: true });
-    const clients = count > MAX_CLIENTS ? [] : await programsOn(this.monitor, node, nodes);
+    const isCountUnchanged = count === listing.count;
+    const intervalMs =
+      isCountUnchanged && listing.steady ? LISTING_INTERVAL_MS.steady : LISTING_INTERVAL_MS.changing;
+    if (listing.asking || (listing.askedAt !== undefined && now - listing.askedAt < intervalMs)) return;
+    Object.assign(listing, { count, steady: isCountUnchanged, askedAt: now, asking: true });
+    const clients = count > MAX_CLIENTS ? [] : await tryListPrograms(this.monitor, node, nodes);
     listing.asking = false;
     if (!clients) return;
     listing.clients = clients;
-    this.#stale = true;
+    this.#isStale = true;
     this.onListed?.();
   }
 
   #isForgotten(program: ConnectedProgram, now: number): boolean {
     if (program.goneAt === undefined) return false;
-    return isOver(program, now) || this.activity().some((entry) => wasStoppedByDrill(program, entry));
+    return hasExpired(program, now) || this.activity().some((entry) => wasStoppedByDrill(program, entry));
   }
 
   #regroup(now: number): void {
-    this.#stale = false;
+    this.#isStale = false;
     const byKey = new Map<string, ConnectedProgram>();
     for (const program of this.#programs) {
-      const goneAt = program.goneAt ?? (now - this.#failedAt <= AFFECTED_MS ? now : undefined);
+      const goneAt = program.goneAt ?? (now - this.#failedAt <= MAX_FAILURE_AGE_MS ? now : undefined);
       if (goneAt === undefined || this.#isForgotten({ ...program, goneAt }, now)) continue;
-      const hasQuit = program.goneAt === undefined && !this.#affected.has(programKey(program));
+      const hasQuit = program.goneAt === undefined && !this.#affectedKeys.has(programKey(program));
       byKey.set(programKey(program), { ...program, connections: {}, goneAt, ...(hasQuit && { hasQuit }) });
     }
-    const earlier = new Map(this.#programs.map((program) => [programKey(program), program.connections]));
+    const earlierConnections = new Map(
+      this.#programs.map((program) => [programKey(program), program.connections]),
+    );
     for (const program of groupByProgram(this.#listings.values())) {
       const key = programKey(program);
-      if (Object.keys(program.connections).some((node) => !earlier.get(key)?.[node])) {
-        this.#affected.delete(key);
+      if (Object.keys(program.connections).some((node) => !earlierConnections.get(key)?.[node])) {
+        this.#affectedKeys.delete(key);
         this.#joinedAt.set(key, now);
       }
       byKey.set(key, program);
@@ -240,19 +255,19 @@ export class ProgramList {
       for (const former of this.#formerIdentities(program, [...byKey.values()]))
         byKey.delete(programKey(former));
     this.#joinedAt = new Map([...this.#joinedAt].filter(([key]) => byKey.has(key)));
-    const all = [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, program]) => program);
-    if (!deepEqual(all, this.#programs)) this.#programs = all;
+    const sortedPrograms = [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, program]) => program);
+    if (!deepEqual(sortedPrograms, this.#programs)) this.#programs = sortedPrograms;
   }
 
   /** The missing programs that have come back as this one, on a node that differs in whether it lists libraries. */
-  #formerIdentities(program: ConnectedProgram, all: readonly ConnectedProgram[]): ConnectedProgram[] {
+  #formerIdentities(program: ConnectedProgram, programs: readonly ConnectedProgram[]): ConnectedProgram[] {
     const joinedAt = (one: ConnectedProgram): number => this.#joinedAt.get(programKey(one)) ?? 0;
-    const former = all.filter(
-      (one) =>
-        one.goneAt !== undefined &&
-        (one.isLibraryUnknown || program.isLibraryUnknown) &&
-        mayBeSameProgram(one, program) &&
-        joinedAt(program) > Math.max(joinedAt(one), one.goneAt - AFFECTED_MS),
+    const former = programs.filter(
+      (candidate) =>
+        candidate.goneAt !== undefined &&
+        (candidate.isLibraryUnknown || program.isLibraryUnknown) &&
+        mayBeSameProgram(candidate, program) &&
+        joinedAt(program) > Math.max(joinedAt(candidate), candidate.goneAt - MAX_FAILURE_AGE_MS),
     );
     // Say two programs are missing, and this one has a single connection. It cannot be both, so both stay missing.
     return connectionCount(program) >= former.length ? former : [];

@@ -11,7 +11,7 @@ import type {
 import type { Baseline } from './work/arrival-times';
 
 /** An error that a piece of work did not get before the fault. */
-export interface NewError {
+export interface NewWorkError {
   readonly node: string;
   readonly code: string;
   /**
@@ -39,7 +39,7 @@ export interface WorkEvidence {
   readonly missedSince: number;
   /** Whether it has met an error or a broken connection since it was last served. */
   readonly isInTrouble: boolean;
-  readonly error?: NewError | undefined;
+  readonly error?: NewWorkError | undefined;
   /** Set if it is served, but not as before. */
   readonly change?: ChangedWork['change'] | undefined;
   /** Whether the client that carried it has reached the new master, if only with other work. */
@@ -52,7 +52,7 @@ export interface WorkEvidence {
 }
 
 /** A command or subscription that waits for a master that was replaced, or for unusually long on another node. */
-export interface Wait extends WaitedWork {
+export interface WaitingCommand extends WaitedWork {
   readonly since: number;
   /** Whether the same work goes on over other connections. */
   readonly goesOnElsewhere: boolean;
@@ -71,7 +71,7 @@ export interface LockEvidence {
 /** How a program is doing at one moment. */
 export interface ProgramState {
   readonly work: readonly WorkEvidence[];
-  readonly waits: readonly Wait[];
+  readonly waits: readonly WaitingCommand[];
   /** Undefined if the observer sees no replies. */
   readonly locks?: readonly LockEvidence[];
   /** Its most frequent work, if it now sends nothing at all. */

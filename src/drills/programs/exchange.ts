@@ -1,5 +1,5 @@
 /** A client that has no reply after this long is waiting. ms */
-export const LATE_REPLY_MS = 1000;
+export const LATE_REPLY_TOLERANCE_MS = 1000;
 
 /** What is kept of a command that passed through the forwarder. It never includes a value or a password. */
 export interface ForwardedCommand {

@@ -1,86 +1,95 @@
 import type { Duplex } from 'node:stream';
-import { epochOf, ownSlots } from '../../core/model/cluster-facts';
+import { configEpochOf, ownSlots } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
-import { waitingCommands, writingCommands } from '../../core/model/parse/command-flags';
+import { parseBlockingCommands, parseWriteCommands } from '../../core/model/parse/command-flags';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { observedRole, rightfulMaster, sentinelsMaster, votingMasters } from '../../core/model/topology';
+import {
+  authoritativeMaster,
+  masterChosenBySentinels,
+  observedRole,
+  votingMasters,
+} from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp, directRoutes } from '../../core/redis/dial';
 import { ServerError } from '../../core/redis/reply';
-import { secure } from '../../core/redis/tls';
-import type { Naming } from './forwarded/program-traffic';
+import { startTls } from '../../core/redis/tls';
+import type { ProgramNaming } from './forwarded/program-traffic';
 import { TrafficLog } from './forwarded/traffic-log';
-import type { KeyPlace, KeyState } from './locks/watched-lock';
+import type { KeyLocation, KeyState } from './locks/watched-lock';
 
 /** How often the monitor's latest snapshot is checked for another master, ms. */
-export const FOLLOW_MS = 100;
+export const MASTER_CHECK_INTERVAL_MS = 100;
 
 /** Asks a master which commands write, and which wait for data. @throws NoRoute, NoReply, ServerError */
 export async function openTrafficLog(
   monitor: ServerAccess,
   { id, name }: NodeSnapshot,
-  naming: Naming,
+  naming: ProgramNaming,
 ): Promise<TrafficLog> {
   const commands = await (await monitor.connectionTo(id)).run(['COMMAND']);
-  return new TrafficLog(name, writingCommands(commands), naming, waitingCommands(commands));
+  return new TrafficLog(name, parseWriteCommands(commands), naming, parseBlockingCommands(commands));
 }
 
 /**
  * Connects to a node on behalf of a client. Never through a tunnel, which would still work while a drill has
  * disconnected the node.
- * @param handshakeMs how long it waits for TLS
+ * @param handshakeTimeoutMs how long it waits for TLS
  * @throws Error
  */
 export async function dialForClient(
   monitor: ServerAccess,
   { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
-  handshakeMs: number,
+  handshakeTimeoutMs: number,
 ): Promise<Duplex> {
   const target = monitor.targetTo(id);
-  const place = target && (directRoutes(target).find(({ isProven }) => isProven) ?? target.published);
-  if (!target || !place) throw new Error(`no route to ${name}`);
-  const identity = await target.tls?.();
-  const plain = await dialTcp(place.host, place.port);
-  return identity ? secure(plain, identity, handshakeMs) : plain;
+  const address = target && (directRoutes(target).find(({ isProven }) => isProven) ?? target.published);
+  if (!target || !address) throw new Error(`no route to ${name}`);
+  const tlsIdentity = await target.tls?.();
+  const socket = await dialTcp(address.host, address.port);
+  return tlsIdentity ? startTls(socket, tlsIdentity, handshakeTimeoutMs) : socket;
 }
 
 /** A replaced master that comes back claims its role for a while, so only the sentinels are believed if there are any. */
 export const currentMaster = (topology: TopologySnapshot): NodeSnapshot | undefined =>
-  topology.shape === 'sentinel' ? sentinelsMaster(topology) : rightfulMaster(topology);
+  topology.shape === 'sentinel' ? masterChosenBySentinels(topology) : authoritativeMaster(topology);
 
 /** Identifies a master's shard by its first slot, which a promoted replica will have too. */
-const shardOf = (node: NodeSnapshot): number => ownSlots(node)[0]?.[0] ?? 0;
+const firstSlotOf = (node: NodeSnapshot): number => ownSlots(node)[0]?.[0] ?? 0;
 
 /** Tells a traffic log when the master of any shard is replaced, and when it has learned of that. */
-export class MasterFollower {
+export class MasterTracker {
   /** The last known master of each shard. */
   #masters = new Map<number, NodeSnapshot>();
 
   constructor(private readonly traffic: TrafficLog) {}
 
   /** @param at ms since 1970 */
-  follow(topology: TopologySnapshot, at: number): void {
-    const before = this.#masters;
-    const claiming = topology.shape === 'cluster' ? votingMasters(topology) : (currentMaster(topology) ?? []);
+  update(topology: TopologySnapshot, at: number): void {
+    const previousMasters = this.#masters;
+    const claimingMasters =
+      topology.shape === 'cluster' ? votingMasters(topology) : (currentMaster(topology) ?? []);
     // Of two that claim the same slots, the one with the higher epoch is right, even while it does not respond.
-    const found = new Map(
-      [claiming]
+    const currentMasters = new Map(
+      [claimingMasters]
         .flat()
-        .filter((node) => epochOf(node) >= epochOf(before.get(shardOf(node)) ?? node))
-        .sort((a, b) => epochOf(a) - epochOf(b))
-        .map((node) => [shardOf(node), node]),
+        .filter(
+          (node) => configEpochOf(node) >= configEpochOf(previousMasters.get(firstSlotOf(node)) ?? node),
+        )
+        .sort((a, b) => configEpochOf(a) - configEpochOf(b))
+        .map((node) => [firstSlotOf(node), node]),
     );
-    const names = new Set([...found.values()].map(({ name }) => name));
-    const others = new Map([...before].filter(([, { name }]) => !names.has(name)));
-    for (const [shard, master] of found) {
-      const old = others.get(shard);
-      this.traffic.kinds.assignSlots(ownSlots(master));
-      if (old) this.traffic.changeMaster(master.name, at, old.name);
+    const masterNames = new Set([...currentMasters.values()].map(({ name }) => name));
+    const formerMasters = new Map([...previousMasters].filter(([, { name }]) => !masterNames.has(name)));
+    for (const [shard, master] of currentMasters) {
+      const oldMaster = formerMasters.get(shard);
+      this.traffic.workKinds.assignSlots(ownSlots(master));
+      if (oldMaster) this.traffic.changeMaster(master.name, at, oldMaster.name);
     }
     for (const node of topology.nodes)
-      if (names.has(node.name) || observedRole(node) === 'replica') this.traffic.reinstate(node.name, at);
-    this.#masters = new Map([...others, ...found]);
+      if (masterNames.has(node.name) || observedRole(node) === 'replica')
+        this.traffic.noteRoleKnown(node.name, at);
+    this.#masters = new Map([...formerMasters, ...currentMasters]);
   }
 }
 
@@ -88,19 +97,19 @@ export class MasterFollower {
 export async function readKeyState(
   monitor: ServerAccess,
   topologyId: string,
-  { node, database, key }: KeyPlace,
+  { node, database, key }: KeyLocation,
 ): Promise<KeyState | undefined> {
   const id = monitor.store.get(topologyId)?.nodes.find(({ name }) => name === node)?.id;
   const target = id === undefined ? undefined : monitor.targetTo(id);
   if (!target) return undefined;
   // The shared connection has to stay in database 0.
   using connection = new NodeConnection(target);
-  const bytes = Buffer.from(key, 'latin1');
+  const keyBytes = Buffer.from(key, 'latin1');
   try {
     if (database > 0) await connection.run(['SELECT', String(database)]);
     const replies = await connection.batchBytes([
-      ['PTTL', bytes],
-      ['TYPE', bytes],
+      ['PTTL', keyBytes],
+      ['TYPE', keyBytes],
     ]);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     const expiresInMs = Number(replies[0]);

@@ -1,44 +1,50 @@
 import type { ProgramEvidence, ProgramState, WorkEvidence } from './evidence';
 
 /** Marks work as having come back and since finished, which the report lists as not judged. */
-const FINISHED = { servedAgain: 'regularly', quietMs: Number.POSITIVE_INFINITY, isInTrouble: false } as const;
+const FINISHED_WORK = {
+  servedAgain: 'regularly',
+  quietMs: Number.POSITIVE_INFINITY,
+  isInTrouble: false,
+} as const;
 
-const keysOf = (label: string): string => label.replace(/^\S+ /, '');
+const keysInLabel = (label: string): string => label.replace(/^\S+ /, '');
 
 /**
  * Peers that elect a leader may swap roles in a failover. Work that another program has taken up is not missing, as long as
  * the client that carried it works too.
  */
-export const withHandovers = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
+export const excuseHandedOverWork = (programs: readonly ProgramEvidence[]): ProgramEvidence[] =>
   programs.map((program) => {
-    const taken = new Set(programs.flatMap((other) => (other === program ? [] : other.newWork)));
+    const workTakenOverByOthers = new Set(
+      programs.flatMap((otherProgram) => (otherProgram === program ? [] : otherProgram.newWork)),
+    );
     // Say B kept trying `SET leader … NX`, and now renews that key in place of A.
     // Its SET is not missing work, even if no other program sends it now.
     const hasTakenOver = programs.some(
-      (other) =>
-        other !== program &&
-        other.work.some(
+      (otherProgram) =>
+        otherProgram !== program &&
+        otherProgram.work.some(
           ({ label = '', baseline, servedAgain }) =>
             baseline && servedAgain !== 'regularly' && program.newWork.includes(label),
         ),
     );
-    const newKeys = hasTakenOver ? program.newWork.map(keysOf) : [];
+    const newKeys = hasTakenOver ? program.newWork.map(keysInLabel) : [];
     const isHandedOver = ({ label = '', baseline, error, hasClientMoved }: WorkEvidence): boolean =>
-      (taken.has(label) || newKeys.includes(keysOf(label))) &&
+      (workTakenOverByOthers.has(label) || newKeys.includes(keysInLabel(label))) &&
       baseline !== undefined &&
       !error &&
       (hasClientMoved || program.newWork.length > 0);
     if (!program.work.some((one) => isHandedOver(one) && one.servedAgain !== 'regularly')) return program;
-    const excused = ({ work }: ProgramState): WorkEvidence[] =>
-      work.map((one) => {
-        if (isHandedOver(one)) return { ...one, ...FINISHED };
+    const excuseWork = ({ work }: ProgramState): WorkEvidence[] =>
+      work.map((item) => {
+        if (isHandedOver(item)) return { ...item, ...FINISHED_WORK };
         // It no longer gets the lock.
-        return one.change === 'empty' ? { ...one, change: undefined } : one;
+        return item.change === 'empty' ? { ...item, change: undefined } : item;
       });
     const { atRelease } = program;
     return {
       ...program,
-      work: excused(program),
-      atRelease: atRelease && { ...atRelease, work: excused(atRelease) },
+      work: excuseWork(program),
+      atRelease: atRelease && { ...atRelease, work: excuseWork(atRelease) },
     };
   });

@@ -1,10 +1,10 @@
 // The one rule for all observers: a program has survived if its regular work is served again as it was before the fault.
 
-import type { ProgramImpact, Refusal, WaitedWork } from '../../core/model/observed/program-impact';
+import type { ProgramImpact, RefusedCommands, WaitedWork } from '../../core/model/observed/program-impact';
 import { distinctBy } from '../../core/model/util/collections';
-import type { ProgramEvidence, ProgramState, Wait, WorkEvidence } from './evidence';
-import { isPassing } from './forwarded/reply-record';
-import { NOTICED_MS, programVerdict } from './program-impact';
+import type { ProgramEvidence, ProgramState, WaitingCommand, WorkEvidence } from './evidence';
+import { isTransientError } from './forwarded/reply-record';
+import { MIN_NOTICEABLE_OUTAGE_MS, programVerdict } from './program-impact';
 
 /**
  * - `unjudged`: it was too rare, or it came back and has since finished.
@@ -14,7 +14,14 @@ import { NOTICED_MS, programVerdict } from './program-impact';
  */
 type WorkState = 'served' | 'unjudged' | 'due' | 'changed' | 'suspect' | 'missing' | 'refused';
 
-function stateOf({ baseline, servedAgain, quietMs, isInTrouble, error, change }: WorkEvidence): WorkState {
+function workStateOf({
+  baseline,
+  servedAgain,
+  quietMs,
+  isInTrouble,
+  error,
+  change,
+}: WorkEvidence): WorkState {
   if (error?.weight === 'lasting') return 'refused';
   if (!baseline) {
     if (error?.weight === 'suspect') return 'suspect';
@@ -27,28 +34,28 @@ function stateOf({ baseline, servedAgain, quietMs, isInTrouble, error, change }:
   return isOverdue ? 'missing' : 'due';
 }
 
-const workIn = ({ work }: ProgramState, ...states: WorkState[]): WorkEvidence[] =>
-  states.flatMap((state) => work.filter((one) => stateOf(one) === state));
+const workInStates = ({ work }: ProgramState, ...states: WorkState[]): WorkEvidence[] =>
+  states.flatMap((state) => work.filter((one) => workStateOf(one) === state));
 
 /** The work that has yet to show that it is served as before, the worst first. */
-const workBehind = (situation: ProgramState): WorkEvidence[] =>
-  workIn(situation, 'refused', 'missing', 'changed', 'suspect', 'due').filter(
-    (one) => !(one.servedAgain === 'once' && stateOf(one) === 'due'),
+const unrecoveredWork = (program: ProgramState): WorkEvidence[] =>
+  workInStates(program, 'refused', 'missing', 'changed', 'suspect', 'due').filter(
+    (one) => !(one.servedAgain === 'once' && workStateOf(one) === 'due'),
   );
 
 /** A command that was left on an old connection is no hang once that work goes on elsewhere. */
-const stuckWaits = ({ waits }: ProgramState): Wait[] =>
+const stuckWaits = ({ waits }: ProgramState): WaitingCommand[] =>
   waits.filter(({ goesOnElsewhere }) => !goesOnElsewhere);
 
 /** Whether a program is not yet known to do all that it did before the fault. */
-export const isBehind = (situation: ProgramState): boolean =>
-  workBehind(situation).length > 0 ||
-  stuckWaits(situation).length > 0 ||
-  (situation.locks ?? []).some(({ isDue, stuck }) => isDue || stuck);
+export const hasUnrecoveredWork = (program: ProgramState): boolean =>
+  unrecoveredWork(program).length > 0 ||
+  stuckWaits(program).length > 0 ||
+  (program.locks ?? []).some(({ isDue, stuck }) => isDue || stuck);
 
 /** Whether some of its work has not had the time that it takes to tell if it is back. */
-export const hasWorkDue = (situation: ProgramState): boolean =>
-  workIn(situation, 'due').length > 0 || (situation.locks ?? []).some(({ isDue }) => isDue);
+export const hasWorkDue = (program: ProgramState): boolean =>
+  workInStates(program, 'due').length > 0 || (program.locks ?? []).some(({ isDue }) => isDue);
 
 export interface JudgedPeriod {
   /** When the fault began and when observation ended, ms since 1970. */
@@ -59,37 +66,37 @@ export interface JudgedPeriod {
 }
 
 /** What a fault meant for a program. */
-export function judge(program: ProgramEvidence, period: JudgedPeriod): ProgramImpact {
+export function judgeProgram(program: ProgramEvidence, period: JudgedPeriod): ProgramImpact {
   const { facts, atRelease } = program;
-  const held = atRelease ? waitedAtRelease(program, atRelease) : [];
-  const waited = distinct([...held, ...stuckWaits(program)]);
-  const hung = held.some(({ on }) => on !== 'program');
+  const waitsAtRelease = atRelease ? findWaitsAtRelease(program, atRelease) : [];
+  const waited = distinctWaits([...waitsAtRelease, ...stuckWaits(program)]);
+  const hung = waitsAtRelease.some(({ on }) => on !== 'program');
   const isLossUnknown = facts.unreadable || period.lossy?.some((node) => program.wroteTo(node));
-  const stuckLocks = (program.locks ?? []).flatMap(({ stuck }) => stuck ?? []).slice(0, MAX_NAMED);
+  const stuckLocks = (program.locks ?? []).flatMap(({ stuck }) => stuck ?? []).slice(0, MAX_REPORTED_WORK);
   const impact: ProgramImpact = {
     ...facts,
-    ...workReport(program),
-    ...(failureOf(program, period) ?? recoveryOf(program, period, hung)),
+    ...summarizeWork(program),
+    ...(failedOutcomeOf(program, period) ?? recoveredOutcomeOf(program, period, hung)),
     lostWrites: facts.lostWrites || (isLossUnknown ? undefined : 0),
     ...(hung && { hung }),
     ...(stuckLocks.length > 0 && { stuckLocks }),
     ...(waited.length > 0 && { waited }),
   };
-  const isMissed = impact.outcome === 'gone' ? impact.ending !== 'refused' : hung;
-  if (isMissed && program.hasLookalike)
+  const seemsAbsent = impact.outcome === 'gone' ? impact.ending !== 'refused' : hung;
+  if (seemsAbsent && program.hasLookalike)
     return { ...impact, hung: undefined, ending: undefined, waited: undefined, isAmbiguous: true };
   // If it sent nothing at all until the fault was undone, it may have stalled, or had nothing to do.
-  const isUnproven = atRelease?.silentWork !== undefined && isBehind(atRelease);
+  const isUnproven = atRelease?.silentWork !== undefined && hasUnrecoveredWork(atRelease);
   return isUnproven && programVerdict(impact) === 'survived' ? { ...impact, cutShort: true } : impact;
 }
 
 /** What had not reached the new master when the program's time to move was up. */
-function waitedAtRelease(program: ProgramEvidence, atRelease: ProgramState): WaitedWork[] {
+function findWaitsAtRelease(program: ProgramEvidence, atRelease: ProgramState): WaitedWork[] {
   const stuck = stuckWaits(atRelease);
   // If work is still missing after the fault was undone, it was not just waiting for the old master to return.
-  if (stuck.length > 0 || workBehind(program).length > 0) return stuck;
-  return workIn(atRelease, 'refused', 'missing').flatMap((one): WaitedWork[] => {
-    const { label: work, kind, isCertain, isInTrouble, hasClientMoved, error } = one;
+  if (stuck.length > 0 || unrecoveredWork(program).length > 0) return stuck;
+  return workInStates(atRelease, 'refused', 'missing').flatMap((item): WaitedWork[] => {
+    const { label: work, kind, isCertain, isInTrouble, hasClientMoved, error } = item;
     if (!isCertain || !isInTrouble) return [];
     if (hasClientMoved) return error ? [] : [{ work, kind, on: 'program' }];
     // Our endpoint leads only to the new master, so a program that uses it cannot have been waiting for the old one.
@@ -98,38 +105,38 @@ function waitedAtRelease(program: ProgramEvidence, atRelease: ProgramState): Wai
 }
 
 /** A report names this much work in each of its lists. */
-const MAX_NAMED = 20;
+const MAX_REPORTED_WORK = 20;
 
-function distinct(waits: readonly WaitedWork[]): WaitedWork[] {
+function distinctWaits(waits: readonly WaitedWork[]): WaitedWork[] {
   return distinctBy(waits, ({ work, kind, library }) => `${work} ${kind} ${library}`)
     .map(({ work, kind, on, node, blockMs, library }) => ({ work, kind, on, node, blockMs, library }))
-    .filter(({ kind }, i) => kind !== 'command' || i < MAX_NAMED);
+    .filter(({ kind }, i) => kind !== 'command' || i < MAX_REPORTED_WORK);
 }
 
 const labelsOf = (work: readonly Pick<WorkEvidence, 'label'>[]): string[] =>
-  [...new Set(work.flatMap(({ label }) => label ?? []))].slice(0, MAX_NAMED);
+  [...new Set(work.flatMap(({ label }) => label ?? []))].slice(0, MAX_REPORTED_WORK);
 
 /** Names the work that is not back, and that which could not be judged. */
-function workReport(program: ProgramEvidence): Partial<ProgramImpact> {
-  const missingWork = labelsOf([...workBehind(program), { label: program.silentWork }]);
-  const judged = labelsOf(program.work.filter((one) => stateOf(one) !== 'unjudged'));
-  const unjudgedWork = labelsOf(workIn(program, 'unjudged').filter(({ error }) => !error)).filter(
-    (label) => !judged.includes(label) && !missingWork.includes(label),
+function summarizeWork(program: ProgramEvidence): Partial<ProgramImpact> {
+  const missingWork = labelsOf([...unrecoveredWork(program), { label: program.silentWork }]);
+  const judgedLabels = labelsOf(program.work.filter((one) => workStateOf(one) !== 'unjudged'));
+  const unjudgedWork = labelsOf(workInStates(program, 'unjudged').filter(({ error }) => !error)).filter(
+    (label) => !judgedLabels.includes(label) && !missingWork.includes(label),
   );
-  const changed = workIn(program, 'changed');
+  const changed = workInStates(program, 'changed');
   const changedWork = labelsOf(changed).flatMap((work) => {
     const change = changed.find(({ label }) => label === work)?.change;
     return change ? [{ work, change }] : [];
   });
-  const doubted = [
-    ...workIn(program, 'suspect'),
-    ...workIn(program, 'refused').filter((one) => !one.isCertain),
+  const doubtfulWork = [
+    ...workInStates(program, 'suspect'),
+    ...workInStates(program, 'refused').filter((one) => !one.isCertain),
     // Missing work may go on under another name, such as in another database, and fail there.
-    ...(workIn(program, 'missing').length > 0 ? workIn(program, 'unjudged') : []).filter(
-      ({ baseline, error }) => !baseline && error && !isPassing(error.code),
+    ...(workInStates(program, 'missing').length > 0 ? workInStates(program, 'unjudged') : []).filter(
+      ({ baseline, error }) => !baseline && error && !isTransientError(error.code),
     ),
   ];
-  const suspectedError = doubted[0]?.error?.code;
+  const suspectedError = doubtfulWork[0]?.error?.code;
   return {
     ...(missingWork.length > 0 && { missingWork }),
     ...(unjudgedWork.length > 0 && { unjudgedWork }),
@@ -138,72 +145,79 @@ function workReport(program: ProgramEvidence): Partial<ProgramImpact> {
   };
 }
 
-type Outcome = Pick<ProgramImpact, 'outcome' | 'ending' | 'node' | 'silentMs' | 'fromMs'> &
+type OutcomeFields = Pick<ProgramImpact, 'outcome' | 'ending' | 'node' | 'silentMs' | 'fromMs'> &
   Partial<ProgramImpact>;
 
 /** Undefined unless the program is known not to work. */
-function failureOf(program: ProgramEvidence, { at, until }: JudgedPeriod): Outcome | undefined {
+function failedOutcomeOf(program: ProgramEvidence, { at, until }: JudgedPeriod): OutcomeFields | undefined {
   const stuck = stuckWaits(program);
   // Work that seems to be missing may go on over a connection that could not be followed.
-  const failed = workIn(program, 'refused', 'missing').filter(
+  const failedWork = workInStates(program, 'refused', 'missing').filter(
     ({ isCertain, error }) => isCertain && (error || !program.facts.unreadable),
   );
-  const from = Math.min(
+  const silentSince = Math.min(
     until,
-    ...failed.map(({ missedSince }) => missedSince),
+    ...failedWork.map(({ missedSince }) => missedSince),
     ...stuck.map(({ since }) => Math.max(at, since)),
   );
-  const gone = {
+  const goneOutcome = {
     outcome: 'gone',
-    silentMs: Math.round(until - from),
-    fromMs: Math.round(from - at),
+    silentMs: Math.round(until - silentSince),
+    fromMs: Math.round(silentSince - at),
   } as const;
-  if (stuck[0]) return { ...gone, ending: 'silent', node: stuck[0].node };
-  const [worst] = failed;
+  if (stuck[0]) return { ...goneOutcome, ending: 'silent', node: stuck[0].node };
+  const [worst] = failedWork;
   if (!worst) return undefined;
   const { error, label, connectedTo, shard } = worst;
   if (error) {
     // Readers of a report take a node's last refusal for the cause.
-    const rank = ({ node, code }: Refusal): number => Number(node === error.node && code === error.code);
+    const rank = ({ node, code }: RefusedCommands): number =>
+      Number(node === error.node && code === error.code);
     const refusals = program.facts.refusals.toSorted((a, b) => rank(a) - rank(b));
-    return { ...gone, ending: 'refused', node: error.node, refusals };
+    return { ...goneOutcome, ending: 'refused', node: error.node, refusals };
   }
   if (label === undefined)
-    return { ...gone, ending: connectedTo === undefined ? 'disconnected' : 'silent', node: connectedTo };
-  const isAround =
+    return {
+      ...goneOutcome,
+      ending: connectedTo === undefined ? 'disconnected' : 'silent',
+      node: connectedTo,
+    };
+  const isStillConnected =
     connectedTo !== undefined ||
-    failed.some(({ kind }) => kind !== 'command') ||
-    workIn(program, 'served').some((one) => one.baseline && one.shard === shard);
-  if (!isAround) return { ...gone, ending: 'disconnected', node: undefined };
-  return { ...gone, ending: 'stopped', node: undefined, ...stoppedWork(program, failed) };
+    failedWork.some(({ kind }) => kind !== 'command') ||
+    workInStates(program, 'served').some((one) => one.baseline && one.shard === shard);
+  if (!isStillConnected) return { ...goneOutcome, ending: 'disconnected', node: undefined };
+  return { ...goneOutcome, ending: 'stopped', node: undefined, ...findStoppedWork(program, failedWork) };
 }
 
 /** The work that no shard serves any more, with the rate that it had. */
-function stoppedWork(
+function findStoppedWork(
   program: ProgramEvidence,
-  failed: readonly WorkEvidence[],
+  failedWork: readonly WorkEvidence[],
 ): Pick<ProgramImpact, 'stoppedWork'> {
-  const served = workIn(program, 'served').filter(({ baseline }) => baseline?.perSecond);
-  const stopped = labelsOf(failed).flatMap((work) => {
-    const rate = failed.reduce(
+  const servedWork = workInStates(program, 'served').filter(({ baseline }) => baseline?.perSecond);
+  const stopped = labelsOf(failedWork).flatMap((work) => {
+    const rate = failedWork.reduce(
       (sum, { label, baseline }) => sum + (label === work && baseline ? baseline.perSecond : 0),
       0,
     );
-    const isStopped = rate > 0 && !served.some(({ label }) => label === work);
+    const isStopped = rate > 0 && !servedWork.some(({ label }) => label === work);
     return isStopped ? [{ work, perSecond: Number(rate.toPrecision(2)) }] : [];
   });
   return stopped.length > 0 ? { stoppedWork: stopped } : {};
 }
 
-function recoveryOf(
+function recoveredOutcomeOf(
   { work, locks = [], facts, pauseMs }: ProgramEvidence,
   { at }: JudgedPeriod,
   hung: boolean,
-): Outcome {
+): OutcomeFields {
   // If the wait for a lock also shows in the work that it held up, that is timed more exactly.
-  const unseen = locks.filter((lock) => work.every(({ outage }) => lock.outage.ms > outage.ms + NOTICED_MS));
-  const [worst] = [...work, ...unseen].sort((a, b) => b.outage.ms - a.outage.ms);
-  const outage = worst && worst.outage.ms >= NOTICED_MS ? worst.outage : { from: at, ms: 0 };
+  const locksWithLongerOutage = locks.filter((lock) =>
+    work.every(({ outage }) => lock.outage.ms > outage.ms + MIN_NOTICEABLE_OUTAGE_MS),
+  );
+  const [worst] = [...work, ...locksWithLongerOutage].sort((a, b) => b.outage.ms - a.outage.ms);
+  const outage = worst && worst.outage.ms >= MIN_NOTICEABLE_OUTAGE_MS ? worst.outage : { from: at, ms: 0 };
   const silentMs = Math.round(outage.ms);
   const times = { silentMs, fromMs: Math.round(outage.from - at), ending: undefined };
   if (!hung && !facts.unreadable && !work.some(({ baseline }) => baseline))
@@ -212,6 +226,8 @@ function recoveryOf(
     ...times,
     outcome: silentMs > 0 ? 'back' : 'unaffected',
     node: worst?.node,
-    ...(Math.round(pauseMs) > Math.max(NOTICED_MS, silentMs) && { pauseMs: Math.round(pauseMs) }),
+    ...(Math.round(pauseMs) > Math.max(MIN_NOTICEABLE_OUTAGE_MS, silentMs) && {
+      pauseMs: Math.round(pauseMs),
+    }),
   };
 }

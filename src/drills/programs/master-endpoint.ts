@@ -4,33 +4,39 @@ import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/networks/port-holders';
 import { assertOnlyListener } from '../../core/docker/networks/ports';
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { environmentOf } from '../../core/model/client-environment';
+import { clientEnvironmentOf } from '../../core/model/client-environment';
 import type { Address } from '../../core/model/connection-info';
-import { errorMessage, Failure, warnOf } from '../../core/model/failure';
+import { errorMessage, Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { observedRole, rightfulMaster } from '../../core/model/topology';
+import { authoritativeMaster, observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { ProgramAccess } from '../../topologies/connection-code/program-access';
-import { reachedAt } from '../../topologies/tls/authority';
-import { issuerOf } from '../../topologies/tls/topology-certificates';
+import { findExternalHosts } from '../../topologies/tls/authority';
+import { loadIssuer } from '../../topologies/tls/topology-certificates';
 import { Forwarder, type ForwarderOptions, type Upstream } from '../forwarder/forwarder';
 import { ConnectionLog } from './forwarded/connection-log';
 import type { TrafficLog } from './forwarded/traffic-log';
-import { currentMaster, dialForClient, FOLLOW_MS, openTrafficLog, readKeyState } from './forwarding';
-import type { KeyPlace, KeyState } from './locks/watched-lock';
-import type { OldConnections } from './old-connections';
+import {
+  currentMaster,
+  dialForClient,
+  MASTER_CHECK_INTERVAL_MS,
+  openTrafficLog,
+  readKeyState,
+} from './forwarding';
+import type { KeyLocation, KeyState } from './locks/watched-lock';
+import type { OldConnectionsMode } from './old-connections';
 
 const LOOPBACK = '127.0.0.1';
-const EVERY_ADDRESS = '0.0.0.0';
+const ALL_INTERFACES = '0.0.0.0';
 
 /** What containers call the machine that their engine runs on. */
 const CONTAINER_HOST = 'host.docker.internal';
 
 /** Variables that would lead a program past the endpoint. A provider shows no sentinels either. */
-const BYPASSING = ['REDIS_SENTINELS', 'REDIS_SENTINEL_MASTER', 'REDIS_NAT_MAP'];
+const BYPASSING_VARIABLES = ['REDIS_SENTINELS', 'REDIS_SENTINEL_MASTER', 'REDIS_NAT_MAP'];
 
 export interface EndpointRequest {
   /** The address to listen on; loopback if omitted. */
@@ -49,7 +55,7 @@ export interface OpenEndpoint {
   readonly warning: Text | undefined;
 }
 
-const cannotListen = (host: string, port: number, why?: string): Failure =>
+const cannotListenFailure = (host: string, port: number, why?: string): Failure =>
   new Failure(text('The endpoint cannot listen on {0}', `${host}:${port}`), {
     why,
     next: text('Choose a free port, and an address of this machine.'),
@@ -70,7 +76,7 @@ export function assertEndpointPossible(shape: Shape, { host = LOOPBACK, port = 0
     throw new Failure(text('The endpoint cannot listen on {0}', host), {
       next: text('Use an IPv4 address of this machine, or 0.0.0.0 for all of them.'),
     });
-  if (!Number.isInteger(port) || port < 0 || port > 65_535) throw cannotListen(host, port);
+  if (!Number.isInteger(port) || port < 0 || port > 65_535) throw cannotListenFailure(host, port);
 }
 
 /** Puts an address in front of a topology that leads to its current master, until it is closed. @throws Failure, Cancelled */
@@ -81,10 +87,15 @@ export async function openEndpoint(
   { signal }: OperationContext,
 ): Promise<OpenEndpoint> {
   const { info, password } = access;
-  const names = [CONTAINER_HOST, ...reachedAt({ local: true, portHosts: [] }, { publishOn: host })];
-  const issuer = info.tls ? await issuerOf(monitor, await monitor.query(id), signal, names) : undefined;
+  const certificateNames = [
+    CONTAINER_HOST,
+    ...findExternalHosts({ local: true, portHosts: [] }, { publishOn: host }),
+  ];
+  const issuer = info.tls
+    ? await loadIssuer(monitor, await monitor.query(id), signal, certificateNames)
+    : undefined;
   const tls = issuer?.issue({ container: 'endpoint', name: 'endpoint', address: LOOPBACK, index: -1 });
-  const open = async (): Promise<MasterEndpoint> => {
+  const createEndpoint = async (): Promise<MasterEndpoint> => {
     const topology = await monitor.query(id);
     const master = currentMaster(topology);
     if (!master)
@@ -93,32 +104,34 @@ export async function openEndpoint(
       );
     const naming = { command: program, isOneProgram: program !== undefined };
     const traffic = await openTrafficLog(monitor, master, naming);
-    const opened = new MasterEndpoint(monitor, id, master, traffic, tls);
-    await opened.listen(host, port);
-    return opened;
+    const newEndpoint = new MasterEndpoint(monitor, id, master, traffic, tls);
+    await newEndpoint.listen(host, port);
+    return newEndpoint;
   };
-  const endpoint = await open().catch(async (error: unknown) => {
+  const endpoint = await createEndpoint().catch(async (error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const engine = await monitor.connect();
-    const holder = engine.local ? await describePortOwner(engine, [port]) : undefined;
-    if (!holder) throw error;
-    const next = text('{0} {1}', holder, error.next ?? '');
+    const portOwner = engine.local ? await describePortOwner(engine, [port]) : undefined;
+    if (!portOwner) throw error;
+    const next = text('{0} {1}', portOwner, error.next ?? '');
     throw new Failure(error.what, { why: error.why, next, cause: error });
   });
-  const variablesAt = (at: string): Record<string, string> =>
-    environmentOf({ ...info, nodes: [{ host: at, port: endpoint.port }] }, password);
-  const address = { host: host === EVERY_ADDRESS ? LOOPBACK : host, port: endpoint.port };
-  const all = {
+  const variablesForHost = (endpointHost: string): Record<string, string> =>
+    clientEnvironmentOf({ ...info, nodes: [{ host: endpointHost, port: endpoint.port }] }, password);
+  const address = { host: host === ALL_INTERFACES ? LOOPBACK : host, port: endpoint.port };
+  const allVariables = {
     ...access.variables,
-    ...variablesAt(address.host),
+    ...variablesForHost(address.host),
     ...(!isLoopback(host) && {
-      REDIS_CONTAINER_URL: variablesAt(host === EVERY_ADDRESS ? CONTAINER_HOST : host).REDIS_URL ?? '',
+      REDIS_CONTAINER_URL: variablesForHost(host === ALL_INTERFACES ? CONTAINER_HOST : host).REDIS_URL ?? '',
     }),
   };
   return {
     endpoint,
     address,
-    variables: Object.fromEntries(Object.entries(all).filter(([name]) => !BYPASSING.includes(name))),
+    variables: Object.fromEntries(
+      Object.entries(allVariables).filter(([name]) => !BYPASSING_VARIABLES.includes(name)),
+    ),
     warning:
       isLoopback(host) || password !== undefined
         ? undefined
@@ -130,28 +143,28 @@ export async function openEndpoint(
 }
 
 /** How long a new connection waits for the nodes to say who is master. A frozen one never does. ms */
-const CHECK_MS = 500;
+const ROLE_QUERY_TIMEOUT_MS = 500;
 
 /** A frozen master accepts connections, but completes no handshake. ms */
-const HANDSHAKE_MS = 10_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 /** In a planned failover, the master steps down before the sentinels know of its heir. */
-const heirOf = ({ id }: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined =>
+const successorOf = ({ id }: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined =>
   topology.nodes.some((node) => node.id === id && observedRole(node) === 'replica')
-    ? rightfulMaster(topology)
+    ? authoritativeMaster(topology)
     : undefined;
 
 /** One address that leads to the current master of a topology, like the primary endpoint of a provider. */
 export class MasterEndpoint {
-  oldConnections: OldConnections = 'keep';
+  oldConnections: OldConnectionsMode = 'keep';
   /** The node that a drill is breaking. */
-  victim: string | undefined;
+  faultedNode: string | undefined;
   readonly #forwarder: Forwarder;
   #master: NodeSnapshot;
   #port = 0;
   /** The last query of the nodes that a closed connection has caused, and the count of those at its start. */
-  #check: { readonly closes: number; readonly done: Promise<unknown> } = {
-    closes: 0,
+  #roleQuery: { readonly closeCount: number; readonly done: Promise<unknown> } = {
+    closeCount: 0,
     done: Promise.resolve(),
   };
   #timer: NodeJS.Timeout | undefined;
@@ -168,12 +181,12 @@ export class MasterEndpoint {
       tls,
       connect: () =>
         this.#connect().catch((error: unknown) => {
-          traffic.turnAway();
+          traffic.noteConnectFailure();
           throw error;
         }),
       onConnection: (connection) => new ConnectionLog(traffic, connection),
       onError: (error) => monitor.log.debug(`endpoint: ${errorMessage(error)}`),
-      hidesEndOf: (node) => this.oldConnections === 'silent' && node === this.victim,
+      hidesEndOf: (node) => this.oldConnections === 'silent' && node === this.faultedNode,
     });
   }
 
@@ -183,39 +196,39 @@ export class MasterEndpoint {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    this.monitor.attention(`endpoint:${this.#port}`, undefined);
+    this.monitor.setViewing(`endpoint:${this.#port}`, undefined);
     await this.#forwarder.close();
   }
 
-  readKey(place: KeyPlace): Promise<KeyState | undefined> {
-    return readKeyState(this.monitor, this.topologyId, place);
+  readKey(location: KeyLocation): Promise<KeyState | undefined> {
+    return readKeyState(this.monitor, this.topologyId, location);
   }
 
   /** @param port 0 for any free one @throws Failure */
   async listen(host: string, port: number): Promise<void> {
     const listening = assertOnlyListener(host, port).then(() => this.#forwarder.listen(host, port));
     this.#port = await listening.catch((error: unknown) => {
-      throw cannotListen(host, port, errorMessage(error));
+      throw cannotListenFailure(host, port, errorMessage(error));
     });
-    this.monitor.attention(`endpoint:${this.#port}`, this.topologyId);
-    this.#timer = setInterval(() => this.#follow(), FOLLOW_MS);
+    this.monitor.setViewing(`endpoint:${this.#port}`, this.topologyId);
+    this.#timer = setInterval(() => this.#updateMaster(), MASTER_CHECK_INTERVAL_MS);
   }
 
   /** While no master is known, the last one stays, as a DNS record would. */
-  #follow(): void {
+  #updateMaster(): void {
     const topology = this.monitor.store.get(this.topologyId);
-    const old = this.#master;
-    this.#master = (topology && (currentMaster(topology) ?? heirOf(old, topology))) ?? old;
+    const oldMaster = this.#master;
+    this.#master = (topology && (currentMaster(topology) ?? successorOf(oldMaster, topology))) ?? oldMaster;
     const now = Date.now();
-    if (this.#master.name !== old.name) this.#leave(old.name, now);
+    if (this.#master.name !== oldMaster.name) this.#onMasterReplaced(oldMaster.name, now);
     // Only now, so that no connection counts as served that has just been cut off.
     for (const node of topology?.nodes ?? [])
-      if (observedRole(node) === 'replica') this.traffic.reinstate(node.name, now);
+      if (observedRole(node) === 'replica') this.traffic.noteRoleKnown(node.name, now);
   }
 
-  #leave(old: string, at: number): void {
+  #onMasterReplaced(oldMasterName: string, at: number): void {
     this.traffic.changeMaster(this.#master.name, at);
-    for (const link of this.#forwarder.linksTo(old)) {
+    for (const link of this.#forwarder.linksTo(oldMasterName)) {
       if (this.oldConnections === 'close') link.close();
       if (this.oldConnections === 'silent') link.silence();
     }
@@ -223,15 +236,15 @@ export class MasterEndpoint {
 
   async #connect(): Promise<Upstream> {
     // A master closes connections when it steps down, and their clients are back before the next round of polling.
-    const closes = this.traffic.serverCloses;
-    if (closes !== this.#check.closes) {
-      const done = this.monitor.askAll(this.topologyId).catch(warnOf(this.monitor.log, 'endpoint'));
-      this.#check = { closes, done };
+    const closeCount = this.traffic.serverCloseCount;
+    if (closeCount !== this.#roleQuery.closeCount) {
+      const done = this.monitor.queryNodes(this.topologyId).catch(warnOnError(this.monitor.log, 'endpoint'));
+      this.#roleQuery = { closeCount, done };
     }
-    await Promise.race([this.#check.done, sleep(CHECK_MS, undefined, { ref: false })]);
-    this.#follow();
+    await Promise.race([this.#roleQuery.done, sleep(ROLE_QUERY_TIMEOUT_MS, undefined, { ref: false })]);
+    this.#updateMaster();
     const { name } = this.#master;
-    const stream = await dialForClient(this.monitor, this.#master, HANDSHAKE_MS);
+    const stream = await dialForClient(this.monitor, this.#master, HANDSHAKE_TIMEOUT_MS);
     if (name === this.#master.name) return { node: name, stream };
     // The master changed while we were dialing. #leave has not seen this connection to the old one, so we dial again.
     stream.destroy();

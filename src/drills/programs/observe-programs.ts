@@ -4,59 +4,59 @@ import type { ProgramIdentity, ProgramImpact } from '../../core/model/observed/p
 import {
   commandCounts,
   errorCounts,
-  isProgram,
+  isProgramClient,
   parseClientList,
   refusalCounts,
 } from '../../core/model/parse/client-list';
-import { KNOWN_WAITING, waitingCommands } from '../../core/model/parse/command-flags';
+import { KNOWN_BLOCKING_COMMANDS, parseBlockingCommands } from '../../core/model/parse/command-flags';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { membersOf, topologyStructure } from '../../core/model/topology';
+import { shardNodesOf, topologyStructure } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
-import { Connections, type NodeConnection } from '../../core/redis/connection';
-import { overNetwork, type Target } from '../../core/redis/dial';
-import { USUAL_FAULT_MS } from '../faults/fault-options';
+import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
+import { type ServerTarget, withNetworkRoutesOnly } from '../../core/redis/dial';
+import { DEFAULT_HOLD_DURATION_MS } from '../faults/fault-options';
 import type { ProgramEvidence } from './evidence';
-import { ExecutedCommands, ScriptCallers } from './executed-commands';
+import { CommandRecorder, MissingScriptDetector } from './executed-commands';
 import { type ProgramPosition, sampledPositions } from './forwarded/program-positions';
-import { judge } from './judge';
+import { judgeProgram } from './judge';
 import { programKey } from './program-identity';
-import { programName, wasObserved, worstFirst } from './program-impact';
-import { ReplacedMasters } from './replaced-masters';
+import { compareImpactsWorstFirst, programName, wasObserved } from './program-impact';
+import { DroppedWriteCollector } from './replaced-masters';
 import { joinAcrossVersions } from './sampled/mixed-versions';
 import type { NodeSample } from './sampled/node-sample';
 import { ProgramLog } from './sampled/program-log';
 import { sampledEvidence, worksSteadily } from './sampled/sampled-evidence';
-import type { Period } from './sampled/sampled-workloads';
-import { withoutUnnamedNodes } from './sampled/unnamed-nodes';
+import type { ObservationPeriod } from './sampled/sampled-workloads';
+import { withoutNodeConnections } from './sampled/unnamed-nodes';
 
 /** Time between two samples of a node, ms. */
-const EVERY_MS = 250;
+const SAMPLE_INTERVAL_MS = 250;
 
 /**
  * How long the first sample may take, ms. Programs that it misses count as idle, but a node that is known to be silent must
  * not delay the promotion of its replica.
  */
-const FIRST_MS = { allRespond: 3000, otherwise: 500 };
+const FIRST_SAMPLE_TIMEOUT_MS = { allRespond: 3000, otherwise: 500 };
 
 /** A program that has not been served for this long may be away. ms */
-export const AWAY_MS = 1000;
+export const PROGRAM_SILENCE_TOLERANCE_MS = 1000;
 
 /** Programs count as back when none has been away for this long: it takes a second to see whose errors a node counts. ms */
-export const CALM_MS = 2000;
+export const RECOVERY_STABLE_DURATION_MS = 2000;
 
 /** How long a node may take to answer, ms. */
-const ANSWER_MS = 1000;
+const REPLY_TIMEOUT_MS = 1000;
 
 /**
  * The share of its time that a server may spend on being looked at. With thousands of connections, listing them takes
  * milliseconds, during which the server does nothing else.
  */
-const MAX_SHARE = 0.01;
+const MAX_SAMPLING_TIME_SHARE = 0.01;
 
-const QUESTIONS = [
+const SAMPLE_COMMANDS = [
   ['CLIENT', 'LIST'],
   ['INFO', 'commandstats'],
   ['INFO', 'errorstats'],
@@ -75,29 +75,30 @@ async function sampleNode(
   nodes: readonly NodeSnapshot[],
 ): Promise<{ sample: Omit<NodeSample, 'lackingScripts'>; tookMs: number }> {
   const askedAt = Date.now();
-  const replies = await connection.runAll(QUESTIONS, ANSWER_MS);
-  const [clients = '', commands = '', errors = '', replication = '', totals = ''] = replies.map(String);
-  const role = parseInfo(replication);
-  const stats = parseInfo(commands);
-  const listing = stats.get('cmdstat_client|list') ?? '';
+  const replies = await connection.runAll(SAMPLE_COMMANDS, REPLY_TIMEOUT_MS);
+  const [clientList = '', commandStatsText = '', errorStatsText = '', replicationText = '', statsText = ''] =
+    replies.map(String);
+  const replicationInfo = parseInfo(replicationText);
+  const commandStats = parseInfo(commandStatsText);
+  const clientListStats = commandStats.get('cmdstat_client|list') ?? '';
   return {
     sample: {
       node,
       askedAt,
       at: Date.now(),
-      isMaster: role.get('role') === 'master',
-      replicationId: role.get('master_replid') ?? node,
-      clients: withoutUnnamedNodes(parseClientList(clients), nodes),
-      commands: commandCounts(stats),
-      refusals: refusalCounts(parseInfo(errors)),
-      misses: Number(parseInfo(totals).get('keyspace_misses') ?? 0),
-      errors: errorCounts(parseInfo(errors)),
+      isMaster: replicationInfo.get('role') === 'master',
+      replicationId: replicationInfo.get('master_replid') ?? node,
+      clients: withoutNodeConnections(parseClientList(clientList), nodes),
+      commands: commandCounts(commandStats),
+      refusals: refusalCounts(parseInfo(errorStatsText)),
+      misses: Number(parseInfo(statsText).get('keyspace_misses') ?? 0),
+      errors: errorCounts(parseInfo(errorStatsText)),
     },
-    tookMs: Number(/usec_per_call=([\d.]+)/.exec(listing)?.[1] ?? 0) / 1000,
+    tookMs: Number(/usec_per_call=([\d.]+)/.exec(clientListStats)?.[1] ?? 0) / 1000,
   };
 }
 
-interface ObserverOptions {
+interface ProgramObserverOptions {
   /** Whether a drill disconnects a node. Its container's loopback address is not used then: programs cannot reach it. */
   readonly isDisconnecting?: boolean;
   /** Whether to follow the commands and keys of each program, which costs the servers more. */
@@ -113,30 +114,30 @@ interface ObserverOptions {
  * own. Nodes that do not respond are tried again.
  */
 export class ProgramObserver {
-  readonly #connections = new Connections();
-  readonly #log: ProgramLog;
-  readonly #replaced: ReplacedMasters;
-  readonly #executed: ExecutedCommands | undefined;
+  readonly #connections = new ConnectionPool();
+  readonly #programLog: ProgramLog;
+  readonly #replacedMasterWrites: DroppedWriteCollector;
+  readonly #commandRecorder: CommandRecorder | undefined;
   /** By node id. */
-  readonly #scripts = new Map<string, ScriptCallers>();
-  #fault: Pick<Period, 'failed' | 'held' | 'workAtRelease'> = {};
+  readonly #scriptDetectors = new Map<string, MissingScriptDetector>();
+  #fault: Pick<ObservationPeriod, 'failed' | 'held' | 'workAtRelease'> = {};
   #isStopped = false;
-  #waiting: ReadonlySet<string> | undefined;
+  #blockingCommands: ReadonlySet<string> | undefined;
   /** Node ids with the time until which they are left alone (performance.now()). */
-  readonly #resting = new Map<string, number>();
+  readonly #nextSampleAt = new Map<string, number>();
   #timer: NodeJS.Timeout | undefined;
-  #shards: ReadonlyMap<string, number> = new Map();
+  #shardByNode: ReadonlyMap<string, number> = new Map();
 
   constructor(
     private readonly monitor: ServerAccess,
     private readonly topologyId: string,
-    private readonly options: ObserverOptions = {},
+    private readonly options: ProgramObserverOptions = {},
   ) {
-    this.#executed = options.followsCommands ? new ExecutedCommands(monitor.log) : undefined;
-    this.#log = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
+    this.#commandRecorder = options.followsCommands ? new CommandRecorder(monitor.log) : undefined;
+    this.#programLog = new ProgramLog(monitor.store.get(topologyId)?.shape === 'sentinel', (node) =>
       this.#shardOf(node),
     );
-    this.#replaced = new ReplacedMasters(this.#log.succession, monitor.log);
+    this.#replacedMasterWrites = new DroppedWriteCollector(this.#programLog.succession, monitor.log);
   }
 
   /** Resolves after the first sample, which shows who is connected. Nodes that do not respond are not waited for. */
@@ -144,46 +145,48 @@ export class ProgramObserver {
     const topology = this.monitor.store.get(this.topologyId);
     // A failover changes the roles of nodes, but not their shards.
     if (topology)
-      this.#shards = new Map(
+      this.#shardByNode = new Map(
         topologyStructure(topology).shards.flatMap((shard, i) =>
-          membersOf(shard).map(({ name }) => [name, i] as const),
+          shardNodesOf(shard).map(({ name }) => [name, i] as const),
         ),
       );
-    const isSilent = topology?.nodes.some(({ answer }) => answer.kind === 'unreachable');
-    const limitMs = isSilent ? FIRST_MS.otherwise : FIRST_MS.allRespond;
-    await Promise.race([this.#round(), sleep(limitMs, undefined, { ref: false })]);
+    const hasUnreachableNode = topology?.nodes.some(({ answer }) => answer.kind === 'unreachable');
+    const timeoutMs = hasUnreachableNode
+      ? FIRST_SAMPLE_TIMEOUT_MS.otherwise
+      : FIRST_SAMPLE_TIMEOUT_MS.allRespond;
+    await Promise.race([this.#sampleDueNodes(), sleep(timeoutMs, undefined, { ref: false })]);
   }
 
   /** What happened to the programs since an event (ms since 1970). */
-  since(at: number, goneAfterMs?: number): ProgramImpact[] {
+  impactsSince(at: number, goneAfterMs?: number): ProgramImpact[] {
     const period = { at, until: Date.now() };
     return this.evidenceSince(at, goneAfterMs)
-      .map((program) => judge(program, period))
-      .sort(worstFirst);
+      .map((program) => judgeProgram(program, period))
+      .sort(compareImpactsWorstFirst);
   }
 
-  /** What the samples show since an event (ms since 1970). @param goneAfterMs as in {@link Period} */
+  /** What the samples show since an event (ms since 1970). @param goneAfterMs as in {@link ObservationPeriod} */
   evidenceSince(at: number, goneAfterMs?: number): ProgramEvidence[] {
     const period = { ...this.#period(at), ...(goneAfterMs !== undefined && { goneAfterMs }) };
-    return sampledEvidence(this.#log, this.#replaced.dropped, period).filter(({ facts }) =>
+    return sampledEvidence(this.#programLog, this.#replacedMasterWrites.dropped, period).filter(({ facts }) =>
       this.#isReported(facts),
     );
   }
 
   /** Whether it is too early to tell which commands the programs send regularly. */
-  needsWatching(): boolean {
-    return this.#log.trackers.needsWatching(Date.now());
+  needsLongerBaseline(): boolean {
+    return this.#programLog.trackers.needsLongerBaseline(Date.now());
   }
 
   /** Whether a replica has taken over from a master that a drill has broken. */
-  get hasTakenOver(): boolean {
+  get hasFailedOver(): boolean {
     return this.#replacedMasters.length > 0;
   }
 
-  /** From now on, the regular commands are expected to come again. @param failed the masters that the fault affects */
-  faultBegins(failed: readonly string[]): void {
-    this.#fault = { failed };
-    this.#log.trackers.beginFault(Date.now());
+  /** From now on, the regular commands are expected to come again. @param failedMasters the masters that the fault affects */
+  beginFault(failedMasters: readonly string[]): void {
+    this.#fault = { failed: failedMasters };
+    this.#programLog.trackers.beginFault(Date.now());
   }
 
   /**
@@ -191,54 +194,57 @@ export class ProgramObserver {
    * and only a connection that was following their commands before can see whose writes those are.
    */
   async expectSilence(masters: readonly NodeSnapshot[]): Promise<void> {
-    const used = masters.filter(({ name }) =>
-      this.#log.records.some(({ connections }) => connections.has(name)),
+    const usedMasters = masters.filter(({ name }) =>
+      this.#programLog.records.some(({ connections }) => connections.has(name)),
     );
     await Promise.all(
-      used.map(async ({ id, name }) => {
+      usedMasters.map(async ({ id, name }) => {
         const target = this.monitor.targetTo(id);
         if (!target) return;
         // A connection over the network would not outlast its disconnection.
-        const { address: _, published: __, ...inside } = target;
-        const route = this.options.isDisconnecting ? inside : target;
-        await this.#replaced.follow(name, this.#connectionTo(id, target), route);
+        const { address: _, published: __, ...targetWithoutNetwork } = target;
+        const route = this.options.isDisconnecting ? targetWithoutNetwork : target;
+        await this.#replacedMasterWrites.startTap(name, this.#connectionTo(id, target), route);
       }),
     );
   }
 
   /** Whether any program works so steadily that a fault would show. */
-  isSteady(): boolean {
-    return this.#log.records.some(worksSteadily);
+  hasSteadyProgram(): boolean {
+    return this.#programLog.records.some(worksSteadily);
   }
 
   /** Which nodes each program uses. @param at when the event happened, if it has; ms since 1970 */
   positionsSince(at = Date.now()): ProgramPosition[] {
-    return sampledPositions(joinAcrossVersions(this.#log.records, this.#period(at))).filter((one) =>
+    return sampledPositions(joinAcrossVersions(this.#programLog.records, this.#period(at))).filter((one) =>
       this.#isReported(one),
     );
   }
 
   /** The names of the nodes that have served programs, the one that did so for longest first. */
   nodesInUse(): string[] {
-    const times = new Map<string, number>();
-    for (const { node, from, to } of this.#log.records.flatMap(({ served }) => served))
-      times.set(node, (times.get(node) ?? 0) + to - from);
-    return [...times].sort(([, a], [, b]) => b - a).map(([node]) => node);
+    const servedMsByNode = new Map<string, number>();
+    for (const { node, from, to } of this.#programLog.records.flatMap(({ served }) => served))
+      servedMsByNode.set(node, (servedMsByNode.get(node) ?? 0) + to - from);
+    return [...servedMsByNode].sort(([, a], [, b]) => b - a).map(([node]) => node);
   }
 
   /**
    * To be called right before a fault is undone.
-   * @param at when it began, ms since 1970
-   * @param wereHeld whether programs have had their time to move
+   * @param faultAt when it began, ms since 1970
+   * @param hadTimeToMove whether programs have had their time to move
    */
-  faultEnds(at: number, wereHeld: boolean): void {
-    this.#replaced.spareTrueMasters();
+  endFault(faultAt: number, hadTimeToMove: boolean): void {
+    this.#replacedMasterWrites.closeTapsOfCurrentMasters();
     const until = Date.now();
-    const { trackers } = this.#log;
+    const { trackers } = this.#programLog;
     trackers.recoveredAt = Math.min(trackers.recoveredAt, until);
-    if (!wereHeld) return;
+    if (!hadTimeToMove) return;
     const workAtRelease = new Map(
-      this.evidenceSince(at).map(({ facts, work }) => [programKey(facts), work.filter(({ label }) => label)]),
+      this.evidenceSince(faultAt).map(({ facts, work }) => [
+        programKey(facts),
+        work.filter(({ label }) => label),
+      ]),
     );
     this.#fault = {
       ...this.#fault,
@@ -254,47 +260,51 @@ export class ProgramObserver {
    * @param report is told who is still missing
    * @returns what happened to the programs
    */
-  async settled(
+  async waitForRecovery(
     at: number,
     signal: AbortSignal,
     report: (line: Text) => void = () => {},
   ): Promise<ProgramImpact[]> {
-    const begun = Date.now();
-    let calmSince = begun;
-    const isWorth = this.since(at).some(wasObserved);
-    while (isWorth && Date.now() - begun < USUAL_FAULT_MS && !signal.aborted) {
-      await sleep(EVERY_MS);
-      const away = this.since(at, AWAY_MS).filter(({ outcome }) => outcome === 'gone');
-      const names = joinTexts(away.map(programName), ', ');
+    const startedAt = Date.now();
+    let stableSince = startedAt;
+    const hasObservedProgram = this.impactsSince(at).some(wasObserved);
+    while (hasObservedProgram && Date.now() - startedAt < DEFAULT_HOLD_DURATION_MS && !signal.aborted) {
+      await sleep(SAMPLE_INTERVAL_MS);
+      const gonePrograms = this.impactsSince(at, PROGRAM_SILENCE_TOLERANCE_MS).filter(
+        ({ outcome }) => outcome === 'gone',
+      );
+      const names = joinTexts(gonePrograms.map(programName), ', ');
       if (names) {
-        calmSince = Date.now();
+        stableSince = Date.now();
         report(text('Waiting for your programs to come back: {0}', names));
-      } else if (Date.now() - calmSince > CALM_MS) break;
+      } else if (Date.now() - stableSince > RECOVERY_STABLE_DURATION_MS) break;
     }
-    return this.since(at);
+    return this.impactsSince(at);
   }
 
   /** Drops what ended before a time (ms since 1970). */
-  forget(until: number): void {
-    this.#log.forget(until);
+  forgetBefore(until: number): void {
+    this.#programLog.forgetBefore(until);
   }
 
   stop(): void {
     clearTimeout(this.#timer);
     this.#isStopped = true;
     this.#connections.closeAll();
-    this.#replaced.close();
-    this.#executed?.close();
-    for (const scripts of this.#scripts.values()) scripts.close();
+    this.#replacedMasterWrites.close();
+    this.#commandRecorder?.close();
+    for (const detector of this.#scriptDetectors.values()) detector.close();
   }
 
   get #replacedMasters(): string[] {
-    return (this.#fault.failed ?? []).filter((node) => this.#log.succession.replacedAt(node) !== undefined);
+    return (this.#fault.failed ?? []).filter(
+      (node) => this.#programLog.succession.replacedAt(node) !== undefined,
+    );
   }
 
-  #away(node: string): void {
-    this.#log.away(node);
-    this.#executed?.away(node);
+  #markUnreachable(node: string): void {
+    this.#programLog.markUnreachable(node);
+    this.#commandRecorder?.dropNode(node);
   }
 
   #isReported({ name }: ProgramIdentity): boolean {
@@ -302,27 +312,27 @@ export class ProgramObserver {
   }
 
   #shardOf(node: string): number {
-    return this.options.slotsMove ? 0 : (this.#shards.get(node) ?? 0);
+    return this.options.slotsMove ? 0 : (this.#shardByNode.get(node) ?? 0);
   }
 
-  #period(at: number): Period {
+  #period(at: number): ObservationPeriod {
     return { at, until: Date.now(), shardOf: (node) => this.#shardOf(node), ...this.#fault };
   }
 
-  #connectionTo(id: string, target: Target): NodeConnection {
-    return this.#connections.to(id, this.options.isDisconnecting ? overNetwork(target) : target);
+  #connectionTo(id: string, target: ServerTarget): NodeConnection {
+    return this.#connections.to(id, this.options.isDisconnecting ? withNetworkRoutesOnly(target) : target);
   }
 
-  async #round(): Promise<void> {
-    this.#timer = setTimeout(() => void this.#round(), EVERY_MS);
+  async #sampleDueNodes(): Promise<void> {
+    this.#timer = setTimeout(() => void this.#sampleDueNodes(), SAMPLE_INTERVAL_MS);
     const now = performance.now();
     const nodes = this.monitor.store.get(this.topologyId)?.nodes ?? [];
-    for (const { name, container } of nodes) if (container?.state !== 'running') this.#away(name);
-    const due = nodes.filter(
+    for (const { name, container } of nodes) if (container?.state !== 'running') this.#markUnreachable(name);
+    const dueNodes = nodes.filter(
       ({ id, intended, container }) =>
-        intended !== 'sentinel' && container?.state === 'running' && (this.#resting.get(id) ?? 0) <= now,
+        intended !== 'sentinel' && container?.state === 'running' && (this.#nextSampleAt.get(id) ?? 0) <= now,
     );
-    await Promise.all(due.map((node) => this.#sample(node, nodes)));
+    await Promise.all(dueNodes.map((node) => this.#sample(node, nodes)));
   }
 
   /** Never rejects. */
@@ -330,29 +340,45 @@ export class ProgramObserver {
     const target = this.monitor.targetTo(id);
     if (!target) return;
     // One sample at a time.
-    this.#resting.set(id, Number.POSITIVE_INFINITY);
+    this.#nextSampleAt.set(id, Number.POSITIVE_INFINITY);
     let restMs = 0;
     try {
       const connection = this.#connectionTo(id, target);
-      const { sample: seen, tookMs } = await sampleNode(connection, name, nodes);
+      const { sample: nodeSample, tookMs } = await sampleNode(connection, name, nodes);
       // The reply is long, so it is only asked for when it matters.
-      if (seen.clients.some(({ blocked, command }) => blocked && !KNOWN_WAITING.has(command)))
-        this.#waiting ??= waitingCommands((await connection.batch([['COMMAND']], ANSWER_MS))[0]);
+      if (nodeSample.clients.some(({ blocked, command }) => blocked && !KNOWN_BLOCKING_COMMANDS.has(command)))
+        this.#blockingCommands ??= parseBlockingCommands(
+          (await connection.batch([['COMMAND']], REPLY_TIMEOUT_MS))[0],
+        );
       if (this.#isStopped) return;
-      const scripts = getOrCreate(this.#scripts, id, () => new ScriptCallers(this.monitor.log));
-      const lackingScripts = await scripts.lacking(seen.refusals.get('NOSCRIPT') ?? 0, connection, target);
-      const isUsed = seen.clients.some(isProgram) && !this.#log.succession.isOutdated(name);
-      const executed = this.#executed?.take(name, target, isUsed);
-      const sample = { ...seen, executed, lackingScripts, waiting: this.#waiting };
-      await this.#replaced.add(sample, this.#log.add(sample), connection, target);
-      restMs = tookMs / MAX_SHARE;
+      const detector = getOrCreate(
+        this.#scriptDetectors,
+        id,
+        () => new MissingScriptDetector(this.monitor.log),
+      );
+      const lackingScripts = await detector.findCallersOfMissingScripts(
+        nodeSample.refusals.get('NOSCRIPT') ?? 0,
+        connection,
+        target,
+      );
+      const isUsed =
+        nodeSample.clients.some(isProgramClient) && !this.#programLog.succession.isStaleMaster(name);
+      const executed = this.#commandRecorder?.take(name, target, isUsed);
+      const sample = { ...nodeSample, executed, lackingScripts, waiting: this.#blockingCommands };
+      await this.#replacedMasterWrites.addSample(
+        sample,
+        this.#programLog.addSample(sample),
+        connection,
+        target,
+      );
+      restMs = tookMs / MAX_SAMPLING_TIME_SHARE;
     } catch (error) {
       if (this.#isStopped) return;
       // Expected during a failure, and part of what is observed.
-      this.#away(name);
+      this.#markUnreachable(name);
       this.monitor.log.debug(`programs on ${name}: ${errorMessage(error)}`);
     } finally {
-      this.#resting.set(id, performance.now() + restMs);
+      this.#nextSampleAt.set(id, performance.now() + restMs);
     }
   }
 }

@@ -5,13 +5,14 @@ import { text } from '../../core/model/text';
  * What an endpoint does with the connections to a master that is replaced. `keep`: they stay with that server. `close`:
  * they are closed. `silent`: they stay open, and nothing answers.
  */
-export const OLD_CONNECTIONS = ['keep', 'close', 'silent'] as const;
+export const OLD_CONNECTIONS_MODES = ['keep', 'close', 'silent'] as const;
 
-export type OldConnections = (typeof OLD_CONNECTIONS)[number];
+export type OldConnectionsMode = (typeof OLD_CONNECTIONS_MODES)[number];
 
 /** @throws Failure that lists the choices */
-export function checkedOldConnections(given: unknown = 'keep'): OldConnections {
-  const found = OLD_CONNECTIONS.find((one) => one === given);
-  if (!found) throw new Failure(text('“{0}” is not one of {1}', String(given), OLD_CONNECTIONS.join(', ')));
-  return found;
+export function parseOldConnections(value: unknown = 'keep'): OldConnectionsMode {
+  const mode = OLD_CONNECTIONS_MODES.find((one) => one === value);
+  if (!mode)
+    throw new Failure(text('“{0}” is not one of {1}', String(value), OLD_CONNECTIONS_MODES.join(', ')));
+  return mode;
 }

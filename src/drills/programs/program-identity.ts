@@ -1,6 +1,13 @@
 import type { ProgramIdentity } from '../../core/model/observed/program-impact';
 import type { ListedClient } from '../../core/model/parse/client-list';
-import { type Guard, isNumber, listOf, objectWith, optional, recordOf } from '../../core/model/util/guards';
+import {
+  type Guard,
+  isNumber,
+  listOf,
+  objectWith,
+  optional,
+  recordWithValues,
+} from '../../core/model/util/guards';
 import { IDENTITY_GUARDS } from '../../core/stored/activity';
 import { bullQueueOf } from './bullmq';
 
@@ -17,7 +24,7 @@ export interface ConnectedProgram extends ProgramIdentity {
 }
 
 /** The program that a connection belongs to. The workers and listeners of a BullMQ queue count as one. */
-export const identityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
+export const programIdentityOf = ({ name, library, user, host }: ProgramIdentity): ProgramIdentity => ({
   name: bullQueueOf(name)?.stem ?? name,
   library,
   user,
@@ -35,7 +42,7 @@ export function groupByProgram(
   const programs = new Map<string, ConnectedProgram & { connections: Record<string, number> }>();
   for (const { node, clients } of nodes)
     for (const client of clients) {
-      const identity = identityOf(client);
+      const identity = programIdentityOf(client);
       const key = programKey(identity);
       const program = programs.get(key) ?? { ...identity, connections: {} };
       program.connections[node] = (program.connections[node] ?? 0) + 1;
@@ -45,12 +52,12 @@ export function groupByProgram(
 }
 
 /** Equal for programs that an old server cannot tell apart. */
-export const keyWithoutLibrary = (program: ProgramIdentity): string =>
+export const programKeyWithoutLibrary = (program: ProgramIdentity): string =>
   programKey({ ...program, library: '' });
 
 /** Whether two identities are equal, or differ only in that one of them has no library. */
 export const mayBeSameProgram = (a: ProgramIdentity, b: ProgramIdentity): boolean =>
-  keyWithoutLibrary(a) === keyWithoutLibrary(b) &&
+  programKeyWithoutLibrary(a) === programKeyWithoutLibrary(b) &&
   (a.library === b.library || a.library === '' || b.library === '');
 
 /** Whether a value read from a message is a list of connected programs. */
@@ -58,6 +65,6 @@ export const areConnectedPrograms: Guard = listOf(
   objectWith<ConnectedProgram>({
     ...IDENTITY_GUARDS,
     goneAt: optional(isNumber),
-    connections: recordOf(isNumber),
+    connections: recordWithValues(isNumber),
   }),
 );

@@ -1,18 +1,18 @@
 import { formatCount, formatDuration } from '../../core/model/format';
 import {
   type ChangedWork,
-  OUTCOMES,
+  PROGRAM_OUTCOMES,
   type ProgramIdentity,
   type ProgramImpact,
   type StoppedWork,
   type StuckLock,
 } from '../../core/model/observed/program-impact';
-import { TERMINAL_NAME } from '../../core/model/parse/client-list';
+import { TERMINAL_CLIENT_NAME } from '../../core/model/parse/client-list';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { bullQueueOf } from './bullmq';
 
 /** Shorter interruptions cannot be told from the time between two samples. ms */
-export const NOTICED_MS = 700;
+export const MIN_NOTICEABLE_OUTAGE_MS = 700;
 
 /** Whether it has had its time, and still asks in vain for a lock. */
 export const isLockedOut = ({ stuckLocks = [], cutShort }: ProgramImpact): boolean =>
@@ -47,10 +47,11 @@ export function programVerdict(program: ProgramImpact): 'survived' | 'failed' | 
 }
 
 const rankOf = (program: ProgramImpact): number =>
-  OUTCOMES.indexOf(program.outcome) + (programVerdict(program) === 'failed' ? 0 : OUTCOMES.length);
+  PROGRAM_OUTCOMES.indexOf(program.outcome) +
+  (programVerdict(program) === 'failed' ? 0 : PROGRAM_OUTCOMES.length);
 
 /** Sorts programs by how they fared. */
-export const worstFirst = (a: ProgramImpact, b: ProgramImpact): number =>
+export const compareImpactsWorstFirst = (a: ProgramImpact, b: ProgramImpact): number =>
   rankOf(a) - rankOf(b) || b.silentMs - a.silentMs;
 
 /** Whether anything is known about a program, beyond that it was connected. */
@@ -60,22 +61,22 @@ export function wasObserved(program: ProgramImpact): boolean {
 }
 
 /** Whether a program that was working did not survive, or may not have. */
-export const hasTrouble = (programs: readonly ProgramImpact[]): boolean =>
+export const hasTroubledProgram = (programs: readonly ProgramImpact[]): boolean =>
   programs.some((one) => wasObserved(one) && programVerdict(one) !== 'survived');
 
 /** Whether it has neither a client name nor a command to be called by. */
-export const isUnnamed = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
+export const isUnnamedProgram = ({ name, command }: ProgramIdentity): boolean => name === '' && !command;
 
 /** go-redis adds the version of Go to its name, as in `go-redis(,go1.26.3)`. */
-const plainLibrary = (library: string): string => library.replace(/\(,go[^)]*\)/, '');
+const withoutGoVersion = (library: string): string => library.replace(/\(,go[^)]*\)/, '');
 
-const libraryName = (library: string): string => plainLibrary(library).split(' ', 1)[0] ?? '';
+const libraryName = (library: string): string => withoutGoVersion(library).split(' ', 1)[0] ?? '';
 
 /** The name that a program gave itself, or the best there is. */
 export function programName({ name, command, library, host }: ProgramIdentity): Text | string {
   const queue = bullQueueOf(name)?.queue;
   if (queue !== undefined) return text('BullMQ queue {0}', queue);
-  if (name === TERMINAL_NAME) return text('your terminal');
+  if (name === TERMINAL_CLIENT_NAME) return text('your terminal');
   if (name !== '') return name;
   if (command) return command;
   return library === ''
@@ -84,36 +85,38 @@ export function programName({ name, command, library, host }: ProgramIdentity): 
 }
 
 /** A shell, an interpreter, or a script whose name says only that it starts something. */
-const LAUNCHER =
+const LAUNCHER_PATTERN =
   /^(?:(?:ba|da|z)?sh|env|node|python[\d.]*|php[\d.]*|ruby|java|(?:run|start|(?:docker-)?entrypoint)\.(?:sh|cmd|bat))$/;
 
 /** Whether all that it could be called by is a command such as `java` or `run.sh`. */
-export const hasOnlyLauncher = ({ name, command = '' }: ProgramIdentity): boolean =>
-  name === '' && command.split(' ').every((word) => LAUNCHER.test(word));
+export const hasOnlyLauncherName = ({ name, command = '' }: ProgramIdentity): boolean =>
+  name === '' && command.split(' ').every((word) => LAUNCHER_PATTERN.test(word));
 
 /** `programName` for the start of a sentence. A program without a name needs its address only if others look like it. */
-export function programTitle(program: ProgramIdentity, all: readonly ProgramIdentity[]): Text | string {
-  if (hasOnlyLauncher(program)) {
+export function programTitle(program: ProgramIdentity, programs: readonly ProgramIdentity[]): Text | string {
+  if (hasOnlyLauncherName(program)) {
     if (program.builtWith) return text('Your {0} program', program.builtWith);
-    if (all.length === 1) return text('Your program');
+    if (programs.length === 1) return text('Your program');
   }
   const libraryOf = ({ library }: ProgramIdentity): string => libraryName(library);
   const library = libraryOf(program);
-  const alike = all.filter((one) => library === '' || (isUnnamed(one) && libraryOf(one) === library));
-  if (!isUnnamed(program) || alike.length > 1) return programName(program);
+  const similarPrograms = programs.filter(
+    (one) => library === '' || (isUnnamedProgram(one) && libraryOf(one) === library),
+  );
+  if (!isUnnamedProgram(program) || similarPrograms.length > 1) return programName(program);
   return library === '' ? text('Your program') : text('Your {0} program', library);
 }
 
 /** A sentence names this much work. */
-const MAX_LISTED = 3;
+const MAX_LISTED_WORK = 3;
 
-export const workList = (all: readonly string[]): Text | string =>
-  all.length > MAX_LISTED
-    ? text('{0} and {1} more', all.slice(0, MAX_LISTED).join(', '), all.length - MAX_LISTED)
-    : all.join(', ');
+export const formatWorkList = (labels: readonly string[]): Text | string =>
+  labels.length > MAX_LISTED_WORK
+    ? text('{0} and {1} more', labels.slice(0, MAX_LISTED_WORK).join(', '), labels.length - MAX_LISTED_WORK)
+    : labels.join(', ');
 
 /** Which work keeps a program from having survived, if that is known. */
-export function workTroubles(program: ProgramImpact): Text[] {
+export function describeWorkProblems(program: ProgramImpact): Text[] {
   const { ending, node, refusals, stoppedWork = [], changedWork = [], missingWork: [worst] = [] } = program;
   const code = refusals.findLast((refusal) => refusal.node === node)?.code;
   if (ending === 'refused') return worst && code ? [text('{0} now gets {1}', worst, code)] : [];
@@ -121,32 +124,32 @@ export function workTroubles(program: ProgramImpact): Text[] {
     return [
       text(
         '{0} was not judged, because the drill’s own requests hit a rate limit',
-        workList(program.limitedWork),
+        formatWorkList(program.limitedWork),
       ),
     ];
-  const all = program.stuckLocks?.map(describeLock) ?? [
+  const problems = program.stuckLocks?.map(describeLock) ?? [
     ...stoppedWork.map(describeStopped),
     ...changedWork.map(describeChanged),
   ];
-  return all.slice(0, MAX_LISTED);
+  return problems.slice(0, MAX_LISTED_WORK);
 }
 
 /** What happened to a program, in a few words. */
-function programOutcome(program: ProgramImpact): Text {
+function describeOutcome(program: ProgramImpact): Text {
   const { outcome, node = '?', hung, missingConnections, suspectedError } = program;
-  const missingWork = workList(program.missingWork ?? []);
-  const trouble = joinTexts(workTroubles(program), '; ');
+  const missingWork = formatWorkList(program.missingWork ?? []);
+  const problems = joinTexts(describeWorkProblems(program), '; ');
   if (outcome === 'idle' && !program.stuckLocks) return text('sent too little, so the effect is unknown');
   if (program.isAmbiguous)
     return text(
       'cannot be told from another program, because servers before Redis 7.2 do not list client libraries',
     );
   if (program.cutShort && !hung) return text('the drill ended too early to tell whether it recovers');
-  if (outcome === 'gone') return notBack(program, missingWork, trouble);
+  if (outcome === 'gone') return describeNotBack(program, missingWork, problems);
   if (hung) return text('hung until the fault was undone');
   if (program.unreadable) return text('its traffic could not be analyzed, so the effect is unknown');
   if (suspectedError) return text('may still get {0} errors from {1}', suspectedError, node);
-  if (trouble) return trouble;
+  if (problems) return problems;
   if (missingWork) return text('may not have resumed sending {0}: no such command was seen', missingWork);
   if (program.missingConsumers)
     return text('back on {0}, but with fewer connections waiting for data than before', node);
@@ -157,40 +160,44 @@ function programOutcome(program: ProgramImpact): Text {
     : text('not interrupted');
 }
 
-function notBack(program: ProgramImpact, missingWork: Text | string, trouble: Text | undefined): Text {
+function describeNotBack(
+  program: ProgramImpact,
+  missingWork: Text | string,
+  problems: Text | undefined,
+): Text {
   const { node = '?', ending, refusals, silentMs } = program;
-  const after = formatDuration(silentMs);
-  if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', after);
-  if (ending === 'stopped' && trouble) return text('not back after {0}: {1}', after, trouble);
+  const duration = formatDuration(silentMs);
+  if (ending === 'disconnected') return text('not back after {0}: it is no longer connected', duration);
+  if (ending === 'stopped' && problems) return text('not back after {0}: {1}', duration, problems);
   if (ending === 'stopped' && program.missingConsumers)
-    return text('not back after {0}: fewer of its connections send {1} than before', after, missingWork);
-  if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', after, missingWork);
+    return text('not back after {0}: fewer of its connections send {1} than before', duration, missingWork);
+  if (ending === 'stopped') return text('not back after {0}: it no longer sends {1}', duration, missingWork);
   if (ending === 'silent' && program.waited?.some(({ on }) => on === 'oldMaster'))
-    return text('not back after {0}: it still waits for the old master', after);
+    return text('not back after {0}: it still waits for the old master', duration);
   if (ending === 'silent')
     return text(
       'not back after {0}: it is connected to {1}, but sends no commands or gets no replies',
-      after,
+      duration,
       node,
     );
   const code = refusals.findLast((refusal) => refusal.node === node)?.code ?? '';
-  const whose = code === 'READONLY' && program.via ? text('the old master') : node;
-  const refused = text('not back after {0}: {1} refuses its commands ({2})', after, whose, code);
-  return program.missingWork?.[0] ? text('{0}, such as {1}', refused, program.missingWork[0]) : refused;
+  const refusingNode = code === 'READONLY' && program.via ? text('the old master') : node;
+  const message = text('not back after {0}: {1} refuses its commands ({2})', duration, refusingNode, code);
+  return program.missingWork?.[0] ? text('{0}, such as {1}', message, program.missingWork[0]) : message;
 }
 
 function lossCell({ lostWrites, possiblyLostWrites = 0 }: ProgramImpact): Text | string {
-  return lostWrites === undefined ? text('unknown') : countRange(lostWrites, possiblyLostWrites);
+  return lostWrites === undefined ? text('unknown') : formatCountRange(lostWrites, possiblyLostWrites);
 }
 
 /** A range from 0 would read as a loss, although there may have been none. */
-export function countRange(certain: number, possible: number): Text | string {
+export function formatCountRange(certain: number, possible: number): Text | string {
   if (possible === 0) return formatCount(certain);
   if (certain === 0) return text('possibly up to {0}', formatCount(possible));
   return text('{0} to {1}', formatCount(certain), formatCount(certain + possible));
 }
 
-function lossWords({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
+function describeLoss({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
   if (lostWrites && possiblyLostWrites)
     return text(
       'lost {0} to {1} acknowledged writes',
@@ -206,15 +213,15 @@ function lossWords({ lostWrites, possiblyLostWrites }: ProgramImpact): Text {
 /** What happened to a program, on one line that follows its name. */
 export function programSummary(program: ProgramImpact): Text {
   const { outcome, silentMs } = program;
-  if (!wasObserved(program)) return programOutcome(program);
+  if (!wasObserved(program)) return describeOutcome(program);
   return outcome === 'back' && !program.isAmbiguous
     ? text(
         '{0}; interrupted for {1}; {2}',
-        programOutcome(program),
+        describeOutcome(program),
         formatDuration(silentMs),
-        lossWords(program),
+        describeLoss(program),
       )
-    : text('{0}; {1}', programOutcome(program), lossWords(program));
+    : text('{0}; {1}', describeOutcome(program), describeLoss(program));
 }
 
 const PROGRAM_COLUMNS = [
@@ -229,30 +236,31 @@ const PROGRAM_COLUMNS = [
 ];
 
 /** Where a program's connections come from, and with what. */
-export const identityFacts = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
-  ...(library === '' ? [] : [plainLibrary(library)]),
+export const describeProgramIdentity = ({ library, user, host }: ProgramIdentity): (Text | string)[] => [
+  ...(library === '' ? [] : [withoutGoVersion(library)]),
   ...(user === '' || user === 'default' ? [] : [text('as {0}', user)]),
   text('from {0}', host),
 ];
 
 /** The connections of a program: how many, with which library, as whom and from where. */
-const connectionFacts = (count: number, program: ProgramIdentity): Text | string =>
-  joinTexts([`${count}`, ...identityFacts(program)], ' · ') ?? '';
+const describeConnections = (count: number, program: ProgramIdentity): Text | string =>
+  joinTexts([`${count}`, ...describeProgramIdentity(program)], ' · ') ?? '';
 
 /** One program in a report, with a cell for each of {@link PROGRAM_COLUMNS}. */
 export function programRow(
   program: ProgramImpact,
-  all: readonly ProgramImpact[] = [program],
+  programs: readonly ProgramImpact[] = [program],
 ): (Text | string)[] {
-  const { connections, perSecond, outcome, silentMs, pauseMs = NOTICED_MS, refusals } = program;
-  const silent = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
+  const { connections, perSecond, outcome, silentMs, pauseMs = MIN_NOTICEABLE_OUTAGE_MS, refusals } = program;
+  const interruption =
+    silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
   return [
-    hasOnlyLauncher(program) ? programTitle(program, all) : programName(program),
-    connectionFacts(connections, program),
-    perSecond === undefined || outcome === 'idle' ? '' : text('{0} per second', rounded(perSecond)),
-    outcome === 'idle' || program.isAmbiguous ? '' : silent,
+    hasOnlyLauncherName(program) ? programTitle(program, programs) : programName(program),
+    describeConnections(connections, program),
+    perSecond === undefined || outcome === 'idle' ? '' : text('{0} per second', formatRate(perSecond)),
+    outcome === 'idle' || program.isAmbiguous ? '' : interruption,
     wasObserved(program) ? lossCell(program) : '',
-    programOutcome(program),
+    describeOutcome(program),
     joinTexts(
       refusals.map(({ node, code, times, doubtful }) =>
         doubtful
@@ -267,15 +275,15 @@ export function programRow(
 
 function unjudgedCell(program: ProgramImpact): Text | string {
   const { unjudgedWork, limitedWork, abandonedWrites, withoutKeys } = program;
-  const all = [
+  const parts = [
     ...(withoutKeys ? [text('its keys, because MONITOR could not be used')] : []),
-    ...(unjudgedWork ? [text('too rare, or finished: {0}', workList(unjudgedWork))] : []),
-    ...(limitedWork ? [text('behind a rate limit: {0}', workList(limitedWork))] : []),
+    ...(unjudgedWork ? [text('too rare, or finished: {0}', formatWorkList(unjudgedWork))] : []),
+    ...(limitedWork ? [text('behind a rate limit: {0}', formatWorkList(limitedWork))] : []),
     ...(abandonedWrites
       ? [text('{0} writes that it left behind on the old master', formatCount(abandonedWrites))]
       : []),
   ];
-  return joinTexts(all, '; ') ?? '';
+  return joinTexts(parts, '; ') ?? '';
 }
 
 /** The table of a report, without the columns that would be empty. */
@@ -288,45 +296,45 @@ export function programTable(programs: readonly ProgramImpact[]): {
   return { head: PROGRAM_COLUMNS.filter(isUsed), rows: rows.map((row) => row.filter(isUsed)) };
 }
 
-function rounded(rate: number): string {
+function formatRate(rate: number): string {
   if (rate < 0.1) return '< 0.1';
   return rate < 10 ? rate.toFixed(1) : formatCount(Math.round(rate));
 }
 
 /** Shown instead of the table. */
-export const NO_PROGRAMS = text(
+export const NO_PROGRAMS_MESSAGE = text(
   'None of your programs was connected. Start one that uses this topology, and the next report shows how long it was interrupted, on which node it continued, and which commands were refused.',
 );
 
 /** How programs are observed, for readers who want to know what the figures mean. */
-const PROGRAMS_METHOD = text(
+const SAMPLED_METHOD_TEXT = text(
   'Your programs are observed from the server side: four times a second, each data node lists its clients (CLIENT LIST). Connections with the same name, library, user and address count as one program. Once a master has been replaced, its replies do not count as successful, and the writes that it accepts count as lost (they are recorded with MONITOR, without their values). Servers count refused commands for all clients together, so the numbers may include commands of other programs.',
 );
 
-const FORWARDED_METHOD = text(
+const FORWARDED_METHOD_TEXT = text(
   'Programs whose connections passed through Topology Lab were judged by their commands and replies; values are not kept. Writes that a replaced master acknowledged count as lost. If the reply took 200 ms or more, or the command may have changed nothing, they count as possibly lost.',
 );
 
 /** How these programs were observed. */
-export function methodFor(programs: readonly ProgramImpact[]): Text {
-  if (!programs.some(({ via }) => via)) return PROGRAMS_METHOD;
-  if (programs.every(({ via }) => via)) return FORWARDED_METHOD;
-  return joinTexts([FORWARDED_METHOD, PROGRAMS_METHOD], ' ');
+export function describeObservationMethod(programs: readonly ProgramImpact[]): Text {
+  if (!programs.some(({ via }) => via)) return SAMPLED_METHOD_TEXT;
+  if (programs.every(({ via }) => via)) return FORWARDED_METHOD_TEXT;
+  return joinTexts([FORWARDED_METHOD_TEXT, SAMPLED_METHOD_TEXT], ' ');
 }
 
-function expiryOf({ expiresInMs, state }: StuckLock): Text {
+function describeExpiry({ expiresInMs, state }: StuckLock): Text {
   if (expiresInMs === undefined) return text('its expiry could not be read');
   if (expiresInMs < 0) return text('it never expires');
-  const left = formatDuration(expiresInMs);
+  const timeLeft = formatDuration(expiresInMs);
   return state === 'blocked'
-    ? text('it expires in {0}', left)
-    : text('it expires in {0} unless it is renewed', left);
+    ? text('it expires in {0}', timeLeft)
+    : text('it expires in {0} unless it is renewed', timeLeft);
 }
 
 const describeLock = (lock: StuckLock): Text =>
   lock.state === 'blocked'
-    ? text('{0} has stayed locked since the fault, and {1}', lock.key, expiryOf(lock))
-    : text('{0} stays locked by one client, and {1}', lock.key, expiryOf(lock));
+    ? text('{0} has stayed locked since the fault, and {1}', lock.key, describeExpiry(lock))
+    : text('{0} stays locked by one client, and {1}', lock.key, describeExpiry(lock));
 
 /** Such as "RPUSH orders ran 10 times a second, and never again". */
 function describeStopped({ work, perSecond }: StoppedWork): Text {

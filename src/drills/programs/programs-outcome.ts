@@ -2,29 +2,31 @@ import { formatCount, formatDuration } from '../../core/model/format';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import {
-  hasOnlyLauncher,
+  compareImpactsWorstFirst,
+  describeWorkProblems,
+  hasOnlyLauncherName,
   isLockedOut,
-  isUnnamed,
-  NOTICED_MS,
+  isUnnamedProgram,
+  MIN_NOTICEABLE_OUTAGE_MS,
   programName,
   programTitle,
   programVerdict,
   wasObserved,
-  workTroubles,
-  worstFirst,
 } from './program-impact';
 
 /** A headline names this many programs. */
-const MAX_NAMED = 3;
+const MAX_NAMED_PROGRAMS = 3;
 
 const nameInSentence = (program: ProgramImpact): Text | string =>
-  program.builtWith && hasOnlyLauncher(program)
+  program.builtWith && hasOnlyLauncherName(program)
     ? text('your {0} program', program.builtWith)
     : programName(program);
 
-function namesOf(programs: readonly ProgramImpact[]): Text | string {
-  const names = joinTexts(programs.slice(0, MAX_NAMED).map(nameInSentence), ', ') ?? '';
-  return programs.length > MAX_NAMED ? text('{0} and {1} more', names, programs.length - MAX_NAMED) : names;
+function formatProgramNames(programs: readonly ProgramImpact[]): Text | string {
+  const names = joinTexts(programs.slice(0, MAX_NAMED_PROGRAMS).map(nameInSentence), ', ') ?? '';
+  return programs.length > MAX_NAMED_PROGRAMS
+    ? text('{0} and {1} more', names, programs.length - MAX_NAMED_PROGRAMS)
+    : names;
 }
 
 /** The writes that a program lost, to follow its name in a headline; undefined if it is not known to have lost any. */
@@ -36,9 +38,9 @@ function headlineLoss({ lostWrites = 0, possiblyLostWrites = 0 }: ProgramImpact)
 }
 
 /** Such as "shop hung for 37 s." If it lost writes, the time includes that in which a replaced master answered it. */
-function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]): Text {
-  const { outcome, cutShort, hung, silentMs, pauseMs = NOTICED_MS } = program;
-  const name = programTitle(program, all);
+function failureSentence(program: ProgramImpact, programs: readonly ProgramImpact[]): Text {
+  const { outcome, cutShort, hung, silentMs, pauseMs = MIN_NOTICEABLE_OUTAGE_MS } = program;
+  const name = programTitle(program, programs);
   const loss = headlineLoss(program);
   const time = silentMs > 0 ? formatDuration(silentMs) : text('less than {0}', formatDuration(pauseMs));
   if (program.isAmbiguous && loss) return text('{0} may have been interrupted, and {1}.', name, loss);
@@ -58,33 +60,38 @@ function failureSentence(program: ProgramImpact, all: readonly ProgramImpact[]):
 }
 
 const troubleSentences = (program: ProgramImpact): Text[] =>
-  program.cutShort || program.isAmbiguous ? [] : workTroubles(program).map((one) => text('{0}.', one));
+  program.cutShort || program.isAmbiguous
+    ? []
+    : describeWorkProblems(program).map((one) => text('{0}.', one));
 
 /** Sums up what happened to all programs, the worst first. */
-export function programsOutcome(programs: readonly ProgramImpact[]): Text {
+export function summarizePrograms(programs: readonly ProgramImpact[]): Text {
   const judged = programs.filter(wasObserved);
-  const [only] = judged;
-  if (!only) return text('None of your programs was using the topology.');
-  const failed = judged.filter((one) => programVerdict(one) === 'failed').sort(worstFirst);
+  const [firstJudged] = judged;
+  if (!firstJudged) return text('None of your programs was using the topology.');
+  const failed = judged.filter((one) => programVerdict(one) === 'failed').sort(compareImpactsWorstFirst);
   const unknown = judged.filter((one) => programVerdict(one) === 'unknown');
-  const [told, others] = failed.length > 2 ? [failed.slice(0, 1), failed.slice(1)] : [failed, []];
+  const [failedInDetail, otherFailed] =
+    failed.length > 2 ? [failed.slice(0, 1), failed.slice(1)] : [failed, []];
   const sentences = [
-    ...told.flatMap((one) => [failureSentence(one, programs), ...troubleSentences(one)]),
-    others.length > 0 && text('{0} more programs failed: {1}.', others.length, namesOf(others)),
+    ...failedInDetail.flatMap((one) => [failureSentence(one, programs), ...troubleSentences(one)]),
+    otherFailed.length > 0 &&
+      text('{0} more programs failed: {1}.', otherFailed.length, formatProgramNames(otherFailed)),
     unknown.length > 0 &&
-      text('It is not certain that {0} came back without losing anything.', namesOf(unknown)),
+      text('It is not certain that {0} came back without losing anything.', formatProgramNames(unknown)),
     ...(unknown.length === 1 ? unknown.flatMap(troubleSentences) : []),
   ].filter((sentence) => sentence !== false);
   const [first, ...more] = sentences;
   if (first) return (more.length > 0 && joinTexts(sentences, ' ')) || first;
-  const passed = passedSentence(judged, programs, only);
+  const passed = passedSentence(judged, programs, firstJudged);
   const unjudged = [...new Set(judged.flatMap(({ unjudgedWork = [] }) => unjudgedWork))];
-  const named = unjudged.slice(0, MAX_NAMED).join(', ') + (unjudged.length > MAX_NAMED ? ', …' : '');
-  const limits = [
+  const unjudgedList =
+    unjudged.slice(0, MAX_NAMED_PROGRAMS).join(', ') + (unjudged.length > MAX_NAMED_PROGRAMS ? ', …' : '');
+  const caveats = [
     ...(judged.some(mayMissMessages) ? [text('Messages that subscribers missed are not counted.')] : []),
-    ...(unjudged.length > 0 ? [text('Work that did not run again was not judged: {0}.', named)] : []),
+    ...(unjudged.length > 0 ? [text('Work that did not run again was not judged: {0}.', unjudgedList)] : []),
   ];
-  return (limits.length > 0 && joinTexts([passed, ...limits], ' ')) || passed;
+  return (caveats.length > 0 && joinTexts([passed, ...caveats], ' ')) || passed;
 }
 
 const mayMissMessages = ({ work = [], silentMs }: ProgramImpact): boolean =>
@@ -94,9 +101,9 @@ const mayMissMessages = ({ work = [], silentMs }: ProgramImpact): boolean =>
 function passedSentence(
   judged: readonly ProgramImpact[],
   programs: readonly ProgramImpact[],
-  only: ProgramImpact,
+  firstJudged: ProgramImpact,
 ): Text {
-  if (judged.some((one) => isUnnamed(one) && one.connections > 1))
+  if (judged.some((one) => isUnnamedProgram(one) && one.connections > 1))
     return text(
       'No failure was seen in your programs. Their connections without a name cannot be told apart, so they were judged together.',
     );
@@ -104,7 +111,7 @@ function passedSentence(
   if (judged.length < programs.length)
     return text(
       'The programs that were active came back. The effect on {0} is unknown.',
-      namesOf(programs.filter((one) => !wasObserved(one))),
+      formatProgramNames(programs.filter((one) => !wasObserved(one))),
     );
   if (longest === 0 && judged.some(({ pauseMs }) => pauseMs))
     return text('Your programs work, but some send too seldom to show a short interruption.');
@@ -112,7 +119,7 @@ function passedSentence(
     return longest === 0
       ? text('No program of yours was interrupted.')
       : text('All your programs came back, the last one after {0}.', formatDuration(longest));
-  const name = programTitle(only, programs);
+  const name = programTitle(firstJudged, programs);
   return longest === 0
     ? text('{0} was not interrupted and lost no writes.', name)
     : text('{0} came back after {1} and lost no writes.', name, formatDuration(longest));

@@ -1,23 +1,23 @@
 import type { NodeSample } from './sampled/node-sample';
 
-interface Replacement {
+interface MasterReplacement {
   /** When the replica that replaced it was first seen as master, ms since 1970. */
   readonly at: number;
   readonly heir: string;
   /** False while the promoted replica may just as well have been split off. */
   isCertain: boolean;
   /** Whether the node has been seen as a replica since. */
-  hasYielded: boolean;
+  hasSteppedDown: boolean;
 }
 
 /**
  * Knows which masters were replaced. Such a node goes on acting as master until it learns of that, and then drops what it
  * has accepted meanwhile.
  */
-export class Succession {
-  readonly #last = new Map<string, Pick<NodeSample, 'isMaster' | 'replicationId'>>();
-  readonly #away = new Set<string>();
-  readonly #replaced = new Map<string, Replacement>();
+export class MasterSuccession {
+  readonly #lastRoles = new Map<string, Pick<NodeSample, 'isMaster' | 'replicationId'>>();
+  readonly #unreachableNodes = new Set<string>();
+  readonly #replacements = new Map<string, MasterReplacement>();
 
   /** @param hasSentinels only sentinels replace a master that still responds without telling it at once */
   constructor(private readonly hasSentinels: boolean) {}
@@ -27,42 +27,43 @@ export class Succession {
    * again.
    */
   replacedAt(node: string): number | undefined {
-    const replacement = this.#replaced.get(node);
+    const replacement = this.#replacements.get(node);
     return replacement?.isCertain ? replacement.at : undefined;
   }
 
   /** Whether a node was replaced, and has not been seen as a replica yet. */
-  isOutdated(node: string): boolean {
-    return this.replacedAt(node) !== undefined && !this.#replaced.get(node)?.hasYielded;
+  isStaleMaster(node: string): boolean {
+    return this.replacedAt(node) !== undefined && !this.#replacements.get(node)?.hasSteppedDown;
   }
 
-  add({ node, at, askedAt, isMaster, replicationId }: NodeSample): void {
-    const before = this.#last.get(node);
-    this.#last.set(node, { isMaster, replicationId });
-    this.#away.delete(node);
-    const own = this.#replaced.get(node);
-    if (own && !own.isCertain && askedAt >= own.at) this.#replaced.delete(node);
-    else if (own) own.hasYielded ||= !isMaster;
-    if (!before || before.isMaster === isMaster) return;
+  addSample({ node, at, askedAt, isMaster, replicationId }: NodeSample): void {
+    const previous = this.#lastRoles.get(node);
+    this.#lastRoles.set(node, { isMaster, replicationId });
+    this.#unreachableNodes.delete(node);
+    const replacement = this.#replacements.get(node);
+    if (replacement && !replacement.isCertain && askedAt >= replacement.at) this.#replacements.delete(node);
+    else if (replacement) replacement.hasSteppedDown ||= !isMaster;
+    if (!previous || previous.isMaster === isMaster) return;
     if (isMaster) {
       // Say B replaced A, and now A is promoted again. A stays in #replaced: the writes that it dropped are still lost.
-      const old = this.#masterWith(before.replicationId);
-      if (old === undefined) return;
-      const isCertain = this.hasSentinels || this.#away.has(old);
-      this.#replaced.set(old, { at, heir: node, isCertain, hasYielded: false });
+      const oldMaster = this.#findMasterByReplicationId(previous.replicationId);
+      if (oldMaster === undefined) return;
+      const isCertain = this.hasSentinels || this.#unreachableNodes.has(oldMaster);
+      this.#replacements.set(oldMaster, { at, heir: node, isCertain, hasSteppedDown: false });
     } else {
-      for (const [old, { heir, hasYielded }] of this.#replaced)
-        if (heir === node && !hasYielded && !this.#away.has(old)) this.#replaced.delete(old);
+      for (const [oldMaster, { heir, hasSteppedDown }] of this.#replacements)
+        if (heir === node && !hasSteppedDown && !this.#unreachableNodes.has(oldMaster))
+          this.#replacements.delete(oldMaster);
     }
   }
 
-  away(node: string): void {
-    this.#away.add(node);
-    const replacement = this.#replaced.get(node);
+  markUnreachable(node: string): void {
+    this.#unreachableNodes.add(node);
+    const replacement = this.#replacements.get(node);
     if (replacement) replacement.isCertain = true;
   }
 
-  #masterWith(id: string): string | undefined {
-    return [...this.#last].find(([, one]) => one.isMaster && one.replicationId === id)?.[0];
+  #findMasterByReplicationId(replicationId: string): string | undefined {
+    return [...this.#lastRoles].find(([, one]) => one.isMaster && one.replicationId === replicationId)?.[0];
   }
 }

@@ -2,13 +2,13 @@
 
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, nodeAt } from '../../core/model/topology';
+import { dataNodes, findNodeAt } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { Typed } from './command-line';
-import { lossBy, whyTerminal } from './precautions';
+import type { TypedCommand } from './command-line';
+import { describeCommandDataLoss, whyNeedsTerminal } from './precautions';
 
 /** How many of each action's first operands are addresses. `import` and `backup` reach beyond the topology. */
-const ADDRESSES: Readonly<Record<string, number>> = {
+const ADDRESS_COUNT_BY_ACTION: Readonly<Record<string, number>> = {
   create: Number.POSITIVE_INFINITY,
   'add-node': 2,
   'del-node': 1,
@@ -21,16 +21,17 @@ const ADDRESSES: Readonly<Record<string, number>> = {
   rebalance: 1,
 };
 
-const WITH_VALUE = /^--cluster-(?:replicas|(?:master|primary)-id|from|to|slots|timeout|pipeline|threshold)$/;
+const OPTIONS_WITH_VALUE =
+  /^--cluster-(?:replicas|(?:master|primary)-id|from|to|slots|timeout|pipeline|threshold)$/;
 
-const WITH_IDS = /^--cluster-(?:(?:master|primary)-id|from|to)$/;
+const OPTIONS_WITH_NODE_IDS = /^--cluster-(?:(?:master|primary)-id|from|to)$/;
 
 /** The console has its own connection and login. */
-const DROPPED_WITH_VALUE = /^(?:-[hpau]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
+const IGNORED_OPTIONS_WITH_VALUE = /^(?:-[hpau]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
 
-const DROPPED = /^(?:-c|--(?:tls|insecure|no-auth-warning|askpass|cluster-yes))$/;
+const IGNORED_FLAGS = /^(?:-c|--(?:tls|insecure|no-auth-warning|askpass|cluster-yes))$/;
 
-export interface ToolCall {
+export interface ClusterToolCall {
   readonly action: string;
   /** `host:port` */
   readonly addresses: readonly string[];
@@ -41,27 +42,35 @@ export interface ToolCall {
 }
 
 /** @param args those of redis-cli, in any order. Undefined if they are not for `--cluster`. */
-export function readToolCall(args: readonly string[]): ToolCall | undefined {
-  const at = args.indexOf('--cluster');
-  const action = args[at + 1];
-  if (at < 0 || action === undefined) return undefined;
-  const rest = args.toSpliced(at, 2);
-  const plain: string[] = [];
+export function parseClusterToolArgs(args: readonly string[]): ClusterToolCall | undefined {
+  const clusterFlagIndex = args.indexOf('--cluster');
+  const action = args[clusterFlagIndex + 1];
+  if (clusterFlagIndex < 0 || action === undefined) return undefined;
+  const rest = args.toSpliced(clusterFlagIndex, 2);
+  const positionals: string[] = [];
   const options: string[][] = [];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (DROPPED_WITH_VALUE.test(word)) rest.shift();
-    else if (word.startsWith('-')) {
-      if (!DROPPED.test(word)) options.push([word, ...rest.splice(0, Number(WITH_VALUE.test(word)))]);
-    } else if (options.at(-1)?.[0] === '--cluster-weight' && word.includes('=')) options.at(-1)?.push(word);
-    else plain.push(word);
+  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
+    if (IGNORED_OPTIONS_WITH_VALUE.test(arg)) rest.shift();
+    else if (arg.startsWith('-')) {
+      if (!IGNORED_FLAGS.test(arg))
+        options.push([arg, ...rest.splice(0, Number(OPTIONS_WITH_VALUE.test(arg)))]);
+    } else if (options.at(-1)?.[0] === '--cluster-weight' && arg.includes('=')) options.at(-1)?.push(arg);
+    else positionals.push(arg);
   }
   // Some actions take a host and a port as two words.
-  if (/^[^:]+ \d+$/.test(plain.join(' '))) plain.splice(0, 2, plain.join(':'));
-  const count = Object.hasOwn(ADDRESSES, action) ? (ADDRESSES[action] ?? 0) : 0;
-  return { action, addresses: plain.slice(0, count), operands: plain.slice(count), options };
+  if (/^[^:]+ \d+$/.test(positionals.join(' '))) positionals.splice(0, 2, positionals.join(':'));
+  const addressCount = Object.hasOwn(ADDRESS_COUNT_BY_ACTION, action)
+    ? (ADDRESS_COUNT_BY_ACTION[action] ?? 0)
+    : 0;
+  return {
+    action,
+    addresses: positionals.slice(0, addressCount),
+    operands: positionals.slice(addressCount),
+    options,
+  };
 }
 
-export const toolWords = ({ action, addresses, operands, options }: ToolCall): string[] => [
+export const clusterToolArgs = ({ action, addresses, operands, options }: ClusterToolCall): string[] => [
   'redis-cli',
   '--cluster',
   action,
@@ -71,10 +80,11 @@ export const toolWords = ({ action, addresses, operands, options }: ToolCall): s
 ];
 
 /** The call that a line of the console is, if any. */
-export const toolCallIn = (words: readonly string[]): ToolCall | undefined =>
-  words[0] === 'redis-cli' ? readToolCall(words.slice(1)) : undefined;
+export const parseClusterToolLine = (args: readonly string[]): ClusterToolCall | undefined =>
+  args[0] === 'redis-cli' ? parseClusterToolArgs(args.slice(1)) : undefined;
 
-export const isSupported = ({ action }: ToolCall): boolean => Object.hasOwn(ADDRESSES, action);
+export const isSupportedClusterAction = ({ action }: ClusterToolCall): boolean =>
+  Object.hasOwn(ADDRESS_COUNT_BY_ACTION, action);
 
 export function splitAddress(address: string): { readonly host: string; readonly port: number } | undefined {
   const [, host, port] = /^(.*):(\d+)(?:@\d+)?$/.exec(address) ?? [];
@@ -82,10 +92,10 @@ export function splitAddress(address: string): { readonly host: string; readonly
 }
 
 /** Replaces the node ids in a call. */
-export function withIds(call: ToolCall, replace: (id: string) => string): ToolCall {
-  const each = (ids: string): string => (ids === 'all' ? ids : ids.split(',').map(replace).join());
-  const inOption = (name: string, value: string): string => {
-    if (WITH_IDS.test(name)) return each(value);
+export function replaceNodeIds(call: ClusterToolCall, replace: (id: string) => string): ClusterToolCall {
+  const replaceInList = (ids: string): string => (ids === 'all' ? ids : ids.split(',').map(replace).join());
+  const replaceInOption = (name: string, value: string): string => {
+    if (OPTIONS_WITH_NODE_IDS.test(name)) return replaceInList(value);
     return name === '--cluster-weight' ? value.replace(/^[^=]+/, replace) : value;
   };
   return {
@@ -93,47 +103,56 @@ export function withIds(call: ToolCall, replace: (id: string) => string): ToolCa
     operands: call.action === 'del-node' ? call.operands.map(replace) : call.operands,
     options: call.options.map(([name = '', ...values]) => [
       name,
-      ...values.map((one) => inOption(name, one)),
+      ...values.map((one) => replaceInOption(name, one)),
     ]),
   };
 }
 
-const has = ({ options }: ToolCall, option: string): boolean => options.some(([name]) => name === option);
+const hasOption = ({ options }: ClusterToolCall, option: string): boolean =>
+  options.some(([name]) => name === option);
 
-export const onlyReads = ({ action }: ToolCall): boolean => action === 'check' || action === 'info';
+export const isReadOnlyClusterAction = ({ action }: ClusterToolCall): boolean =>
+  action === 'check' || action === 'info';
 
 /** Why a call cannot run, whichever nodes it names. */
-export function whyNoTool(call: ToolCall, { shape }: TopologySnapshot): Text | undefined {
-  const unknown = call.options.find(([name = '']) => !/^--(?:cluster-[a-z-]+|verbose)$/.test(name));
+export function whyClusterToolCannotRun(
+  call: ClusterToolCall,
+  { shape }: TopologySnapshot,
+): Text | undefined {
+  const unknownOption = call.options.find(([name = '']) => !/^--(?:cluster-[a-z-]+|verbose)$/.test(name));
   if (shape !== 'cluster') return text('this topology is not a cluster');
-  if (!isSupported(call) || unknown) return text('the console does not run {0}', unknown?.[0] ?? call.action);
+  if (!isSupportedClusterAction(call) || unknownOption)
+    return text('the console does not run {0}', unknownOption?.[0] ?? call.action);
   // Without an answer, redis-cli would ask forever.
-  if (call.action === 'reshard' && !['from', 'to', 'slots'].every((name) => has(call, `--cluster-${name}`)))
+  if (
+    call.action === 'reshard' &&
+    !['from', 'to', 'slots'].every((name) => hasOption(call, `--cluster-${name}`))
+  )
     return text(
       'it needs --cluster-from, --cluster-to and --cluster-slots; or use {0}',
       userAction('reshard'),
     );
-  return call.action === 'call' ? whyTerminal(call.operands) : undefined;
+  return call.action === 'call' ? whyNeedsTerminal(call.operands) : undefined;
 }
 
 /** The node at each of its addresses. Its login must go to no other server. */
 export const nodesOfCall = (
-  { addresses }: ToolCall,
+  { addresses }: ClusterToolCall,
   topology: TopologySnapshot,
 ): (NodeSnapshot | undefined)[] =>
-  addresses.map(splitAddress).map((at) => at && nodeAt(topology, at.host, at.port));
+  addresses.map(splitAddress).map((address) => address && findNodeAt(topology, address.host, address.port));
 
 /** What a line of the console may destroy beyond the keys that it names; undefined if nothing. */
-export function lossByLine(typed: Typed): Text | undefined {
-  const call = toolCallIn(typed.words);
-  if (!call) return lossBy(typed);
+export function describeLineDataLoss(typed: TypedCommand): Text | undefined {
+  const call = parseClusterToolLine(typed.args);
+  if (!call) return describeCommandDataLoss(typed);
   if (call.action === 'del-node')
     return text('The node forgets its cluster. If it is a replica, it also deletes its keys.');
-  if (call.action === 'fix' || has(call, '--cluster-replace'))
+  if (call.action === 'fix' || hasOption(call, '--cluster-replace'))
     return text('This command can delete keys that are not listed in its arguments.');
-  const isLoss = (node: NodeSnapshot): boolean =>
-    lossBy({ ...typed, words: call.operands, node }) !== undefined;
-  return call.action === 'call' && dataNodes(typed.topology).some(isLoss)
+  const losesData = (node: NodeSnapshot): boolean =>
+    describeCommandDataLoss({ ...typed, args: call.operands, node }) !== undefined;
+  return call.action === 'call' && dataNodes(typed.topology).some(losesData)
     ? text('It runs on every node, and can delete their data.')
     : undefined;
 }

@@ -27,7 +27,7 @@ export interface ConsoleEntry {
   readonly isCut?: boolean | undefined;
   /** Set once SUBSCRIBE or MONITOR has begun. It is `running` until it ends, and `dropped` messages precede `reply`. */
   readonly stream?: { readonly dropped: number } | undefined;
-  readonly note?: Note | undefined;
+  readonly note?: ConsoleNote | undefined;
   readonly path?: KeyPath | undefined;
   /** What a check shows. */
   readonly evidence?: EvidenceMark;
@@ -36,7 +36,7 @@ export interface ConsoleEntry {
 }
 
 /** One sentence about a command. */
-export interface Note {
+export interface ConsoleNote {
   readonly what: Text;
   readonly tone: 'info' | 'warning';
   /** What to type instead, and where. */
@@ -55,17 +55,17 @@ export interface KeyPath {
   /** Only in a cluster. */
   readonly slot?: number | undefined;
   /** The nodes that redirected the command, the one that executed it, and then its replicas. */
-  readonly stops: readonly KeyStop[];
+  readonly stops: readonly KeyPathStop[];
 }
 
-export interface KeyStop {
+export interface KeyPathStop {
   readonly node: string;
   /** `copied`: a replica has caught up with the command and has the key. `behind`: it has not caught up. */
   readonly seen: 'redirected' | 'stored' | 'copied' | 'absent' | 'behind' | 'unknown';
 }
 
 /** What a dashboard is told about its console. */
-export interface ConsoleNews {
+export interface ConsoleUpdate {
   /** New and changed entries. */
   readonly entries: readonly ConsoleEntry[];
   /** {@link ConsoleEntry.mode} for the next command, by node. */
@@ -75,38 +75,41 @@ export interface ConsoleNews {
 }
 
 /** How many entries a console shows. */
-export const SHOWN_ENTRIES = 200;
+export const MAX_CONSOLE_ENTRIES = 200;
 
-export const info = (what: Text): Note => ({ what, tone: 'info' });
+export const infoNote = (message: Text): ConsoleNote => ({ what: message, tone: 'info' });
 
-export const warning = (what: Text, node?: { readonly name: string }, line?: string): Note => ({
-  what,
+export const warningNote = (message: Text, node?: { readonly name: string }, line?: string): ConsoleNote => ({
+  what: message,
   tone: 'warning',
   instead: node && line ? { node: node.name, line } : undefined,
 });
 
 /** Whether the commands after this one can build on it. A warning means that its OK did not do what was meant. */
-export const hasWorked = ({ state, note }: ConsoleEntry): boolean =>
+export const hasEntrySucceeded = ({ state, note }: ConsoleEntry): boolean =>
   state !== 'failed' && note?.tone !== 'warning';
 
 export const promptOf = ({ node, mode = '' }: ConsoleEntry): string => (node ? `${node}${mode}>` : '$');
 
 /** The newest revision of each entry, oldest entry first. */
-export function uniteEntries(known: readonly ConsoleEntry[], more: readonly ConsoleEntry[]): ConsoleEntry[] {
-  const all = new Map(known.map((entry) => [entry.id, entry]));
-  for (const entry of more)
-    if (entry.revision > (all.get(entry.id)?.revision ?? -1)) all.set(entry.id, entry);
-  return [...all.values()].sort((a, b) => a.at - b.at);
+export function mergeConsoleEntries(
+  existing: readonly ConsoleEntry[],
+  incoming: readonly ConsoleEntry[],
+): ConsoleEntry[] {
+  const entriesById = new Map(existing.map((entry) => [entry.id, entry]));
+  for (const entry of incoming)
+    if (entry.revision > (entriesById.get(entry.id)?.revision ?? -1)) entriesById.set(entry.id, entry);
+  return [...entriesById.values()].sort((a, b) => a.at - b.at);
 }
 
 /** Whether a value from a label or a message is an entry. */
 export function isConsoleEntry(value: unknown): value is ConsoleEntry {
   const { id, revision, at, by, node, line, state, reply, note, path } = (value ??
     {}) as Partial<ConsoleEntry>;
-  const instead = note?.instead ? [note.instead.node, note.instead.line] : [];
+  const insteadParts = note?.instead ? [note.instead.node, note.instead.line] : [];
   return (
     Array.isArray(reply) &&
-    [id, by, node, line, state, ...reply, ...instead].every((part) => typeof part === 'string') &&
+    [id, by, node, line, state, ...reply, ...insteadParts].every((part) => typeof part === 'string') &&
     Number.isFinite(revision) &&
     Number.isFinite(at) &&
     (!note || isText(note.what)) &&

@@ -1,82 +1,85 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { existing, warnOf } from '../../core/model/failure';
+import { requireExisting, warnOnError } from '../../core/model/failure';
 import { OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
 import { parseInfo } from '../../core/model/parse/info';
-import { decode } from '../../core/model/parse/typed-command';
+import { decodeUtf8 } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole, rootMaster } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { Connections, type NodeConnection } from '../../core/redis/connection';
+import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import type { Typed } from './command-line';
+import type { TypedCommand } from './command-line';
 import { findCommand, type ListedCommand, parseCommandList } from './command-list';
-import { type KeyStop, type Note, warning } from './entry';
-import { awaitsGossip, followUpOf } from './follow-up';
+import { type ConsoleNote, type KeyPathStop, warningNote } from './entry';
+import { effectCheckFor, needsGossipFirst } from './follow-up';
 
 /** How long a replica gets to catch up with a command, ms. */
-const CATCH_UP_MS = 1000;
+const CATCH_UP_TIMEOUT_MS = 1000;
 
 /** How long a pasted command waits for the nodes of a cluster to learn what the commands before it did, ms. */
-const GOSSIP_MS = 10_000;
+const GOSSIP_TIMEOUT_MS = 10_000;
 
-interface KeyState {
+interface KeyReplicationState {
   readonly exists: boolean;
-  readonly history: string | undefined;
+  readonly replicationId: string | undefined;
   readonly offset: number;
 }
 
 /** Finds out what a console's commands are and did. It only reads, and never on the user's own connections. */
-export class Observer {
+export class CommandInspector {
   /** By node id. The monitor's connections must stay in database 0. */
-  readonly #connections = new Connections();
+  readonly #connections = new ConnectionPool();
   /** By the server's run id. */
-  readonly #lists = new Map<string, readonly ListedCommand[]>();
+  readonly #commandLists = new Map<string, readonly ListedCommand[]>();
   #isClosed = false;
 
   constructor(private readonly monitor: EngineMonitor) {}
 
   /** The commands that a node has; none if it does not tell, in which case the user's command will show why. */
-  async commands(node: NodeSnapshot): Promise<readonly ListedCommand[]> {
+  async listCommands(node: NodeSnapshot): Promise<readonly ListedCommand[]> {
     if (!('server' in node.answer)) return [];
     const { runId } = node.answer.server;
-    const known = this.#lists.get(runId);
-    if (known) return known;
-    const replies = await this.#ask(node, (connection) =>
+    const cached = this.#commandLists.get(runId);
+    if (cached) return cached;
+    const replies = await this.#query(node, (connection) =>
       connection.batch([['COMMAND'], ['COMMAND', 'DOCS']]),
     );
     const list = parseCommandList(replies?.[0], replies?.[1]);
-    if (list.length > 0) this.#lists.set(runId, list);
+    if (list.length > 0) this.#commandLists.set(runId, list);
     return list;
   }
 
   /** Which words of a command are keys, according to the server. */
-  async keys(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<Buffer[]> {
-    if (!findCommand(await this.commands(node), command.slice(0, 2).map(decode))?.hasKeys) return [];
-    const question = ['COMMAND', 'GETKEYS', ...command.map((word) => Buffer.from(word))];
-    const [keys] = (await this.#ask(node, (connection) => connection.batchBytes([question]))) ?? [];
+  async findKeys(node: NodeSnapshot, command: readonly Uint8Array[]): Promise<Buffer[]> {
+    if (!findCommand(await this.listCommands(node), command.slice(0, 2).map(decodeUtf8))?.hasKeys) return [];
+    const getKeysCommand = ['COMMAND', 'GETKEYS', ...command.map((word) => Buffer.from(word))];
+    const [keys] = (await this.#query(node, (connection) => connection.batchBytes([getKeysCommand]))) ?? [];
     return Array.isArray(keys) ? keys.filter((key) => Buffer.isBuffer(key)) : [];
   }
 
   /** Whether a node and its replicas have a key. A replica counts only once it has applied all that the node had. */
-  async locate(
+  async locateKey(
     topology: TopologySnapshot,
     node: NodeSnapshot,
     database: number,
     key: Buffer,
-  ): Promise<KeyStop[]> {
-    const stateAt = (at: NodeSnapshot): Promise<KeyState | undefined> =>
-      this.#stateOf(at, topology.shape === 'cluster', database, key);
-    const source = await stateAt(node);
-    if (!source) return [{ node: node.name, seen: 'unknown' }];
-    const until = this.monitor.now() + CATCH_UP_MS;
-    const seenOn = async (replica: NodeSnapshot): Promise<KeyStop['seen']> => {
+  ): Promise<KeyPathStop[]> {
+    const stateOn = (target: NodeSnapshot): Promise<KeyReplicationState | undefined> =>
+      this.#readKeyState(target, topology.shape === 'cluster', database, key);
+    const sourceState = await stateOn(node);
+    if (!sourceState) return [{ node: node.name, seen: 'unknown' }];
+    const deadline = this.monitor.now() + CATCH_UP_TIMEOUT_MS;
+    const waitForReplica = async (replica: NodeSnapshot): Promise<KeyPathStop['seen']> => {
       for (; ; await sleep(100)) {
-        const copy = await stateAt(replica);
-        if (!copy) return 'unknown';
-        if (copy.history === source.history && copy.offset >= source.offset)
-          return copy.exists ? 'copied' : 'absent';
-        if (this.monitor.now() > until) return 'behind';
+        const replicaState = await stateOn(replica);
+        if (!replicaState) return 'unknown';
+        if (
+          replicaState.replicationId === sourceState.replicationId &&
+          replicaState.offset >= sourceState.offset
+        )
+          return replicaState.exists ? 'copied' : 'absent';
+        if (this.monitor.now() > deadline) return 'behind';
       }
     };
     const replicas = topology.nodes.filter(
@@ -84,43 +87,50 @@ export class Observer {
         observedRole(one) === 'replica' && one.id !== node.id && rootMaster(one, topology)?.id === node.id,
     );
     return [
-      { node: node.name, seen: source.exists ? 'stored' : 'absent' },
+      { node: node.name, seen: sourceState.exists ? 'stored' : 'absent' },
       ...(await Promise.all(
-        replicas.map(async (replica) => ({ node: replica.name, seen: await seenOn(replica) })),
+        replicas.map(async (replica) => ({ node: replica.name, seen: await waitForReplica(replica) })),
       )),
     ];
   }
 
   /** The addresses from which the extension polls a node; none if it does not tell. */
-  async pollers(node: NodeSnapshot): Promise<string[]> {
-    const [list] = (await this.#ask(node, (connection) => connection.batch([['CLIENT', 'LIST']]))) ?? [];
+  async listPollerAddresses(node: NodeSnapshot): Promise<string[]> {
+    const [list] = (await this.#query(node, (connection) => connection.batch([['CLIENT', 'LIST']]))) ?? [];
     return parseClientList(typeof list === 'string' ? list : '')
       .filter(({ name }) => name === OWN_CLIENT_NAME)
       .map(({ id }) => id.slice(id.indexOf(' ') + 1));
   }
 
   /** Takes the time that a person would take between two commands, where a cluster needs it. @throws Failure */
-  async awaitGossip(typed: Typed, signal: AbortSignal): Promise<void> {
-    const until = this.monitor.now() + GOSSIP_MS;
-    for (let now = typed; awaitsGossip(now) && !signal.aborted && this.monitor.now() < until;) {
+  async waitForGossip(typed: TypedCommand, signal: AbortSignal): Promise<void> {
+    const deadline = this.monitor.now() + GOSSIP_TIMEOUT_MS;
+    for (
+      let current = typed;
+      needsGossipFirst(current) && !signal.aborted && this.monitor.now() < deadline;
+    ) {
       await sleep(200);
       const topology = await this.monitor.query(typed.topology.id);
-      now = { ...typed, topology, node: existing(topology.nodes.find(({ id }) => id === typed.node.id)) };
+      current = {
+        ...typed,
+        topology,
+        node: requireExisting(topology.nodes.find(({ id }) => id === typed.node.id)),
+      };
     }
   }
 
   /** Waits for the effect of a command whose OK is only a promise. @throws Failure */
-  async effect(typed: Typed): Promise<Note | undefined> {
-    const { words, node: before } = typed;
-    const followUp = followUpOf(typed);
-    for (const began = this.monitor.now(); followUp && !this.#isClosed; await sleep(400)) {
+  async waitForEffect(typed: TypedCommand): Promise<ConsoleNote | undefined> {
+    const { args, node: nodeBefore } = typed;
+    const check = effectCheckFor(typed);
+    for (const startedAt = this.monitor.now(); check && !this.#isClosed; await sleep(400)) {
       const topology = await this.monitor.query(typed.topology.id);
-      const node = existing(topology.nodes.find((one) => one.id === before.id));
-      const { note, patienceMs } = followUp({ words, node, topology }, before);
-      if (this.monitor.now() - began < patienceMs) continue;
+      const node = requireExisting(topology.nodes.find((one) => one.id === nodeBefore.id));
+      const { note, graceMs } = check({ args, node, topology }, nodeBefore);
+      if (this.monitor.now() - startedAt < graceMs) continue;
       return observedRole(node)
         ? note
-        : warning(text('The effect was not checked: {0}', text('{0} is not responding', node.name)));
+        : warningNote(text('The effect was not checked: {0}', text('{0} is not responding', node.name)));
     }
     return undefined;
   }
@@ -130,31 +140,34 @@ export class Observer {
     this.#connections.closeAll();
   }
 
-  async #stateOf(
+  async #readKeyState(
     node: NodeSnapshot,
     inCluster: boolean,
     database: number,
     key: Buffer,
-  ): Promise<KeyState | undefined> {
+  ): Promise<KeyReplicationState | undefined> {
     const commands = [
       ['SELECT', `${database}`],
       ['INFO', 'replication'],
       ...(inCluster ? [['READONLY'], ['ASKING']] : []),
       ['EXISTS', key],
     ];
-    const replies = await this.#ask(node, (connection) => connection.batchBytes(commands));
+    const replies = await this.#query(node, (connection) => connection.batchBytes(commands));
     if (!replies || replies.some((reply) => reply instanceof ServerError)) return undefined;
     const info = parseInfo(String(replies[1]));
     const offset = Number(info.get('slave_repl_offset') ?? info.get('master_repl_offset'));
-    return { exists: replies.at(-1) === 1, history: info.get('master_replid'), offset };
+    return { exists: replies.at(-1) === 1, replicationId: info.get('master_replid'), offset };
   }
 
   /** Undefined if the node does not answer, which callers show as unknown. */
-  async #ask<T>(node: NodeSnapshot, ask: (connection: NodeConnection) => Promise<T>): Promise<T | undefined> {
+  async #query<T>(
+    node: NodeSnapshot,
+    send: (connection: NodeConnection) => Promise<T>,
+  ): Promise<T | undefined> {
     const target = this.monitor.targetTo(node.id);
     if (!target || this.#isClosed) return undefined;
-    return ask(this.#connections.to(node.id, target)).catch(
-      warnOf(this.monitor.log, `console, asking ${node.name}`),
+    return send(this.#connections.to(node.id, target)).catch(
+      warnOnError(this.monitor.log, `console, asking ${node.name}`),
     );
   }
 }

@@ -1,36 +1,36 @@
-import { decode, isCommand, type TypedReply } from '../../core/model/parse/typed-command';
-import { terminalText } from '../../core/model/quoting';
-import { subcommands } from './command-line';
+import { decodeUtf8, isCommand, type TypedReply } from '../../core/model/parse/typed-command';
+import { stripControlChars } from '../../core/model/quoting';
+import { subcommandNames } from './command-line';
 
 /** Commands whose reply redis-cli prints without quotes or escapes. */
-const PLAIN_TEXT = [
+const PLAIN_TEXT_COMMANDS = [
   'INFO',
   'LOLWUT',
-  ...subcommands('CLUSTER', 'NODES INFO'),
-  ...subcommands('CLIENT', 'LIST INFO'),
-  ...subcommands('MEMORY', 'DOCTOR MALLOC-STATS'),
-  ...subcommands('LATENCY', 'DOCTOR GRAPH'),
-  ...subcommands('DEBUG', 'HTSTATS HTSTATS-KEY CLIENT-EVICTION'),
+  ...subcommandNames('CLUSTER', 'NODES INFO'),
+  ...subcommandNames('CLIENT', 'LIST INFO'),
+  ...subcommandNames('MEMORY', 'DOCTOR MALLOC-STATS'),
+  ...subcommandNames('LATENCY', 'DOCTOR GRAPH'),
+  ...subcommandNames('DEBUG', 'HTSTATS HTSTATS-KEY CLIENT-EVICTION'),
 ];
 
 /** The lines that redis-cli prints for the reply to a command. */
-export function printReply(reply: TypedReply, words: readonly string[]): string[] {
-  return reply.kind === 'string' && isCommand(words, ...PLAIN_TEXT)
-    ? terminalText(decode(reply.bytes)).trimEnd().split('\n')
+export function formatReply(reply: TypedReply, args: readonly string[]): string[] {
+  return reply.kind === 'string' && isCommand(args, ...PLAIN_TEXT_COMMANDS)
+    ? stripControlChars(decodeUtf8(reply.bytes)).trimEnd().split('\n')
     : linesOf(reply);
 }
 
 function linesOf(reply: TypedReply): string[] {
   switch (reply.kind) {
     case 'status':
-      return [terminalText(reply.value)];
+      return [stripControlChars(reply.value)];
     case 'error':
     case 'integer':
-      return [`(${reply.kind}) ${terminalText(reply.value)}`];
+      return [`(${reply.kind}) ${stripControlChars(reply.value)}`];
     case 'nil':
       return ['(nil)'];
     case 'string':
-      return [`"${quotable(reply.bytes)}"`];
+      return [`"${escapeString(reply.bytes)}"`];
     case 'array': {
       if (reply.length === 0) return ['(empty array)'];
       const width = `${reply.length}) `.length;
@@ -54,20 +54,20 @@ const ESCAPES: Readonly<Record<number, string>> = {
 /** What would be invisible, or would change how the text around it is displayed. */
 const NEEDS_ESCAPE = /["\\\p{C}\p{Zl}\p{Zp}]/gu;
 
-const escapedBytes = (bytes: Uint8Array): string => Array.from(bytes, escaped).join('');
+const escapeBytes = (bytes: Uint8Array): string => Array.from(bytes, escapeByte).join('');
 
 /** Valid UTF-8 stays text, where redis-cli would escape it. Either form can be typed to get the same bytes. */
-function quotable(bytes: Uint8Array): string {
+function escapeString(bytes: Uint8Array): string {
   const encoder = new TextEncoder();
   const decoded = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
   const encoded = encoder.encode(decoded);
   const isText = encoded.length === bytes.length && encoded.every((byte, i) => byte === bytes[i]);
   return isText
-    ? decoded.replace(NEEDS_ESCAPE, (char) => escapedBytes(encoder.encode(char)))
-    : escapedBytes(bytes);
+    ? decoded.replace(NEEDS_ESCAPE, (char) => escapeBytes(encoder.encode(char)))
+    : escapeBytes(bytes);
 }
 
-function escaped(byte: number): string {
+function escapeByte(byte: number): string {
   if (ESCAPES[byte]) return `\\${ESCAPES[byte]}`;
   return byte >= 32 && byte < 127 ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`;
 }

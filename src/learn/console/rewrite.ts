@@ -3,8 +3,8 @@
 import { isCommand } from '../../core/model/parse/typed-command';
 
 /** `sentinel down-after-milliseconds NAME 5000` of sentinel.conf as a command; undefined for other lines. */
-export function asSentinelSet(words: readonly string[]): string[] | undefined {
-  const [first = '', option = '', name, ...values] = words;
+export function asSentinelSet(args: readonly string[]): string[] | undefined {
+  const [first = '', option = '', name, ...values] = args;
   const isSetting = /^(?:down-after-milliseconds|failover-timeout|parallel-syncs|auth-pass|auth-user)$/i.test(
     option,
   );
@@ -14,17 +14,19 @@ export function asSentinelSet(words: readonly string[]): string[] | undefined {
 }
 
 /** `sentinel resolve-hostnames yes` of sentinel.conf as a command; undefined for other lines. */
-export const asSentinelConfig = (words: readonly string[]): string[] | undefined =>
-  isCommand(words, 'SENTINEL') && /^(?:announce|resolve)-/i.test(words[1] ?? '')
-    ? ['SENTINEL', 'CONFIG', 'SET', ...words.slice(1)]
+export const asSentinelConfig = (args: readonly string[]): string[] | undefined =>
+  isCommand(args, 'SENTINEL') && /^(?:announce|resolve)-/i.test(args[1] ?? '')
+    ? ['SENTINEL', 'CONFIG', 'SET', ...args.slice(1)]
     : undefined;
 
 /** The command and the first and last slots for `ADDSLOTS {0..5460}` or `0-5460`; undefined if there is no such range. */
-export function slotRangesIn(
-  words: readonly string[],
+export function parseSlotRangeCommand(
+  args: readonly string[],
 ): { readonly name: string; readonly pairs: readonly (readonly [string, string])[] } | undefined {
-  const [, verb, given = ''] = /^(?:cluster )?(add|del)slots(?:range)? (.*)/i.exec(words.join(' ')) ?? [];
-  const ranges = given.split(' ').map((word) => /^[{[]?(\d+)(?:(?:\.{2,3}|[-–])(\d+))?[}\]]?$/.exec(word));
+  const [, verb, rangeText = ''] = /^(?:cluster )?(add|del)slots(?:range)? (.*)/i.exec(args.join(' ')) ?? [];
+  const ranges = rangeText
+    .split(' ')
+    .map((word) => /^[{[]?(\d+)(?:(?:\.{2,3}|[-–])(\d+))?[}\]]?$/.exec(word));
   if (!verb || !ranges.every(Boolean) || !ranges.some((range) => range?.[2])) return undefined;
   return {
     name: `CLUSTER ${verb.toUpperCase()}SLOTSRANGE`,

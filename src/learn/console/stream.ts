@@ -5,17 +5,17 @@ import { isCommand } from '../../core/model/parse/typed-command';
 import { text } from '../../core/model/text';
 import type { ConsoleConnection } from '../../core/redis/console-connection';
 import { ConnectionLost } from '../../core/redis/reply';
-import type { ReadReply } from '../../core/redis/reply-reader';
-import type { Transcript } from '../exercises/transcript';
-import type { Typed } from './command-line';
-import { type ConsoleEntry, info, type Note, warning } from './entry';
+import type { ParsedReply } from '../../core/redis/reply-reader';
+import type { ConsoleTranscript } from '../exercises/transcript';
+import type { TypedCommand } from './command-line';
+import { type ConsoleEntry, type ConsoleNote, infoNote, warningNote } from './entry';
 import { type MaskedLine, maskReply } from './hide-passwords';
-import { printReply } from './print-reply';
+import { formatReply } from './print-reply';
 
 /** Messages within this interval reach the dashboard together, ms. */
-const GATHER_MS = 200;
+const UPDATE_INTERVAL_MS = 200;
 
-export interface StreamSource extends Typed {
+export interface StreamSource extends TypedCommand {
   readonly command: readonly Uint8Array[];
   readonly masked: MaskedLine;
   readonly passwords: ReadonlySet<string>;
@@ -29,12 +29,12 @@ export interface StreamSource extends Typed {
 export class ConsoleStream {
   readonly #tail = new StreamTail();
   readonly #pollers: Set<string>;
-  #gathering: NodeJS.Timeout | undefined;
-  #isOverdue = false;
+  #updateTimer: NodeJS.Timeout | undefined;
+  #hasTimedOut = false;
 
   constructor(
     private readonly source: StreamSource,
-    private readonly transcript: Transcript,
+    private readonly transcript: ConsoleTranscript,
     private entry: ConsoleEntry,
   ) {
     this.#pollers = new Set(source.pollers);
@@ -45,51 +45,51 @@ export class ConsoleStream {
    * @param stop ends the stream, and is aborted when it ends
    * @throws ConnectionLost, NotRedis, Cancelled before the first reply
    */
-  start(stop: AbortController): Promise<ConsoleEntry | ReadReply> {
+  start(stop: AbortController): Promise<ConsoleEntry | ParsedReply> {
     const { connection, command } = this.source;
-    const limit = setTimeout(() => {
-      this.#isOverdue = true;
+    const timeLimitTimer = setTimeout(() => {
+      this.#hasTimedOut = true;
       stop.abort();
     }, STREAM_LIMITS.minutes * 60_000);
     return new Promise((resolve, reject) => {
-      const take = (read: ReadReply): boolean => {
+      const onReply = (response: ParsedReply): boolean => {
         const isFirst = this.#tail.count === 0;
-        if (isFirst && read.reply.kind === 'error') {
-          resolve(read);
+        if (isFirst && response.reply.kind === 'error') {
+          resolve(response);
           return true;
         }
-        this.#add(read);
-        if (isFirst) resolve(this.#tell({}));
-        else this.#gathering ??= setTimeout(() => this.#tell({}), GATHER_MS);
+        this.#addMessage(response);
+        if (isFirst) resolve(this.#updateEntry({}));
+        else this.#updateTimer ??= setTimeout(() => this.#updateEntry({}), UPDATE_INTERVAL_MS);
         return this.#tail.count >= STREAM_LIMITS.messages;
       };
-      const end = (error?: unknown): void => {
-        clearTimeout(limit);
+      const onEnd = (error?: unknown): void => {
+        clearTimeout(timeLimitTimer);
         stop.abort();
         if (this.#tail.count === 0) reject(error);
         else this.#finish(error);
       };
-      connection.listen(command, stop.signal, take).then(() => end(), end);
+      connection.listen(command, stop.signal, onReply).then(() => onEnd(), onEnd);
     });
   }
 
-  #add({ reply, isCut }: ReadReply): void {
-    const { words, masked, passwords } = this.source;
+  #addMessage({ reply, isTruncated }: ParsedReply): void {
+    const { args, masked, passwords } = this.source;
     const sender = reply.kind === 'status' ? senderOf(reply.value) : undefined;
     if (sender && reply.kind === 'status') {
       if (reply.value.endsWith(`"SETNAME" "${OWN_CLIENT_NAME}"`)) this.#pollers.add(sender);
       if (this.#pollers.has(sender)) return;
     }
-    const lines = printReply(maskReply(reply, masked, passwords), words);
+    const lines = formatReply(maskReply(reply, masked, passwords), args);
     this.#tail.add([
-      ...(sender ? lines.map((line) => maskMonitored(line, passwords)) : lines),
-      ...(isCut ? ['…'] : []),
+      ...(sender ? lines.map((line) => maskMonitorLine(line, passwords)) : lines),
+      ...(isTruncated ? ['…'] : []),
     ]);
   }
 
-  #tell(change: Partial<ConsoleEntry>): ConsoleEntry {
-    clearTimeout(this.#gathering);
-    this.#gathering = undefined;
+  #updateEntry(change: Partial<ConsoleEntry>): ConsoleEntry {
+    clearTimeout(this.#updateTimer);
+    this.#updateTimer = undefined;
     const { lines, dropped } = this.#tail;
     this.entry = this.transcript.update(this.entry, { reply: lines, stream: { dropped }, ...change });
     return this.entry;
@@ -97,16 +97,17 @@ export class ConsoleStream {
 
   #finish(error: unknown): void {
     const note = this.#whyEnded(error);
-    this.#tell({ state: note.tone === 'warning' ? 'failed' : 'done', note });
+    this.#updateEntry({ state: note.tone === 'warning' ? 'failed' : 'done', note });
   }
 
-  #whyEnded(error: unknown): Note {
+  #whyEnded(error: unknown): ConsoleNote {
     if (error === undefined)
-      return info(text('Stopped at the limit of {0} messages.', STREAM_LIMITS.messages));
-    if (this.#isOverdue) return info(text('Stopped at the limit of {0} minutes.', STREAM_LIMITS.minutes));
+      return infoNote(text('Stopped at the limit of {0} messages.', STREAM_LIMITS.messages));
+    if (this.#hasTimedOut)
+      return infoNote(text('Stopped at the limit of {0} minutes.', STREAM_LIMITS.minutes));
     const { node, masked } = this.source;
     if (error instanceof ConnectionLost)
-      return warning(
+      return warningNote(
         text(
           'The connection to {0} was closed, so no more messages can arrive. That happens when a node stops, and when sentinels reconfigure it in a failover.',
           node.name,
@@ -115,8 +116,8 @@ export class ConsoleStream {
         masked.line,
       );
     return error instanceof Cancelled
-      ? info(text('Stopped listening.'))
-      : warning(text('No more messages can arrive from {0}: {1}', node.name, errorMessage(error)));
+      ? infoNote(text('Stopped listening.'))
+      : warningNote(text('No more messages can arrive from {0}: {1}', node.name, errorMessage(error)));
   }
 }
 
@@ -124,17 +125,17 @@ export class ConsoleStream {
 export const STREAM_LIMITS = { messages: 10_000, minutes: 10, atOnce: 6 } as const;
 
 /** How much of a stream is kept. */
-const KEPT = { lines: 300, characters: 32 * 1024 } as const;
+const TAIL_LIMITS = { lines: 300, characters: 32 * 1024 } as const;
 
 /** Whether the server keeps replying to a command until the connection ends. */
-export const isStream = (words: readonly string[]): boolean =>
-  isCommand(words, 'SUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE', 'MONITOR');
+export const isStreamingCommand = (args: readonly string[]): boolean =>
+  isCommand(args, 'SUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE', 'MONITOR');
 
 /** The latest messages of a stream. */
 export class StreamTail {
   readonly #messages: (readonly string[])[] = [];
-  #lines = 0;
-  #characters = 0;
+  #lineCount = 0;
+  #characterCount = 0;
   /** Of all messages, kept or not. */
   count = 0;
 
@@ -149,28 +150,31 @@ export class StreamTail {
   add(message: readonly string[]): void {
     this.count++;
     this.#messages.push(message);
-    this.#measure(message, 1);
-    while (this.#messages.length > 1 && (this.#lines > KEPT.lines || this.#characters > KEPT.characters))
-      this.#measure(this.#messages.shift() ?? [], -1);
+    this.#adjustSize(message, 1);
+    while (
+      this.#messages.length > 1 &&
+      (this.#lineCount > TAIL_LIMITS.lines || this.#characterCount > TAIL_LIMITS.characters)
+    )
+      this.#adjustSize(this.#messages.shift() ?? [], -1);
   }
 
-  #measure(message: readonly string[], sign: 1 | -1): void {
-    this.#lines += sign * message.length;
-    this.#characters += sign * message.join('').length;
+  #adjustSize(message: readonly string[], sign: 1 | -1): void {
+    this.#lineCount += sign * message.length;
+    this.#characterCount += sign * message.join('').length;
   }
 }
 
-const MONITORED = /^(\S+ \[\d+ (\S+)\] )(.*)$/s;
+const MONITOR_LINE_PATTERN = /^(\S+ \[\d+ (\S+)\] )(.*)$/s;
 
 /** The address of the connection that sent a command which MONITOR shows. */
-const senderOf = (line: string): string | undefined => MONITORED.exec(line)?.[2];
+const senderOf = (line: string): string | undefined => MONITOR_LINE_PATTERN.exec(line)?.[2];
 
 /** A line of MONITOR without passwords. Older servers show them. */
-export function maskMonitored(line: string, known: ReadonlySet<string>): string {
-  const [, start = '', , command = line] = MONITORED.exec(line) ?? [];
+export function maskMonitorLine(line: string, knownPasswords: ReadonlySet<string>): string {
+  const [, prefix = '', , command = line] = MONITOR_LINE_PATTERN.exec(line) ?? [];
   let masked = /^"(?:auth|hello|migrate|config|acl|sentinel)"/i.test(command)
     ? maskSecrets(command)
     : command;
-  for (const password of known) masked = masked.replaceAll(JSON.stringify(password), `"${MASK}"`);
-  return start + masked;
+  for (const password of knownPasswords) masked = masked.replaceAll(JSON.stringify(password), `"${MASK}"`);
+  return prefix + masked;
 }

@@ -1,115 +1,131 @@
-import { knows, ownSlots } from '../../core/model/cluster-facts';
-import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
-import { decode, hasOption, isCommand } from '../../core/model/parse/typed-command';
-import { countSlots, SLOT_COUNT, type SlotRange, slotsInBoth } from '../../core/model/slot-ranges';
+import { knowsPeer, ownSlots } from '../../core/model/cluster-facts';
+import { currentBuiltInStep, EXERCISE_MASTER_NAME } from '../../core/model/exercise-steps';
+import { decodeUtf8, hasOption, isCommand } from '../../core/model/parse/typed-command';
+import { countSlots, intersectSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
-  nodeAt,
+  findNodeAt,
+  masterChosenBySentinels,
   observedRole,
   rootMaster,
   sentinelNodes,
-  sentinelsMaster,
-  viewsOf,
+  sentinelViewsOf,
   votingMasters,
 } from '../../core/model/topology';
-import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf, SENTINEL_SETTINGS } from '../exercises/goals/nodes';
-import { nodeWithId } from './addresses';
-import { splitLine, subcommands, type Typed } from './command-line';
+import {
+  directReplicasOf,
+  EXERCISE_MASTER_COUNT,
+  EXERCISE_SENTINEL_SETTINGS,
+  MIN_SLOTS_PER_MASTER,
+} from '../exercises/goals/nodes';
+import { findNodeByClusterId } from './addresses';
+import { splitCommandLine, subcommandNames, type TypedCommand } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';
-import type { Note } from './entry';
+import type { ConsoleNote } from './entry';
 
-const ABOUT_A_MASTER =
+const MASTER_NAME_SUBCOMMANDS =
   'SET REMOVE MASTER REPLICAS SLAVES SENTINELS CKQUORUM FAILOVER GET-MASTER-ADDR-BY-NAME';
 
 /** Whether the nodes' present state shows that a command would be rejected, or be followed by a warning. */
-export function isMistake(typed: Typed, list: readonly ListedCommand[] = []): boolean {
-  const { words, node, topology } = typed;
-  const is = (...names: string[]): boolean => isCommand(words, ...names);
+export function isMistakenCommand(typed: TypedCommand, commandList: readonly ListedCommand[] = []): boolean {
+  const { args, node, topology } = typed;
+  const isOneOf = (...names: string[]): boolean => isCommand(args, ...names);
   const role = observedRole(node);
-  if (currentStep(topology) && spoilsExercise(typed)) return true;
-  if (is('CLUSTER') && topology.shape !== 'cluster') return true;
-  if (is('SENTINEL') && node.intended !== 'sentinel') return true;
-  if (is('REPLICAOF', 'SLAVEOF')) return !mayFollow(typed);
-  if (is('SENTINEL MONITOR')) return !mayMonitor(typed);
-  if (is(...subcommands('SENTINEL', ABOUT_A_MASTER)))
-    return !viewsOf(node).some(({ masterName }) => masterName === words[2]);
-  if (is('CLUSTER MEET'))
-    return [undefined, node].includes(nodeAt(topology, words[2] ?? '', Number(words[3])));
-  if (is('CLUSTER REPLICATE')) {
-    const master = nodeWithId(topology, words[2]);
+  if (currentBuiltInStep(topology) && spoilsExercise(typed)) return true;
+  if (isOneOf('CLUSTER') && topology.shape !== 'cluster') return true;
+  if (isOneOf('SENTINEL') && node.intended !== 'sentinel') return true;
+  if (isOneOf('REPLICAOF', 'SLAVEOF')) return !isValidReplicaOf(typed);
+  if (isOneOf('SENTINEL MONITOR')) return !isValidSentinelMonitor(typed);
+  if (isOneOf(...subcommandNames('SENTINEL', MASTER_NAME_SUBCOMMANDS)))
+    return !sentinelViewsOf(node).some(({ masterName }) => masterName === args[2]);
+  if (isOneOf('CLUSTER MEET'))
+    return [undefined, node].includes(findNodeAt(topology, args[2] ?? '', Number(args[3])));
+  if (isOneOf('CLUSTER REPLICATE')) {
+    const master = findNodeByClusterId(topology, args[2]);
     if (!master || master === node || observedRole(master) !== 'master') return true;
-    return !knows(node, master) || ownSlots(node).length > 0;
+    return !knowsPeer(node, master) || ownSlots(node).length > 0;
   }
-  if (is('CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE')) return role === 'replica' || !areFree(typed);
-  const listed = findCommand(list, words);
-  const facts = node.answer.kind === 'data' && !node.answer.cluster ? node.answer.replication : undefined;
-  return facts?.role === 'replica' && facts.readOnly && listed?.hasKeys === true && !listed.isReadOnly;
+  if (isOneOf('CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE')) return role === 'replica' || !areSlotsFree(typed);
+  const listedCommand = findCommand(commandList, args);
+  const replication =
+    node.answer.kind === 'data' && !node.answer.cluster ? node.answer.replication : undefined;
+  return (
+    replication?.role === 'replica' &&
+    replication.readOnly &&
+    listedCommand?.hasKeys === true &&
+    !listedCommand.isReadOnly
+  );
 }
 
 /** Whether a command that servers accept leads to a state that a step calls a mistake. */
-function spoilsExercise({ words, node, topology }: Typed): boolean {
-  const isFollowed = (one: NodeSnapshot | undefined): boolean =>
-    one !== undefined && replicasOf(one, topology).some((replica) => replica !== node);
-  if (isCommand(words, 'REPLICAOF', 'SLAVEOF')) return !hasOption(words, 'ONE') && isFollowed(node);
-  if (isCommand(words, 'CLUSTER REPLICATE')) return [node, nodeWithId(topology, words[2])].some(isFollowed);
-  if (!isCommand(words, 'CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE')) return false;
-  const others = votingMasters(topology).filter((one) => one !== node);
-  const own = countSlots(ownSlots(node)) + countSlots(rangesIn(words));
-  const taken = others.reduce((sum, one) => sum + Math.max(MIN_SLOTS, countSlots(ownSlots(one))), own);
-  const waiting = CLUSTER_MASTERS - 1 - others.length;
-  return waiting < 0 || taken + waiting * MIN_SLOTS > SLOT_COUNT;
+function spoilsExercise({ args, node, topology }: TypedCommand): boolean {
+  const hasOtherReplica = (one: NodeSnapshot | undefined): boolean =>
+    one !== undefined && directReplicasOf(one, topology).some((replica) => replica !== node);
+  if (isCommand(args, 'REPLICAOF', 'SLAVEOF')) return !hasOption(args, 'ONE') && hasOtherReplica(node);
+  if (isCommand(args, 'CLUSTER REPLICATE'))
+    return [node, findNodeByClusterId(topology, args[2])].some(hasOtherReplica);
+  if (!isCommand(args, 'CLUSTER ADDSLOTS', 'CLUSTER ADDSLOTSRANGE')) return false;
+  const otherMasters = votingMasters(topology).filter((one) => one !== node);
+  const ownSlotCount = countSlots(ownSlots(node)) + countSlots(slotRangesInArgs(args));
+  const takenSlotCount = otherMasters.reduce(
+    (sum, one) => sum + Math.max(MIN_SLOTS_PER_MASTER, countSlots(ownSlots(one))),
+    ownSlotCount,
+  );
+  const mastersWithoutSlots = EXERCISE_MASTER_COUNT - 1 - otherMasters.length;
+  return mastersWithoutSlots < 0 || takenSlotCount + mastersWithoutSlots * MIN_SLOTS_PER_MASTER > SLOT_COUNT;
 }
 
-function mayFollow({ words, node, topology }: Typed): boolean {
-  if (topology.shape === 'cluster' || node.intended === 'sentinel' || words.length !== 3) return false;
-  const chosen = sentinelsMaster(topology);
-  if (hasOption(words, 'ONE')) return !chosen || chosen === node;
-  const source = nodeAt(topology, words[1] ?? '', Number(words[2]));
+function isValidReplicaOf({ args, node, topology }: TypedCommand): boolean {
+  if (topology.shape === 'cluster' || node.intended === 'sentinel' || args.length !== 3) return false;
+  const electedMaster = masterChosenBySentinels(topology);
+  if (hasOption(args, 'ONE')) return !electedMaster || electedMaster === node;
+  const source = findNodeAt(topology, args[1] ?? '', Number(args[2]));
   const root = source && rootMaster(source, topology);
-  if (!root || root === node || source === node || (chosen && chosen !== root)) return false;
-  return source === root || (topology.shape === 'replication' && !currentStep(topology));
+  if (!root || root === node || source === node || (electedMaster && electedMaster !== root)) return false;
+  return source === root || (topology.shape === 'replication' && !currentBuiltInStep(topology));
 }
 
-function mayMonitor({ words, node, topology }: Typed): boolean {
-  const [, , name, host = '', port, quorum] = words;
-  const master = nodeAt(topology, host, Number(port));
+function isValidSentinelMonitor({ args, node, topology }: TypedCommand): boolean {
+  const [, , name, host = '', port, quorum] = args;
+  const master = findNodeAt(topology, host, Number(port));
   if (!master || observedRole(master) !== 'master') return false;
-  if (viewsOf(node).some(({ masterName }) => masterName === name)) return false;
-  return currentStep(topology)
-    ? name === MASTER_NAME && Number(quorum) === SENTINEL_SETTINGS.quorum
+  if (sentinelViewsOf(node).some(({ masterName }) => masterName === name)) return false;
+  return currentBuiltInStep(topology)
+    ? name === EXERCISE_MASTER_NAME && Number(quorum) === EXERCISE_SENTINEL_SETTINGS.quorum
     : Number(quorum) <= sentinelNodes(topology).length;
 }
 
-function rangesIn(words: Typed['words']): SlotRange[] {
-  const numbers = words.slice(2).map(Number);
+function slotRangesInArgs(args: TypedCommand['args']): SlotRange[] {
+  const numbers = args.slice(2).map(Number);
   return numbers.flatMap((first, i): SlotRange[] => {
-    if (isCommand(words, 'CLUSTER ADDSLOTS')) return [[first, first]];
+    if (isCommand(args, 'CLUSTER ADDSLOTS')) return [[first, first]];
     return i % 2 === 0 ? [[first, numbers[i + 1] ?? Number.NaN]] : [];
   });
 }
 
-function areFree({ words, topology }: Typed): boolean {
-  return rangesIn(words).every(
+function areSlotsFree({ args, topology }: TypedCommand): boolean {
+  return slotRangesInArgs(args).every(
     (range) =>
       range[0] <= range[1] &&
       range[1] < SLOT_COUNT &&
-      topology.nodes.every((node) => slotsInBoth(ownSlots(node), [range]).length === 0),
+      topology.nodes.every((node) => intersectSlots(ownSlots(node), [range]).length === 0),
   );
 }
 
 /** The note, without what it suggests if that would be a mistake too: correcting one thing can leave another wrong. */
-export function withSoundAdvice(
-  note: Note,
+export function withoutMistakenSuggestion(
+  note: ConsoleNote,
   topology: TopologySnapshot,
-  list: readonly ListedCommand[] = [],
-): Note {
+  commandList: readonly ListedCommand[] = [],
+): ConsoleNote {
   let node = topology.nodes.find(({ name }) => name === note.instead?.node);
   for (const line of note.instead?.line.split('\n') ?? []) {
-    const words = (splitLine(line) ?? []).map(decode);
-    if (node && isMistake({ words, node, topology }, list)) return { ...note, instead: undefined };
+    const args = (splitCommandLine(line) ?? []).map(decodeUtf8);
+    if (node && isMistakenCommand({ args, node, topology }, commandList))
+      return { ...note, instead: undefined };
     // The next line may monitor the same name again.
-    if (node?.answer.kind === 'sentinel' && isCommand(words, 'SENTINEL REMOVE')) {
-      const views = node.answer.views.filter(({ masterName }) => masterName !== words[2]);
+    if (node?.answer.kind === 'sentinel' && isCommand(args, 'SENTINEL REMOVE')) {
+      const views = node.answer.views.filter(({ masterName }) => masterName !== args[2]);
       node = { ...node, answer: { ...node.answer, views } };
     }
   }

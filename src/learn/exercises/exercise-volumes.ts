@@ -1,14 +1,14 @@
 import type { Engine } from '../../core/docker/engine';
 import { listTopologyVolumes } from '../../core/docker/volumes/volumes';
 import type { ExerciseProgress } from '../../core/model/exercise-progress';
-import { errorMessage, warnOf } from '../../core/model/failure';
-import { seriousIn } from '../../core/model/health/topology-health';
+import { errorMessage, warnOnError } from '../../core/model/failure';
+import { seriousFindings } from '../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { exercisesIn, writeExercise } from '../../core/monitor/listing/exercise-records';
 import type { Diagnoser, TopologySource } from '../../core/monitor/roles';
 import type { Store } from '../../core/monitor/store';
 import { awaitsDiagnosis } from './goals/progress';
-import { flushTranscripts, type Monitor } from './transcript';
+import { flushTranscripts, type TranscriptMonitor } from './transcript';
 
 interface LiveExercise {
   readonly topology: TopologySnapshot;
@@ -24,29 +24,29 @@ export async function listExercises(engine: Engine, store: Store): Promise<LiveE
 }
 
 /** Writes the progress that this process sees to the engine, with the replies that show why a step was ticked. */
-export class ExerciseVolumes {
-  readonly #monitor: Monitor;
-  #writing: Promise<void> = Promise.resolve();
+export class ExerciseProgressWriter {
+  readonly #monitor: TranscriptMonitor;
+  #pendingWrites: Promise<void> = Promise.resolve();
   readonly dispose: () => void;
 
   /** @param onStep records the evidence of a topology whose progress has been written */
   constructor(
-    monitor: Monitor & TopologySource,
+    monitor: TranscriptMonitor & TopologySource,
     diagnostics: Diagnoser,
     onStep: (topologyId: string) => Promise<void>,
   ) {
     this.#monitor = monitor;
     const stopWriting = monitor.store.onProgress((id) => {
       const topology = monitor.store.get(id);
-      this.#writing = this.#writing
+      this.#pendingWrites = this.#pendingWrites
         .then(async () => {
           if (!topology?.exercise || !monitor.store.get(id)) return;
           await writeExercise(await monitor.connect(), topology, topology.exercise);
           await onStep(id);
         })
-        .catch(warnOf(monitor.log, 'progress of an exercise'));
+        .catch(warnOnError(monitor.log, 'progress of an exercise'));
     });
-    const stopFinishing = finishExercises(monitor, diagnostics);
+    const stopFinishing = watchForFinishedExercises(monitor, diagnostics);
     this.dispose = () => {
       stopWriting();
       stopFinishing();
@@ -55,42 +55,42 @@ export class ExerciseVolumes {
 
   /** Resolves when everything is written. */
   async flush(): Promise<void> {
-    await this.#writing;
+    await this.#pendingWrites;
     await flushTranscripts(this.#monitor);
   }
 }
 
 /** The pause between diagnoses while a finding keeps the last step open, ms. */
-const PAUSE_MS = 2000;
+const DIAGNOSIS_INTERVAL_MS = 2000;
 
 /**
  * Ticks the last step of an exercise when a fresh diagnosis finds no problem.
  * @returns a function that stops this
  */
-function finishExercises({ store, log, now }: TopologySource, diagnostics: Diagnoser): () => void {
-  const notBefore = new Map<string, number>();
-  const stopped = new AbortController();
+function watchForFinishedExercises({ store, log, now }: TopologySource, diagnostics: Diagnoser): () => void {
+  const nextDiagnosisAt = new Map<string, number>();
+  const stopController = new AbortController();
   const diagnose = async (id: string): Promise<void> => {
-    notBefore.set(id, Number.POSITIVE_INFINITY);
+    nextDiagnosisAt.set(id, Number.POSITIVE_INFINITY);
     try {
-      const result = await diagnostics.diagnose(id, stopped.signal);
+      const result = await diagnostics.diagnose(id, stopController.signal);
       // The servers may have left the step's state meanwhile.
       const latest = store.get(id);
-      if (result && seriousIn(result.findings).length === 0 && latest && awaitsDiagnosis(latest))
+      if (result && seriousFindings(result.findings).length === 0 && latest && awaitsDiagnosis(latest))
         store.finishExercise(id);
     } catch (error) {
-      if (!stopped.signal.aborted) log.warn(`last step of an exercise: ${errorMessage(error)}`);
+      if (!stopController.signal.aborted) log.warn(`last step of an exercise: ${errorMessage(error)}`);
     } finally {
-      notBefore.set(id, now() + PAUSE_MS);
+      nextDiagnosisAt.set(id, now() + DIAGNOSIS_INTERVAL_MS);
     }
   };
   const unsubscribe = store.subscribe((change) => {
     const topology = change.kind === 'topology' ? store.get(change.id) : undefined;
-    if (topology && awaitsDiagnosis(topology) && now() >= (notBefore.get(topology.id) ?? 0))
+    if (topology && awaitsDiagnosis(topology) && now() >= (nextDiagnosisAt.get(topology.id) ?? 0))
       void diagnose(topology.id);
   });
   return () => {
     unsubscribe();
-    stopped.abort();
+    stopController.abort();
   };
 }

@@ -1,33 +1,33 @@
 import type { Application } from '../../core/application';
-import { networkAddresses } from '../../core/docker/networks/networks';
+import { readNetworkAddresses } from '../../core/docker/networks/networks';
 import type { ExerciseProgress } from '../../core/model/exercise-progress';
 import { builtInSteps } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import { seriousIn } from '../../core/model/health/topology-health';
-import { NEVER } from '../../core/model/operation-context';
+import { seriousFindings } from '../../core/model/health/topology-health';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
-import type { Attempt } from '../../core/stored/exercise-records';
+import type { ExerciseAttempt } from '../../core/stored/exercise-records';
 import { diagnoseTopology } from '../../diagnosis/findings/diagnose';
 import { dockerRunLines } from '../../topologies/export/docker-run';
 import { queryTopology } from '../../topologies/find-topologies';
-import { serverVersionOf } from '../../topologies/servers/inspect-image';
+import { readServerVersion } from '../../topologies/servers/inspect-image';
 import type { ConsoleEntry } from '../console/entry';
-import { collectEvidence } from './exercise-evidence';
-import { layoutOf, type NodeLayout } from './goals/layout';
+import { collectExerciseEvidence } from './exercise-evidence';
+import { type NodeLayout, nodeLayoutsOf } from './goals/layout';
 import { transcriptOf } from './transcript';
 
 /** What a learner has done in one exercise, as plain data. */
-export interface ExerciseWork extends Attempt {
+export interface ExerciseWork extends ExerciseAttempt {
   readonly layout: readonly NodeLayout[];
   readonly entries: readonly ConsoleEntry[];
 }
 
-export interface Exercise {
+export interface ExerciseInProgress {
   /** It may have been removed, if the work was kept. */
   readonly topology: Pick<TopologySnapshot, 'id' | 'name'>;
   readonly progress: ExerciseProgress;
-  /** As in {@link Attempt}. */
+  /** As in {@link ExerciseAttempt}. */
   readonly attempts: readonly string[];
   /** Undefined while it is read from its topology. */
   readonly kept?: ExerciseWork;
@@ -35,21 +35,21 @@ export interface Exercise {
 
 /**
  * Changes no server, and works with stopped nodes too.
- * @param diagnosing if it is aborted, the findings stay unchecked
+ * @param diagnosisSignal if it is aborted, the findings stay unchecked
  * @throws Failure
  */
-export async function workOf(
+export async function readExerciseWork(
   app: Application,
-  { topology: { id, name }, progress, attempts, kept }: Exercise,
-  diagnosing: AbortSignal,
+  { topology: { id, name }, progress, attempts, kept }: ExerciseInProgress,
+  diagnosisSignal: AbortSignal,
 ): Promise<ExerciseWork> {
   if (kept) return { ...kept, attempts };
   const { monitor } = app;
   const topology = await queryTopology(app, id);
   // Experiments break things on purpose, and the findings of a repair are its solution.
   const isWiring = builtInSteps(progress).length > 0;
-  const findings = isWiring ? await readFindings(app, topology, diagnosing) : undefined;
-  await collectEvidence(monitor, id);
+  const findings = isWiring ? await readFindings(app, topology, diagnosisSignal) : undefined;
+  await collectExerciseEvidence(monitor, id);
   const { engine } = monitor.store;
   const container = topology.nodes[0]?.container;
   return {
@@ -57,9 +57,9 @@ export async function workOf(
     name,
     at: monitor.now(),
     attempts,
-    entries: await transcriptOf(monitor, id).ofExercise(),
+    entries: await transcriptOf(monitor, id).readExerciseEntries(),
     progress: monitor.store.get(id)?.exercise ?? progress,
-    layout: layoutOf(topology),
+    layout: nodeLayoutsOf(topology),
     engine: engine.kind === 'ready' ? engine.version : undefined,
     image: container?.image,
     network: container?.networkName,
@@ -72,11 +72,11 @@ async function readFindings(
   app: Application,
   { id, nodes }: TopologySnapshot,
   signal: AbortSignal,
-): Promise<Attempt['findings']> {
+): Promise<ExerciseAttempt['findings']> {
   if (!nodes.some(observedRole)) return undefined;
   try {
     const { findings } = await diagnoseTopology(app, id, signal);
-    return seriousIn(findings).map(({ what, why }) => ({ what, why }));
+    return seriousFindings(findings).map(({ what, why }) => ({ what, why }));
   } catch (error) {
     if (error instanceof Cancelled) return undefined;
     throw error;
@@ -88,16 +88,19 @@ async function readDockerRun(
   { monitor, log }: Application,
   topology: TopologySnapshot,
   isWiring: boolean,
-): Promise<Pick<Attempt, 'subnet' | 'dockerRun'>> {
+): Promise<Pick<ExerciseAttempt, 'subnet' | 'dockerRun'>> {
   const container = topology.nodes[0]?.container;
   if (!container) return { dockerRun: [] };
   const engine = await monitor.connect();
-  const name = topology.missing?.network ? undefined : container.networkName;
-  const subnet = name === undefined ? undefined : (await networkAddresses(engine, name, NEVER))?.subnet;
+  const networkName = topology.missing?.network ? undefined : container.networkName;
+  const subnet =
+    networkName === undefined
+      ? undefined
+      : (await readNetworkAddresses(engine, networkName, NEVER_ABORTED))?.subnet;
   if (!isWiring) return { subnet, dockerRun: [] };
   try {
-    const server = await serverVersionOf(engine, container.image, NEVER);
-    return { subnet, dockerRun: dockerRunLines(topology, server, subnet) };
+    const serverVersion = await readServerVersion(engine, container.image, NEVER_ABORTED);
+    return { subnet, dockerRun: dockerRunLines(topology, serverVersion, subnet) };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     // An image that has lost its tag must not keep the topology from being removed.

@@ -1,22 +1,26 @@
 import type { Application } from '../../core/application';
-import { type Engine, isBuiltIn } from '../../core/docker/engine';
-import { type ExercisePlan, hasBuiltInSteps, nameNodes } from '../../core/model/exercise-plan';
+import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
+import { type ExercisePlan, hasBuiltInSteps, mapRolesToNodeNames } from '../../core/model/exercise-plan';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { packNote, writeExercise, writeExerciseNote } from '../../core/monitor/listing/exercise-records';
+import {
+  packExerciseNote,
+  writeExercise,
+  writeExerciseNote,
+} from '../../core/monitor/listing/exercise-records';
 import { createTopology } from '../../topologies/create/create-topology';
-import { secretsFor } from '../../topologies/create/new-secrets';
+import { createSecrets } from '../../topologies/create/new-secrets';
 import { nodeSpecs } from '../../topologies/create/plan-topology';
 import { removeTopology } from '../../topologies/removal/remove-topology';
 import { runOperation } from '../../topologies/run-operation';
 import { specFromFields } from '../../topologies/topology-file/topology-fields';
-import { collectEvidence } from './exercise-evidence';
+import { collectExerciseEvidence } from './exercise-evidence';
 import { WIRING_PLANS } from './plan-of';
-import { ActionRun } from './runner/actions';
-import { addNote } from './runner/runner';
+import { ExerciseActionRunner } from './runner/actions';
+import { addExerciseNote } from './runner/runner';
 
 /** @param image counts only if the plan names none @throws Failure */
 export function exerciseSpec({ topology, kind }: ExercisePlan, name: string, image: string): Spec {
@@ -34,11 +38,11 @@ const withoutHelp = (plan: ExercisePlan): ExercisePlan => ({
 /** @throws Failure if the plan needs what the engine cannot do */
 export async function assertEngineCanRun(engine: Engine, plan: ExercisePlan): Promise<void> {
   const actions = [plan.prepare, ...plan.steps.flatMap((step) => [step.actions, step.solution])].flatMap(
-    (some) => some ?? [],
+    (actionList) => actionList ?? [],
   );
   if (
     actions.some((one) => 'do' in one && one.do === 'partition') &&
-    (engine.machines.length > 0 || (await isBuiltIn(engine)))
+    (engine.machines.length > 0 || (await isBuiltInEngine(engine)))
   )
     throw new Failure(text('This exercise partitions nodes, which this engine cannot do'), {
       next: text('Create the topology on a single Docker engine.'),
@@ -54,51 +58,51 @@ export async function startExercise(
   app: Application,
   spec: Spec,
   operation: OperationContext,
-  given: ExercisePlan = WIRING_PLANS[spec.shape],
+  requestedPlan: ExercisePlan = WIRING_PLANS[spec.shape],
 ): Promise<string> {
-  const { monitor, timeline } = app;
-  const plan = given.help === false ? withoutHelp(given) : given;
+  const { monitor, activity } = app;
+  const plan = requestedPlan.help === false ? withoutHelp(requestedPlan) : requestedPlan;
   const engine = await monitor.connect();
-  const start = {
+  const startNote = {
     kind: 'start',
     at: monitor.now(),
     plan,
-    names: nameNodes(spec.shape, nodeSpecs(spec)),
+    names: mapRolesToNodeNames(spec.shape, nodeSpecs(spec)),
   } as const;
-  packNote(start);
+  packExerciseNote(startNote);
   await assertEngineCanRun(engine, plan);
-  const { id } = await createTopology(monitor, spec, secretsFor(spec), operation, {
+  const { id } = await createTopology(monitor, spec, createSecrets(spec), operation, {
     unconnected: plan.kind === 'wiring',
     // Before the containers exist, so that no window sees them as a broken topology.
     async beforeLaunch(id) {
-      await writeExerciseNote(engine, { id, name: spec.name }, start);
+      await writeExerciseNote(engine, { id, name: spec.name }, startNote);
       if (hasBuiltInSteps(plan))
         await writeExercise(engine, { id, name: spec.name }, { shape: spec.shape, done: 0 });
     },
   });
-  const nodes = (monitor.store.get(id)?.nodes ?? []).map((node) => node.id);
-  const what =
+  const nodeIds = (monitor.store.get(id)?.nodes ?? []).map((node) => node.id);
+  const message =
     plan.kind === 'wiring'
-      ? text('Started an exercise with {0} unconnected nodes', nodes.length)
+      ? text('Started an exercise with {0} unconnected nodes', nodeIds.length)
       : text('Started an exercise');
-  timeline.note(id, { severity: 'info', what, nodes });
+  activity.addEvent(id, { severity: 'info', what: message, nodes: nodeIds });
   try {
-    await prepare(app, await monitor.query(id), plan, operation);
+    await prepareExercise(app, await monitor.query(id), plan, operation);
   } catch (error) {
     await discardExercise(app, id, spec.name);
     throw error;
   }
-  await collectEvidence(monitor, id);
+  await collectExerciseEvidence(monitor, id);
   return id;
 }
 
 /** Removes an exercise in which nobody has worked. A failure is told, so that it does not hide what happened before. */
 export const discardExercise = (app: Application, id: string, name: string): Promise<void> =>
-  removeTopology(app.monitor, id, { signal: NEVER, step: () => {} }).catch((failed: unknown) =>
-    app.notify(text('{0} could not be removed: {1}', name, errorMessage(failed))),
+  removeTopology(app.monitor, id, { signal: NEVER_ABORTED, step: () => {} }).catch((error: unknown) =>
+    app.notify(text('{0} could not be removed: {1}', name, errorMessage(error))),
   );
 
-async function prepare(
+async function prepareExercise(
   app: Application,
   topology: TopologySnapshot,
   { prepare }: ExercisePlan,
@@ -108,21 +112,24 @@ async function prepare(
   const doing = text('Preparing the exercise');
   operation.step(doing);
   // What it does and waits for would give a repair away.
-  await runOperation(app, topology, { doing }, { ...operation, step: () => {} }, (own) =>
-    new ActionRun(app, topology.id, own, { isStrict: true, onSeen: () => {} }).perform(prepare),
+  await runOperation(app, topology, { doing }, { ...operation, step: () => {} }, (innerOperation) =>
+    new ExerciseActionRunner(app, topology.id, innerOperation, { isStrict: true, onReply: () => {} }).perform(
+      prepare,
+    ),
   );
   // A creation that has just ended would have the views call the prepared fault “starting”.
   const { store } = app.monitor;
-  for (const activity of store.get(topology.id)?.activities ?? []) store.activities.forget(activity);
+  for (const runningOperation of store.get(topology.id)?.runningOperations ?? [])
+    store.runningOperations.forget(runningOperation);
   // A master that the preparation has killed would be said to have failed while clients wrote.
   store.forgetWrites(topology.id);
-  await addNote(app, topology, { kind: 'ready' });
+  await addExerciseNote(app, topology, { kind: 'ready' });
 }
 
 /** Turns an exercise into an ordinary topology, whose nodes stay as they are. @throws Failure */
 export async function endExercise({ monitor }: Application, topology: TopologySnapshot): Promise<void> {
   if (!topology.exercise) throw new Failure(text('{0} is not an exercise', topology.name));
-  await collectEvidence(monitor, topology.id);
+  await collectExerciseEvidence(monitor, topology.id);
   await writeExercise(await monitor.connect(), topology, 'ended');
   monitor.store.setExercise(topology.id, 'ended');
 }

@@ -1,73 +1,75 @@
-import { currentStep, type StepId } from '../../core/model/exercise-steps';
+import { type BuiltInStepId, currentBuiltInStep } from '../../core/model/exercise-steps';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
-import { lossByFollowing } from '../../diagnosis/repair/plans/discarded-data';
-import { explained, type Task } from '../../topologies/nodes/node-handle';
+import { whyFollowingLosesData } from '../../diagnosis/repair/plans/discarded-data';
+import { type Task, wrapServerError } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { startNodes, stopNodes } from '../../topologies/start-stop/lifecycle';
-import { joinWords } from '../console/command-line';
-import { planStep, type StepAction } from '../console/exercise-step';
-import { shortcomings } from './goals/progress';
+import { joinCommandLine } from '../console/command-line';
+import { planExerciseStep, type StepAction } from '../console/exercise-step';
+import { findShortcomings } from './goals/progress';
 import { transcriptOf } from './transcript';
 
 /** Enough for a failover after a split vote. */
-const STEP_MS = 90_000;
+const STEP_TIMEOUT_MS = 90_000;
 
-const keyOf = (action: StepAction): string =>
+const actionKeyOf = (action: StepAction): string =>
   `${action.node.id} ${action.kind === 'start' ? '' : action.command.join(' ')}`;
 
 /**
  * Does what the learner is shown for a step, each action once, until the servers' state ticks it.
  * @throws LossRefused if a node would discard keys of its own; Failure, Cancelled
  */
-export async function performStep(
+export async function performExerciseStep(
   monitor: Provisioner,
   topologyId: string,
-  step: StepId,
+  step: BuiltInStepId,
   operation: OperationContext,
 ): Promise<void> {
-  const performed = new Set<string>();
+  const performedKeys = new Set<string>();
   await waitUntil(
     text('waiting for the servers to complete the step'),
     async () => {
       const topology = await monitor.query(topologyId);
-      if (currentStep(topology) !== step) return true;
-      const actions = planStep(step, topology).filter((action) => !performed.has(keyOf(action)));
+      if (currentBuiltInStep(topology) !== step) return true;
+      const actions = planExerciseStep(step, topology).filter(
+        (action) => !performedKeys.has(actionKeyOf(action)),
+      );
       refuseLoss(
         operation,
-        lossesOf(actions, topology),
+        describeLosses(actions, topology),
         topology.shape === 'cluster'
           ? text('Note the keys that you need, and write them again afterwards.')
           : text('Write the keys that you need to the master first.'),
       );
-      await perform({ monitor, topology, operation }, actions);
-      for (const action of actions) performed.add(keyOf(action));
-      const missing = shortcomings(step, topology).map(({ what }) => render(what));
-      return new NotYet(missing.join(' ') || 'a finding is still open');
+      await performActions({ monitor, topology, operation }, actions);
+      for (const action of actions) performedKeys.add(actionKeyOf(action));
+      const shortcomingTexts = findShortcomings(step, topology).map(({ what }) => render(what));
+      return new NotYet(shortcomingTexts.join(' ') || 'a finding is still open');
     },
     {
       signal: operation.signal,
-      timeoutMs: STEP_MS,
+      timeoutMs: STEP_TIMEOUT_MS,
       everyMs: 250,
       next: text('Check the findings, or start a new exercise.'),
     },
   );
 }
 
-const lossesOf = (actions: readonly StepAction[], topology: TopologySnapshot): Text[] =>
+const describeLosses = (actions: readonly StepAction[], topology: TopologySnapshot): Text[] =>
   actions.flatMap((action) => {
     if (action.kind !== 'command') return [];
     const { node, command, copies } = action;
     if (command[0] === 'FLUSHALL')
       return [text('{0} would delete its keys in order to give up slots.', node.name)];
-    return copies && lossByFollowing(node.id, copies.id, topology)
+    return copies && whyFollowingLosesData(node.id, copies.id, topology)
       ? [text('{0} would discard its own keys and copy those of {1}.', node.name, copies.name)]
       : [];
   });
 
-async function perform(task: Task<Provisioner>, actions: readonly StepAction[]): Promise<void> {
+async function performActions(task: Task<Provisioner>, actions: readonly StepAction[]): Promise<void> {
   const { monitor, topology, operation } = task;
   const step = topology.exercise?.done;
   const record = (node: string, line: string, ...reply: string[]): void => {
@@ -75,16 +77,16 @@ async function perform(task: Task<Provisioner>, actions: readonly StepAction[]):
   };
   const recordDocker = (verb: string, { container, name }: NodeSnapshot): void =>
     record('', `docker ${verb} ${container?.name ?? name}`);
-  const stopped = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
-  const ids = stopped.map(({ id }) => id);
+  const nodesToStart = actions.filter(({ kind }) => kind === 'start').map(({ node }) => node);
+  const ids = nodesToStart.map(({ id }) => id);
   if (ids.length > 0) await startNodes(monitor, ids, operation);
-  for (const node of stopped) recordDocker('start', node);
+  for (const node of nodesToStart) recordDocker('start', node);
   for (const action of actions) {
     if (action.kind !== 'command') continue;
     const { node, command } = action;
     await operation.proveLock?.();
-    const what = text('{0}: {1}', node.name, command.join(' '));
-    operation.step(what);
+    const description = text('{0}: {1}', node.name, command.join(' '));
+    operation.step(description);
     try {
       // SHUTDOWN has no reply that would tell success from a broken connection.
       if (command[0] === 'SHUTDOWN') {
@@ -92,10 +94,10 @@ async function perform(task: Task<Provisioner>, actions: readonly StepAction[]):
         recordDocker('stop', node);
       } else {
         const connection = await monitor.connectionTo(node.id);
-        record(node.name, joinWords(command), String(await connection.run(command)));
+        record(node.name, joinCommandLine(command), String(await connection.run(command)));
       }
     } catch (error) {
-      throw explained(what, error);
+      throw wrapServerError(description, error);
     }
   }
 }

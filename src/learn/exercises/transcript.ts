@@ -7,113 +7,115 @@ import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { Emitter } from '../../core/model/util/emitter';
-import { writeBeside } from '../../core/monitor/listing/exercise-records';
+import { createRecordVolume } from '../../core/monitor/listing/exercise-records';
 import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { packRecords, unpackRecords } from '../../core/stored/records';
 import {
   type ConsoleEntry,
-  type ConsoleNews,
+  type ConsoleUpdate,
   isConsoleEntry,
-  SHOWN_ENTRIES,
-  uniteEntries,
+  MAX_CONSOLE_ENTRIES,
+  mergeConsoleEntries,
 } from '../console/entry';
 
-export type Monitor = ServerAccess & EngineAccess;
+export type TranscriptMonitor = ServerAccess & EngineAccess;
 
-const transcripts = new WeakMap<Monitor, Map<string, Transcript>>();
+const transcripts = new WeakMap<TranscriptMonitor, Map<string, ConsoleTranscript>>();
 
 /** A topology's transcript, which outlasts its dashboard. */
-export function transcriptOf(monitor: Monitor, topologyId: string): Transcript {
-  const known = getOrCreate(transcripts, monitor, () => new Map());
-  return getOrCreate(known, topologyId, () => new Transcript(monitor, topologyId));
+export function transcriptOf(monitor: TranscriptMonitor, topologyId: string): ConsoleTranscript {
+  const byTopology = getOrCreate(transcripts, monitor, () => new Map());
+  return getOrCreate(byTopology, topologyId, () => new ConsoleTranscript(monitor, topologyId));
 }
 
-export async function flushTranscripts(monitor: Monitor): Promise<void> {
+export async function flushTranscripts(monitor: TranscriptMonitor): Promise<void> {
   await Promise.all([...(transcripts.get(monitor)?.values() ?? [])].map((one) => one.flush()));
 }
 
-const isInConsole = ({ by }: ConsoleEntry): boolean => by !== 'check' && by !== 'action';
+const isShownInConsole = ({ by }: ConsoleEntry): boolean => by !== 'check' && by !== 'action';
 
 /**
  * The commands of a topology's console. Those of an exercise are stored on the engine at once; all others stay in memory,
  * because they may hold real data.
  */
-export class Transcript {
-  #shown: readonly ConsoleEntry[] = [];
-  #unstored: readonly ConsoleEntry[] = [];
-  #modes: ConsoleNews['modes'] = {};
-  #unsaved: string | undefined;
-  #writing: Promise<void> = Promise.resolve();
-  readonly #changed = new Emitter<ConsoleNews>();
-  readonly onChange = this.#changed.subscribe;
+export class ConsoleTranscript {
+  #visibleEntries: readonly ConsoleEntry[] = [];
+  #unstoredEntries: readonly ConsoleEntry[] = [];
+  #modes: ConsoleUpdate['modes'] = {};
+  #saveError: string | undefined;
+  #pendingWrites: Promise<void> = Promise.resolve();
+  readonly #changeEmitter = new Emitter<ConsoleUpdate>();
+  readonly onChange = this.#changeEmitter.subscribe;
 
   constructor(
-    private readonly monitor: Monitor,
-    private readonly id: string,
+    private readonly monitor: TranscriptMonitor,
+    private readonly topologyId: string,
   ) {}
 
   add(entry: Omit<ConsoleEntry, 'id' | 'revision' | 'at'>, at: number = this.monitor.now()): ConsoleEntry {
-    return this.#put({ ...entry, id: randomUUID().slice(0, 13), revision: 0, at });
+    return this.#upsert({ ...entry, id: randomUUID().slice(0, 13), revision: 0, at });
   }
 
   update(entry: ConsoleEntry, change: Partial<ConsoleEntry>): ConsoleEntry {
-    return this.#put({ ...entry, ...change, revision: entry.revision + 1 });
+    return this.#upsert({ ...entry, ...change, revision: entry.revision + 1 });
   }
 
-  setModes(modes: ConsoleNews['modes']): void {
+  setModes(modes: ConsoleUpdate['modes']): void {
     this.#modes = modes;
-    this.#tell([]);
+    this.#emitChange([]);
   }
 
   /** Tells the listeners about all entries, for a page that was just loaded. @throws Failure */
   async replay(): Promise<void> {
-    if (this.monitor.store.get(this.id)?.exercise) this.#show(await this.ofExercise());
-    this.#tell(this.#shown);
+    if (this.monitor.store.get(this.topologyId)?.exercise) this.#addVisible(await this.readExerciseEntries());
+    this.#emitChange(this.#visibleEntries);
   }
 
   /** Everything that was recorded during the topology's exercise, in any window. @throws Failure */
-  async ofExercise(): Promise<ConsoleEntry[]> {
+  async readExerciseEntries(): Promise<ConsoleEntry[]> {
     await this.flush();
-    const { entries } = await readTranscript(await this.monitor.connect(), this.id);
-    return uniteEntries(entries, this.#unstored);
+    const { entries } = await readTranscript(await this.monitor.connect(), this.topologyId);
+    return mergeConsoleEntries(entries, this.#unstoredEntries);
   }
 
   /** Stores what is not stored yet. Never rejects: a failure is shown in the console, and the entries wait for the next try. */
   flush(): Promise<void> {
-    this.#writing = this.#writing.then(async () => {
-      const topology = this.monitor.store.get(this.id);
-      const entries = this.#unstored;
+    this.#pendingWrites = this.#pendingWrites.then(async () => {
+      const topology = this.monitor.store.get(this.topologyId);
+      const entries = this.#unstoredEntries;
       if (!topology || entries.length === 0) return;
-      const before = this.#unsaved;
+      const previousError = this.#saveError;
       try {
         await writeTranscript(await this.monitor.connect(), topology, entries);
-        this.#unstored = this.#unstored.filter((entry) => !entries.includes(entry));
-        this.#unsaved = undefined;
+        this.#unstoredEntries = this.#unstoredEntries.filter((entry) => !entries.includes(entry));
+        this.#saveError = undefined;
       } catch (error) {
-        this.#unsaved = errorMessage(error);
-        this.monitor.log.warn(`transcript of ${topology.name}: ${this.#unsaved}`);
+        this.#saveError = errorMessage(error);
+        this.monitor.log.warn(`transcript of ${topology.name}: ${this.#saveError}`);
       }
-      if (this.#unsaved !== before) this.#tell([]);
+      if (this.#saveError !== previousError) this.#emitChange([]);
     });
-    return this.#writing;
+    return this.#pendingWrites;
   }
 
-  #put(entry: ConsoleEntry): ConsoleEntry {
+  #upsert(entry: ConsoleEntry): ConsoleEntry {
     if (entry.step !== undefined && entry.state !== 'running') {
-      this.#unstored = uniteEntries(this.#unstored, [entry]);
+      this.#unstoredEntries = mergeConsoleEntries(this.#unstoredEntries, [entry]);
       void this.flush();
     }
-    this.#show([entry]);
-    if (isInConsole(entry)) this.#tell([entry]);
+    this.#addVisible([entry]);
+    if (isShownInConsole(entry)) this.#emitChange([entry]);
     return entry;
   }
 
-  #show(entries: readonly ConsoleEntry[]): void {
-    this.#shown = uniteEntries(this.#shown, entries.filter(isInConsole)).slice(-SHOWN_ENTRIES);
+  #addVisible(entries: readonly ConsoleEntry[]): void {
+    this.#visibleEntries = mergeConsoleEntries(this.#visibleEntries, entries.filter(isShownInConsole)).slice(
+      -MAX_CONSOLE_ENTRIES,
+    );
   }
 
-  #tell(entries: readonly ConsoleEntry[]): void {
-    this.#changed.emit({ entries, modes: this.#modes, unsaved: this.#unsaved });
+  #emitChange(entries: readonly ConsoleEntry[]): void {
+    this.#changeEmitter.emit({ entries, modes: this.#modes, unsaved: this.#saveError });
   }
 }
 
@@ -121,24 +123,24 @@ interface StoredTranscript {
   readonly entries: readonly ConsoleEntry[];
   readonly volumes: readonly string[];
   /** Whether the topology has any other volume. */
-  readonly exists: boolean;
+  readonly topologyExists: boolean;
 }
 
 /** What all windows have recorded during a topology's exercise. @throws Failure */
 async function readTranscript(engine: Engine, topologyId: string): Promise<StoredTranscript> {
-  const rows = (await listTopologyVolumes(engine)).filter(
+  const topologyVolumes = (await listTopologyVolumes(engine)).filter(
     ({ labels }) => labels[LABEL.topology] === topologyId,
   );
-  const read = rows.flatMap(({ name, labels }) => {
+  const transcriptVolumes = topologyVolumes.flatMap(({ name, labels }) => {
     const packed = labels[LABEL.transcript];
     const entries = packed && unpackRecords(packed, isConsoleEntry);
     return entries ? [{ name, entries }] : [];
   });
-  const all = read.flatMap(({ entries }) => entries);
+  const allEntries = transcriptVolumes.flatMap(({ entries }) => entries);
   return {
-    entries: uniteEntries([], all),
-    volumes: read.map(({ name }) => name),
-    exists: rows.length > read.length,
+    entries: mergeConsoleEntries([], allEntries),
+    volumes: transcriptVolumes.map(({ name }) => name),
+    topologyExists: topologyVolumes.length > transcriptVolumes.length,
   };
 }
 
@@ -150,33 +152,34 @@ async function readTranscript(engine: Engine, topologyId: string): Promise<Store
 async function writeTranscript(
   engine: Engine,
   { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
-  more: readonly ConsoleEntry[],
+  newEntries: readonly ConsoleEntry[],
 ): Promise<void> {
-  const { entries, volumes, exists } = await readTranscript(engine, id);
-  if (!exists) return;
-  const labels = { [LABEL.transcript]: packTranscript(uniteEntries(entries, more)) };
-  await writeBeside(engine, { id, name }, `transcript-${randomUUID().slice(0, 8)}`, labels);
+  const { entries, volumes, topologyExists } = await readTranscript(engine, id);
+  if (!topologyExists) return;
+  const labels = { [LABEL.transcript]: packTranscript(mergeConsoleEntries(entries, newEntries)) };
+  await createRecordVolume(engine, { id, name }, `transcript-${randomUUID().slice(0, 8)}`, labels);
   // The topology may have been removed meanwhile.
-  const after = await readTranscript(engine, id);
-  for (const volume of after.exists ? volumes : after.volumes) await removeVolume(engine, volume);
+  const afterWrite = await readTranscript(engine, id);
+  for (const volume of afterWrite.topologyExists ? volumes : afterWrite.volumes)
+    await removeVolume(engine, volume);
 }
 
 /** If space is short, long replies are cut rather than any command left out. */
 export function packTranscript(entries: readonly ConsoleEntry[]): string {
-  for (const most of [Number.POSITIVE_INFINITY, 4000, 400]) {
-    const packed = packRecords(entries.map((entry) => shortened(entry, most)));
+  for (const maxLength of [Number.POSITIVE_INFINITY, 4000, 400]) {
+    const packed = packRecords(entries.map((entry) => shortenEntry(entry, maxLength)));
     if (packed) return packed;
   }
   throw new Failure(text('The transcript is full'));
 }
 
-function shortened(entry: ConsoleEntry, most: number): ConsoleEntry {
+function shortenEntry(entry: ConsoleEntry, maxLength: number): ConsoleEntry {
   const reply = entry.reply.join('\n');
   return {
     ...entry,
     // No other window will finish the check.
     ...(entry.state === 'checking' && { state: 'done' }),
-    ...(reply.length > most && { reply: reply.slice(0, most).split('\n'), isCut: true }),
-    ...(entry.line.length > most && { line: `${entry.line.slice(0, most)}…` }),
+    ...(reply.length > maxLength && { reply: reply.slice(0, maxLength).split('\n'), isCut: true }),
+    ...(entry.line.length > maxLength && { line: `${entry.line.slice(0, maxLength)}…` }),
   };
 }

@@ -4,24 +4,27 @@ import { groupBy } from '../../core/model/util/collections';
 import {
   type Alias,
   addressAlias,
-  DEFAULT_PORT,
+  DEFAULT_REDIS_PORT,
   isContainerId,
-  isLocal,
-  isUnread,
+  isLocalOrNoHost,
+  isUnparsedAlias,
   splitAlias,
-  unreadAlias,
+  unparsedAlias,
 } from './aliases';
 import { mentionsServer } from './headings';
-import type { PastedCommand, Visit } from './pasted-command';
+import type { PastedCommand, ServerVisit } from './pasted-command';
 
 /** The server of a redis-cli that was given no address. */
-export const IMPLIED = ':';
+export const IMPLIED_SERVER = ':';
 
 /** Where a command was entered. */
-export type Where = Pick<PastedCommand, 'server' | 'database' | 'visit' | 'mayHaveMoved' | 'isAtDefault'>;
+export type CommandLocation = Pick<
+  PastedCommand,
+  'server' | 'database' | 'visit' | 'mayHaveMoved' | 'isAtDefault'
+>;
 
 /** What the lines below are sent to. */
-type Session =
+type CliSession =
   | { readonly kind: 'none' }
   /** A heading has named the server. */
   | { readonly kind: 'heading'; readonly server: Alias }
@@ -29,7 +32,7 @@ type Session =
   | {
       readonly kind: 'open';
       readonly server: Alias;
-      readonly shows: Alias;
+      readonly promptAddress: Alias;
       readonly database: number | undefined;
 
       /** Only a sentence has opened it, so a prompt knows better. */
@@ -39,7 +42,7 @@ type Session =
     };
 
 /** Whose shell is open. */
-type Terminal =
+type OpenShell =
   | { readonly kind: 'unknown' }
   | { readonly kind: 'machine'; readonly name: string }
   /** `from` is the name in the prompt outside the container, and `shows` the one inside. */
@@ -47,33 +50,33 @@ type Terminal =
       readonly kind: 'container';
       readonly name: Alias;
       readonly from: string | undefined;
-      readonly shows?: string;
+      readonly innerHost?: string;
     };
 
-const NONE: Session = { kind: 'none' };
+const NO_SESSION: CliSession = { kind: 'none' };
 
-export const DEFAULT_ADDRESS = `:${DEFAULT_PORT}`;
+export const DEFAULT_ADDRESS = `:${DEFAULT_REDIS_PORT}`;
 
-export class Author {
-  #session = NONE;
-  #terminal: Terminal = { kind: 'unknown' };
+export class AuthorTracker {
+  #session = NO_SESSION;
+  #shell: OpenShell = { kind: 'unknown' };
   /** The visit to which the next command belongs. */
-  #visit: Visit = {};
+  #visit: ServerVisit = {};
   /** `opened`: a prompt has just been opened. `listed`: so have several in a row. `used`: the visit has commands. */
   #stage: 'idle' | 'opened' | 'listed' | 'used' = 'idle';
   /** Whether the text has spoken of a server since it last showed where the author is. */
   #mayHaveMoved = false;
   /** The aliases such as `web2:7000` that were made of a shell's prompt and a port. */
-  readonly #onMachines = new Set<Alias>();
+  readonly #machineAliases = new Set<Alias>();
 
   /** @param hasSeveralMachines whether the prompts of the text's shells have different names */
   constructor(private readonly hasSeveralMachines: boolean) {}
 
   /** The container or machine whose shell is open, if its name tells a server from the others. */
   get host(): Alias | undefined {
-    const terminal = this.#terminal;
-    if (terminal.kind === 'unknown') return undefined;
-    const { kind, name } = terminal;
+    const shell = this.#shell;
+    if (shell.kind === 'unknown') return undefined;
+    const { kind, name } = shell;
     const isServer = isContainerId(name) || /master|primary|slave|replica|\D\d$/.test(name);
     return kind === 'container' || isServer || this.hasSeveralMachines ? name : undefined;
   }
@@ -92,7 +95,7 @@ export class Author {
 
   readHeading(server: Alias, line: string): void {
     const role = server === 'master' || server === 'replica' ? server : undefined;
-    this.#session = role ? NONE : { kind: 'heading', server };
+    this.#session = role ? NO_SESSION : { kind: 'heading', server };
     this.#mayHaveMoved = role !== undefined;
     this.#visit = { intro: line, role };
     this.#stage = 'idle';
@@ -100,11 +103,11 @@ export class Author {
 
   readProse(line: string): void {
     // Nobody opens a prompt to leave it at once.
-    if (this.#stage !== 'opened' && mentionsServer(line)) this.doubt(line);
+    if (this.#stage !== 'opened' && mentionsServer(line)) this.noteUnknownLocation(line);
   }
 
   /** After this line, the author may be anywhere. */
-  doubt(line: string): void {
+  noteUnknownLocation(line: string): void {
     this.#mayHaveMoved = true;
     this.#visit = { intro: line };
     this.#stage = 'idle';
@@ -115,63 +118,59 @@ export class Author {
   }
 
   readShellPrompt(machine: string): void {
-    const terminal = this.#terminal;
+    const shell = this.#shell;
     // The container's own prompt is the first after `docker exec`.
-    if (
-      terminal.kind === 'container' &&
-      machine !== terminal.from &&
-      (terminal.shows ?? machine) === machine
-    ) {
-      this.#terminal = { ...terminal, shows: machine };
+    if (shell.kind === 'container' && machine !== shell.from && (shell.innerHost ?? machine) === machine) {
+      this.#shell = { ...shell, innerHost: machine };
       this.#mayHaveMoved = false;
       return;
     }
-    if (this.#session.kind === 'open' && (terminal.kind !== 'machine' || terminal.name !== machine))
-      this.#session = NONE;
-    this.#terminal = { kind: 'machine', name: machine };
+    if (this.#session.kind === 'open' && (shell.kind !== 'machine' || shell.name !== machine))
+      this.#session = NO_SESSION;
+    this.#shell = { kind: 'machine', name: machine };
     if (!this.host) return;
     // The prompt knows better than a heading.
-    if (this.#session.kind === 'heading') this.#session = NONE;
+    if (this.#session.kind === 'heading') this.#session = NO_SESSION;
     this.#mayHaveMoved = false;
     this.#visit = {};
     this.#stage = 'idle';
   }
 
   /** For a shell that `docker exec` or `ssh` opens. */
-  enter(name: Alias): void {
-    const terminal = this.#terminal;
-    const from = terminal.kind === 'machine' ? terminal.name : undefined;
-    this.#terminal = { kind: 'container', name, from };
-    this.open(name, DEFAULT_ADDRESS, undefined);
+  enterShell(name: Alias): void {
+    const shell = this.#shell;
+    const from = shell.kind === 'machine' ? shell.name : undefined;
+    this.#shell = { kind: 'container', name, from };
+    this.openPrompt(name, DEFAULT_ADDRESS, undefined);
     // A list of such lines offers a choice, or opens several terminals.
     if (this.#stage === 'listed') this.#mayHaveMoved = true;
   }
 
   leaveContainer(): void {
-    const terminal = this.#terminal;
-    if (terminal.kind !== 'container') return;
-    this.#terminal = terminal.from ? { kind: 'machine', name: terminal.from } : { kind: 'unknown' };
+    const shell = this.#shell;
+    if (shell.kind !== 'container') return;
+    this.#shell = shell.from ? { kind: 'machine', name: shell.from } : { kind: 'unknown' };
   }
 
   /** The server that redis-cli reaches from the open shell, or from the container of `docker exec`. */
   serverAt(host: string | undefined, port: number | undefined, container?: Alias): Alias {
-    if (!isLocal(host)) return addressAlias(host, port ?? DEFAULT_PORT);
-    const inside = container ?? (this.#terminal.kind === 'container' ? this.#terminal.name : undefined);
-    if (inside) return inContainer(inside, port);
-    if (port === undefined) return this.host ?? IMPLIED;
+    if (!isLocalOrNoHost(host)) return addressAlias(host, port ?? DEFAULT_REDIS_PORT);
+    const containerName = container ?? (this.#shell.kind === 'container' ? this.#shell.name : undefined);
+    if (containerName) return aliasInContainer(containerName, port);
+    if (port === undefined) return this.host ?? IMPLIED_SERVER;
     if (!this.hasSeveralMachines || !this.host) return `:${port}`;
-    if (port === DEFAULT_PORT) return this.host;
+    if (port === DEFAULT_REDIS_PORT) return this.host;
     const alias = `${this.host}:${port}`;
-    this.#onMachines.add(alias);
+    this.#machineAliases.add(alias);
     return alias;
   }
 
   /** A port that only one machine uses needs no machine's name, and then matches the addresses that have it. */
   shortAliases(): ReadonlyMap<Alias, Alias> {
-    const byPort = groupBy([...this.#onMachines], (alias) => splitAlias(alias).port);
+    const byPort = groupBy([...this.#machineAliases], (alias) => splitAlias(alias).port);
     return new Map(
-      byPort.flatMap(([alias, ...more]) =>
-        more.length === 0 ? [[alias, `:${splitAlias(alias).port}`]] : [],
+      byPort.flatMap(([alias, ...otherAliases]) =>
+        otherAliases.length === 0 ? [[alias, `:${splitAlias(alias).port}`]] : [],
       ),
     );
   }
@@ -180,20 +179,20 @@ export class Author {
    * For a call of redis-cli that opens a prompt.
    * @param isNamed whether that line says which server it is for
    */
-  open(server: Alias, shows: Alias, database: number | undefined, isNamed = true): void {
+  openPrompt(server: Alias, promptAddress: Alias, database: number | undefined, isNamed = true): void {
     const session = this.#session;
-    const named = !isNamed && session.kind === 'heading' ? session.server : server;
-    const follows = this.#stage === 'opened' || this.#stage === 'listed';
-    this.#session = { kind: 'open', server: named, shows, database };
+    const namedServer = !isNamed && session.kind === 'heading' ? session.server : server;
+    const followsPrompt = this.#stage === 'opened' || this.#stage === 'listed';
+    this.#session = { kind: 'open', server: namedServer, promptAddress, database };
     this.#visit = { ...(this.#stage !== 'used' && this.#visit), isOpened: true };
-    this.#stage = follows && isNamed ? 'listed' : 'opened';
+    this.#stage = followsPrompt && isNamed ? 'listed' : 'opened';
     if (isNamed) this.#mayHaveMoved = false;
   }
 
   /** For a line that may have opened a prompt, but cannot be read. */
-  openUnread(line: string, isSentence = false): void {
-    const port = / -p (\d+)/.exec(line)?.[1] ?? DEFAULT_PORT;
-    this.open(unreadAlias(line), `:${port}`, / -n /.test(line) ? Number.NaN : 0);
+  openUnparsedPrompt(line: string, isSentence = false): void {
+    const port = / -p (\d+)/.exec(line)?.[1] ?? DEFAULT_REDIS_PORT;
+    this.openPrompt(unparsedAlias(line), `:${port}`, / -n /.test(line) ? Number.NaN : 0);
     if (isSentence) this.noteOpenedBy(line);
   }
 
@@ -204,18 +203,23 @@ export class Author {
   /** A sentence that is followed by another, and not by commands, may only have mentioned redis-cli. */
   doubtUnusedPrompt(): void {
     const session = this.#session;
-    if (session.kind === 'open' && session.sentence && !isUnread(session.server) && this.#stage !== 'used')
-      this.openUnread(session.sentence, true);
+    if (
+      session.kind === 'open' &&
+      session.sentence &&
+      !isUnparsedAlias(session.server) &&
+      this.#stage !== 'used'
+    )
+      this.openUnparsedPrompt(session.sentence, true);
   }
 
   connect(host: string | undefined, port: number): void {
     const session = this.#session;
     const address = addressAlias(host, port);
-    this.open(address, address, session.kind === 'open' ? session.database : undefined);
+    this.openPrompt(address, address, session.kind === 'open' ? session.database : undefined);
   }
 
-  close(): void {
-    this.#session = NONE;
+  closePrompt(): void {
+    this.#session = NO_SESSION;
     this.#visit = {};
     this.#stage = 'idle';
   }
@@ -226,44 +230,47 @@ export class Author {
   }
 
   /** For a command on the command line of redis-cli. */
-  atCall(server: Alias, database: number, isNamed: boolean): Where {
+  locateCliCall(server: Alias, database: number, isNamed: boolean): CommandLocation {
     const session = this.#session;
-    const named = !isNamed && session.kind === 'heading' ? session.server : server;
-    return { ...this.#at(named, database), ...(isNamed ? { mayHaveMoved: false } : { isAtDefault: true }) };
+    const namedServer = !isNamed && session.kind === 'heading' ? session.server : server;
+    return {
+      ...this.#locate(namedServer, database),
+      ...(isNamed ? { mayHaveMoved: false } : { isAtDefault: true }),
+    };
   }
 
   /** For a command behind a prompt that shows an address. */
-  atPrompt(host: string | undefined, port: number, database: number): Where {
-    const session = this.#session.kind === 'open' && this.#session.isTentative ? NONE : this.#session;
-    const shows = addressAlias(host, port);
+  locatePromptLine(host: string | undefined, port: number, database: number): CommandLocation {
+    const session = this.#session.kind === 'open' && this.#session.isTentative ? NO_SESSION : this.#session;
+    const promptAddress = addressAlias(host, port);
     // Every container and machine has the default prompt, so it does not show where the author is.
-    const isDefault = shows === DEFAULT_ADDRESS;
-    const isSame = session.kind === 'open' ? session.shows === shows : isDefault;
+    const isDefault = promptAddress === DEFAULT_ADDRESS;
+    const isSame = session.kind === 'open' ? session.promptAddress === promptAddress : isDefault;
     const server =
       isSame && session.kind !== 'none' ? session.server : this.serverAt(host, isDefault ? undefined : port);
     if (!isSame && this.#stage === 'used') this.#visit = {};
     if (!isDefault) this.#mayHaveMoved = false;
-    this.#session = { kind: 'open', server, shows, database };
-    return { ...this.#at(server, database), isAtDefault: isDefault };
+    this.#session = { kind: 'open', server, promptAddress, database };
+    return { ...this.#locate(server, database), isAtDefault: isDefault };
   }
 
   /** For a command behind a prompt such as `redis>`, or behind none. */
-  atBareLine(): Where {
+  locateBareLine(): CommandLocation {
     const session = this.#session;
     const machine = this.hasSeveralMachines ? this.host : undefined;
     const server = session.kind === 'none' ? machine : session.server;
-    return this.#at(server, session.kind === 'open' ? session.database : undefined);
+    return this.#locate(server, session.kind === 'open' ? session.database : undefined);
   }
 
-  #at(server: Alias | undefined, database: number | undefined): Where {
+  #locate(server: Alias | undefined, database: number | undefined): CommandLocation {
     this.#stage = 'used';
     return { server, database, visit: this.#visit, mayHaveMoved: this.#mayHaveMoved };
   }
 }
 
-function inContainer(container: Alias, port: number | undefined): Alias {
-  if (isUnread(container)) return container;
-  const own = splitAlias(container).port;
-  if (port === undefined || port === own || port === DEFAULT_PORT) return container;
-  return own === undefined ? `${container}:${port}` : `:${port}`;
+function aliasInContainer(container: Alias, port: number | undefined): Alias {
+  if (isUnparsedAlias(container)) return container;
+  const containerPort = splitAlias(container).port;
+  if (port === undefined || port === containerPort || port === DEFAULT_REDIS_PORT) return container;
+  return containerPort === undefined ? `${container}:${port}` : `:${port}`;
 }

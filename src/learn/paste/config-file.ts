@@ -1,8 +1,8 @@
-import { type Alias, DEFAULT_PORT, splitAlias } from './aliases';
-import { fileAlias, pathIn } from './server-start';
+import { type Alias, DEFAULT_REDIS_PORT, splitAlias } from './aliases';
+import { configFileAlias, configPathIn } from './server-start';
 
 /** What tells one configuration file from the others. Its port may stand below the lines that it applies to. */
-export interface FileOrigin {
+export interface ConfigFileOrigin {
   readonly path?: string | undefined;
   /** The machine or container that has the file. */
   owner?: Alias | undefined;
@@ -12,22 +12,22 @@ export interface FileOrigin {
 }
 
 /** Follows which server's configuration file a tutorial is showing. */
-export class ConfigFile {
+export class ConfigFileTracker {
   /** `mentioned`: only a sentence or a server's start names a file. `shown`: the latest lines are those of one. */
   state: 'closed' | 'mentioned' | 'shown' = 'closed';
-  origin: FileOrigin = {};
+  origin: ConfigFileOrigin = {};
   /** The server that the file is for, if known. */
   server: Alias | undefined;
   #hasPort = false;
   /** Its REPLICAOF, if that came before any sign of whose it is. */
-  #unowned: { server: Alias | undefined } | undefined;
+  #unassignedReplicaOf: { server: Alias | undefined } | undefined;
 
   /** Takes note of a line that may name a file. @param machine where the file is, if that is a server of its own */
-  noteName(line: string, machine?: Alias): void {
+  noteFileName(line: string, machine?: Alias): void {
     const names = line.match(/\.conf\b/g) ?? [];
     if (names.length === 0 || /^include /.test(line)) return;
-    this.#begin(names.length === 1 ? (fileAlias(line) ?? machine) : undefined);
-    const path = names.length === 1 ? pathIn(line) : undefined;
+    this.#beginFile(names.length === 1 ? (configFileAlias(line) ?? machine) : undefined);
+    const path = names.length === 1 ? configPathIn(line) : undefined;
     const port = this.server?.startsWith(':') ? splitAlias(this.server).port : undefined;
     this.origin = port === undefined ? { path, owner: machine } : { path, owner: machine, port };
     if (this.server !== undefined) this.state = 'shown';
@@ -37,38 +37,38 @@ export class ConfigFile {
     this.state = 'shown';
     const port = /^port (\d+)/.exec(line)?.[1];
     if (!port) return;
-    if (this.#hasPort) this.#begin(undefined);
+    if (this.#hasPort) this.#beginFile(undefined);
     this.#hasPort = true;
     this.origin.port = Number(port);
-    if (Number(port) === DEFAULT_PORT) return;
+    if (Number(port) === DEFAULT_REDIS_PORT) return;
     this.server = `:${port}`;
-    if (this.#unowned) this.#unowned.server = this.server;
-    this.#unowned = undefined;
+    if (this.#unassignedReplicaOf) this.#unassignedReplicaOf.server = this.server;
+    this.#unassignedReplicaOf = undefined;
   }
 
   /** Gives a REPLICAOF its server. A file has only one, so the next belongs to another. */
-  own(command: { server: Alias | undefined }): void {
+  assignReplicaOf(command: { server: Alias | undefined }): void {
     command.server = this.server ?? command.server;
     const isAnonymous = command.server === undefined && !this.#hasPort;
-    this.#begin(undefined);
-    if (isAnonymous) this.#unowned = command;
+    this.#beginFile(undefined);
+    if (isAnonymous) this.#unassignedReplicaOf = command;
   }
 
   /** What follows may be another file, even if it has no name. */
-  pause(): void {
-    this.#unowned = undefined;
+  noteBreak(): void {
+    this.#unassignedReplicaOf = undefined;
   }
 
   close(): void {
-    this.#begin(undefined);
+    this.#beginFile(undefined);
     this.state = 'closed';
   }
 
-  #begin(server: Alias | undefined): void {
+  #beginFile(server: Alias | undefined): void {
     if (this.state === 'closed') this.state = 'mentioned';
     this.origin = {};
     this.server = server;
     this.#hasPort = false;
-    this.#unowned = undefined;
+    this.#unassignedReplicaOf = undefined;
   }
 }

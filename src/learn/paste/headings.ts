@@ -1,10 +1,10 @@
 /** A line that is nothing but a server's name says where to work. A sentence never does: it only raises a question. */
 
-import { type Alias, addressAlias, DEFAULT_PORT } from './aliases';
+import { type Alias, addressAlias, DEFAULT_REDIS_PORT } from './aliases';
 
-export type Role = 'master' | 'replica';
+export type TutorialRole = 'master' | 'replica';
 
-const HEADING =
+const HEADING_PATTERN =
   /^(?:(\d+[.)、](?!\d)|#+|--|\/\/) ?)?(on (?:the )?|在 ?)?((?:[\w.]+[-_])?(?:(?:master|primary|slave|replica)(?:[-_ ]?0?\d)?|sentinel[-_ ]?\d)|[主从](?:库|节点|机|服务器|(?=[\d:])) ?0?\d?|哨兵 ?\d|\d+(?:\.\d+){3}(?::\d+)?) ?(?:\(.*\))?上?(:)?$/i;
 
 /** A line in bold is a heading. */
@@ -15,11 +15,11 @@ const withoutMarkup = (line: string): string =>
     .replace(/ +/g, ' ')
     .trim();
 
-/** The server or the {@link Role} in a heading such as “2. redis-master”, “On 10.1.1.2:” or “从库：”. */
+/** The server or the {@link TutorialRole} in a heading such as “2. redis-master”, “On 10.1.1.2:” or “从库：”. */
 export function headingAlias(line: string): Alias | undefined {
-  const [, marker, on, name, colon] = HEADING.exec(withoutMarkup(line).normalize('NFKC')) ?? [];
-  if (!name || !(marker || on || colon)) return undefined;
-  const [, host, port = DEFAULT_PORT] = /^([\d.]+)(?::(\d+))?$/.exec(name) ?? [];
+  const [, marker, onPrefix, name, colon] = HEADING_PATTERN.exec(withoutMarkup(line).normalize('NFKC')) ?? [];
+  if (!name || !(marker || onPrefix || colon)) return undefined;
+  const [, host, port = DEFAULT_REDIS_PORT] = /^([\d.]+)(?::(\d+))?$/.exec(name) ?? [];
   if (host) return addressAlias(host, port);
   return name
     .toLowerCase()

@@ -2,10 +2,10 @@
 
 import { isCommand } from '../../core/model/parse/typed-command';
 import { type Alias, addressAlias, isContainerId } from './aliases';
-import type { Role } from './headings';
-import { isTooLarge, linesOf } from './lines';
+import type { TutorialRole } from './headings';
+import { isTooLarge, splitPastedLines } from './lines';
 
-export const WIRING =
+export const WIRING_PATTERN =
   /(?:--cluster|redis-trib(?:\.rb)?|create-cluster) +(?:create|add-node)|cluster +(?:meet|addslots|replicate)\w* +[\w$%{]|(?:replicaof|slaveof) +(?!no one)[\w$%{.-]+\}? +[\d$%]|^(?:replicaof|slaveof) .{1,40} \d{4,5}$|sentinel +monitor +\w|_(?:MASTER|PRIMARY)_HOST/i;
 
 /** The group is the machine's name. */
@@ -23,49 +23,50 @@ export const REDIS_PROMPT =
 
 export const LIST_MARKER = /^(?:\d+[.、](?!\d)|[(（]\d+[)）]|[-*•]|=>)\s*/;
 
-export const PROGRAMS =
+export const SHELL_PROGRAM_PATTERN =
   /^(?:sudo|winpty|docker(?:-compose)?|podman|kubectl|(?:& |start (?:cmd \/[kc] )?|ruby |nohup )?(?:["'][^"']*[/\\]|[^\s`]*[/\\])?(?:redis|valkey)-(?:cli|server|sentinel|benchmark|trib\.rb)(?:\.exe)?["']?|\S*create-cluster|echo(?= .*[|>])|watch(?= .*-cli )|ping(?= -| \d+\.\d)|printf|sed|tee|telnet|ssh|notepad|cd|ls|cat|vim?|nano|mkdir|cp|mv|rm|ps|kill|tail|bash|sh|systemctl|apt(?:-get)?|yum|brew|wget|curl|tar|export|sleep|for \w+ in)(?:\s|$)/;
 
 export const LOOP_START = /^(?:for \w+ in |for ?\(\(|while (?:\[|.*; *do$))/;
 
-export const COMMENT = /^(?:[#＃]|\/\/|--(?:\s|$))/;
+export const COMMENT_PATTERN = /^(?:[#＃]|\/\/|--(?:\s|$))/;
 
 /** Fences and rules. They are not worth a mention. */
-export const DECORATION = /^(?:(?:```|~~~)\w*|[-=_*]{3,}|)$/;
+export const DECORATION_PATTERN = /^(?:(?:```|~~~)\w*|[-=_*]{3,}|)$/;
 
-export const REPLY =
+export const REPLY_PATTERN =
   /^(?:\d+\) |\((?:integer|error|nil|empty)|"|OK$|PONG$|QUEUED$|-> Redirected|\w+:\S*$|[\da-f]{40} )/;
 
 /** How `redis-cli --cluster` reports a failure, anywhere in its output. */
-export const TOOL_ERROR = /^(?:\*\*\* (?:ERROR|Please fix)|\[ERR\]|Node \S+ replied with error)/;
+export const CLUSTER_TOOL_ERROR_PATTERN =
+  /^(?:\*\*\* (?:ERROR|Please fix)|\[ERR\]|Node \S+ replied with error)/;
 
 /** Output that reads like prose or a comment: headings of INFO, warnings and help of redis-cli, and lines of a log. */
-export const OUTPUT =
+export const OUTPUT_PATTERN =
   /^(?:# (?:Replication|Server|Sentinel|Cluster|Keyspace)$|Warning: Using a password|(?:summary|since|group): |\d+:[MSCX] )/;
 
-export const WRITE = /^(?:h?m?set\w*|(?:in|de)cr\w*|[lr]push|[sxz]add|append)$/i;
+export const WRITE_COMMAND_PATTERN = /^(?:h?m?set\w*|(?:in|de)cr\w*|[lr]push|[sxz]add|append)$/i;
 
 /** The role that a line of a command's reply shows. Only a master accepts a write. */
-export function roleShownBy(line: string, [name = '']: readonly string[]): Role | undefined {
+export function roleShownBy(line: string, [name = '']: readonly string[]): TutorialRole | undefined {
   if (line.startsWith('(error) READONLY')) return 'replica';
-  if (WRITE.test(name)) return /^(?:OK$|\(integer\) )/.test(line) ? 'master' : undefined;
+  if (WRITE_COMMAND_PATTERN.test(name)) return /^(?:OK$|\(integer\) )/.test(line) ? 'master' : undefined;
   const role = /^(?:info|role)$/i.test(name) && /^(?:role:|1\) ")(master|slave|replica)/.exec(line)?.[1];
   if (!role) return undefined;
   return role === 'master' ? role : 'replica';
 }
 
 /** The master that a sentinel's reply names, with or without the numbers and quotes of redis-cli. */
-export function masterShownBy(reply: readonly string[], words: readonly string[]): Alias | undefined {
-  if (!isCommand(words, 'SENTINEL', 'INFO')) return undefined;
+export function masterShownBy(reply: readonly string[], args: readonly string[]): Alias | undefined {
+  if (!isCommand(args, 'SENTINEL', 'INFO')) return undefined;
   const values = reply.map((line) => line.replace(/^(?:\d+\) +)+|"/g, '')).join(' ');
-  const pattern = /^(?:get-|master|primar)/i.test(words[1] ?? '')
+  const pattern = /^(?:get-|master|primar)/i.test(args[1] ?? '')
     ? /^(?:name \S+ ip )?(\S+) (?:port )?(\d+)$/
     : /,address=(\S+):(\d+),/;
   const [, host, port] = pattern.exec(values) ?? [];
   return port ? addressAlias(host, port) : undefined;
 }
 
-export const DIRECTIVE =
+export const DIRECTIVE_PATTERN =
   /^(?:port|bind|dir|daemonize|logfile|pidfile|dbfilename|append\w+|requirepass|masterauth|maxmemory|save|[a-z]+(?:-[a-z]+)+)\s\S/;
 
 /** What a sentinel writes into its own file, and the directives that have no use as a command here. */
@@ -73,32 +74,33 @@ export const SENTINEL_FILE_ONLY =
   /^sentinel (?:myid|\w+-epoch|known-\w+|(?:set \S+ )?[\w-]+-script|deny-[\w-]+|can-failover|rename-command|master-reboot[\w-]+|\w+-user|sentinel-pass) +[^\s#]/i;
 
 /** What sentinels take, with the settings of their file. The first subcommands need no argument. */
-export const SENTINEL_COMMAND =
+export const SENTINEL_COMMAND_PATTERN =
   /^sentinel (?:(?:debug|flushconfig|help|info-cache|masters|myid|pending-scripts|primaries)(?: |$)|(?:(?:get|is)-(?:master|primary)-[a-z-]+|(?:announce|auth|resolve)-\w+|down-after-milliseconds|failover-timeout|parallel-syncs|simulate-failure|ckquorum|config|failover|master|monitor|primary|remove|replicas|reset|sentinels|set|slaves) )/i;
 
 /** The directives that are commands too. */
-export const SETTING =
+export const COMMAND_DIRECTIVE_PATTERN =
   /^(?:(?:replicaof|slaveof) (?!no one)|sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs|auth-pass|(?:announce|resolve)-\w+) )/i;
 
 /** Many commands are English words. A heading or a sentence begins with a capital, has an article, or goes on in Chinese. */
-export const PROSE =
+export const PROSE_PATTERN =
   /^[A-Z][a-z]+(?: [a-z,-]+)*[.:]?$|^[A-Z][a-z]+ .*[a-z][.:]$|^\S+ (?:\S+ )*the \S+ |^\S+ \p{sc=Han}|^\P{sc=Han}*\p{sc=Han}.*[。：]\s*$/u;
 
 /** Whether a line begins with a prompt or a program, so that no server would take it as it is. */
 export const hasPromptOrProgram = (text: string): boolean =>
   !isTooLarge(text) &&
-  linesOf(text).some(
+  splitPastedLines(text).some(
     (line) =>
-      typeof line !== 'string' || [SHELL_PROMPT, REDIS_PROMPT, PROGRAMS].some((start) => start.test(line)),
+      typeof line !== 'string' ||
+      [SHELL_PROMPT, REDIS_PROMPT, SHELL_PROGRAM_PATTERN].some((start) => start.test(line)),
   );
 
 // How a text as a whole tells its code from the rest.
 
-export const FENCE = /^(?:```|~~~)[^`~]*$/;
+export const CODE_FENCE_PATTERN = /^(?:```|~~~)[^`~]*$/;
 
 /** Whether the text has code blocks, and begins and ends outside them. */
 export function hasCodeBlocks(lines: readonly string[]): boolean {
-  const fences = lines.filter((line) => FENCE.test(line));
+  const fences = lines.filter((line) => CODE_FENCE_PATTERN.test(line));
   return (
     fences.length > 0 && fences.length % 2 === 0 && fences.every((one, i) => i % 2 === 0 || one.length === 3)
   );
@@ -106,7 +108,7 @@ export function hasCodeBlocks(lines: readonly string[]): boolean {
 
 /** Whether `#` is root's prompt, because nearly all programs stand behind it. */
 export function hasRootPrompts(lines: readonly string[]): boolean {
-  const programs = lines.filter((line) => PROGRAMS.test(line.replace(/^[#$] ?/, '')));
-  const count = programs.filter((line) => line.startsWith('#')).length;
-  return count > 1 && count >= programs.length * 0.75;
+  const programs = lines.filter((line) => SHELL_PROGRAM_PATTERN.test(line.replace(/^[#$] ?/, '')));
+  const hashPromptCount = programs.filter((line) => line.startsWith('#')).length;
+  return hashPromptCount > 1 && hashPromptCount >= programs.length * 0.75;
 }

@@ -1,11 +1,11 @@
 /** Splits pasted text into the lines that its author entered. */
 
 /** The ends of lines that bash, PowerShell and cmd continue, with the prompts that they show then. */
-const CONTINUED =
+const LINE_CONTINUATION_PATTERN =
   /(?:[ \t\u00a0\u3000][\\`^]|\\(?<=^[^\\\n]*\w\\))[ \t\u00a0\u3000]*\n+[ \t]*(?:>>? |More\? )?/gm;
 
 /** Web pages wrap the long list of addresses of `--cluster create` without any sign. */
-function unwrapped(lines: readonly string[]): string[] {
+function joinWrappedAddresses(lines: readonly string[]): string[] {
   const joined: string[][] = [];
   let isCreating = false;
   for (const line of lines) {
@@ -28,13 +28,15 @@ function continuesAddresses(line: string): boolean {
 }
 
 /** The services of a Compose file come whole, because their lines say nothing by themselves. */
-export function linesOf(text: string): (string | ComposeService)[] {
+export function splitPastedLines(text: string): (string | ComposeService)[] {
   const lines = text
     .replace(/\r\n?|[\u2028\u2029]/g, '\n')
     .replace(/^[\u200b\ufeff]+|(?<![\u200b\ufeff])[\u200b\ufeff]+$/gm, '')
-    .replace(CONTINUED, ' ')
+    .replace(LINE_CONTINUATION_PATTERN, ' ')
     .split('\n');
-  return composeServices(unwrapped(lines)).map((line) => (typeof line === 'string' ? line.trim() : line));
+  return groupComposeServices(joinWrappedAddresses(lines)).map((line) =>
+    typeof line === 'string' ? line.trim() : line,
+  );
 }
 
 /** The text is read at once, in the page that shows it. */
@@ -60,22 +62,22 @@ export interface ComposeService {
 const indentOf = (line: string): number => line.search(/\S/);
 
 /** Groups the lines of each service. A YAML parser would not do: tutorials show parts of files, between prose. */
-function composeServices(lines: readonly string[]): (string | ComposeService)[] {
-  const found: (string | ComposeService)[] = [];
-  for (let at = 0; at < lines.length; at++) {
-    const line = lines[at] ?? '';
+function groupComposeServices(lines: readonly string[]): (string | ComposeService)[] {
+  const items: (string | ComposeService)[] = [];
+  for (let index = 0; index < lines.length; index++) {
+    const line = lines[index] ?? '';
     const name = /^\s*([\w.-]+):\s*(?:[&#].*)?$/.exec(line)?.[1];
-    let end = at + 1;
+    let end = index + 1;
     const isInside = (next: string): boolean => /^\s*(?:#|$)/.test(next) || indentOf(next) > indentOf(line);
     while (name && end < lines.length && isInside(lines[end] ?? '')) end++;
-    const body = lines.slice(at + 1, end).filter((one) => !/^\s*(?:#|$)/.test(one));
+    const body = lines.slice(index + 1, end).filter((one) => !/^\s*(?:#|$)/.test(one));
     const isService = body.some(
       (one) => indentOf(one) === indentOf(body[0] ?? '') && /^\s*(?:image|build|extends|<<):/.test(one),
     );
     if (name && isService) {
-      found.push({ name, lines: body.map((one) => one.trim().replace(/\s#.*/, '')) });
-      at = lines.lastIndexOf(body.at(-1) ?? '', end - 1);
-    } else found.push(line);
+      items.push({ name, lines: body.map((one) => one.trim().replace(/\s#.*/, '')) });
+      index = lines.lastIndexOf(body.at(-1) ?? '', end - 1);
+    } else items.push(line);
   }
-  return found;
+  return items;
 }

@@ -1,29 +1,34 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, masterOf, observedRole, viewsOf } from '../../core/model/topology';
+import { dataNodes, masterOf, observedRole, sentinelViewsOf } from '../../core/model/topology';
 import type { PastePlan, PlannedCommand } from './plan-paste';
 
 /** Warns of the replicas that the text relies on, and that will not exist after the ticked commands. */
-export function missingReplicas({ commands, shownReplicas }: PastePlan, topology: TopologySnapshot): Text[] {
+export function warnOfMissingReplicas(
+  { commands, shownReplicas }: PastePlan,
+  topology: TopologySnapshot,
+): Text[] {
   if (topology.shape === 'cluster') return [];
   const nodes = dataNodes(topology);
   const ticked = commands.filter(({ isTicked }) => isTicked);
-  const links = ticked.filter(({ line, target }) => target && /^(?:replica|slave)of /i.test(line));
-  const monitors = ticked.filter(({ line }) => /^sentinel +monitor /i.test(line));
-  const isTarget = (some: readonly PlannedCommand[], { id }: NodeSnapshot): boolean =>
-    some.some(({ target }) => target?.id === id);
+  const replicaOfCommands = ticked.filter(
+    ({ line, target }) => target && /^(?:replica|slave)of /i.test(line),
+  );
+  const monitorCommands = ticked.filter(({ line }) => /^sentinel +monitor /i.test(line));
+  const isTarget = (plannedCommands: readonly PlannedCommand[], { id }: NodeSnapshot): boolean =>
+    plannedCommands.some(({ target }) => target?.id === id);
   // A master of the text is a replica only after a failover.
-  const spare = nodes.filter(
+  const unconnectedMasters = nodes.filter(
     (one) =>
       observedRole(one) === 'master' &&
       !isTarget(commands, one) &&
-      !links.some(({ node }) => node?.id === one.id),
+      !replicaOfCommands.some(({ node }) => node?.id === one.id),
   );
   const hasReplica = (master: NodeSnapshot): boolean =>
-    isTarget(links, master) || nodes.some((one) => masterOf(one, topology)?.id === master.id);
+    isTarget(replicaOfCommands, master) || nodes.some((one) => masterOf(one, topology)?.id === master.id);
   const isUnmonitored =
-    monitors.length === 0 &&
-    topology.nodes.flatMap(viewsOf).length === 0 &&
+    monitorCommands.length === 0 &&
+    topology.nodes.flatMap(sentinelViewsOf).length === 0 &&
     ticked.some(({ line }) => /^sentinel /i.test(line));
   const warnings: Text[] = [];
   if (isUnmonitored)
@@ -32,11 +37,11 @@ export function missingReplicas({ commands, shownReplicas }: PastePlan, topology
         'The text asks the sentinels, but does not show their setup. Connect the replicas and monitor the master first.',
       ),
     );
-  for (const { id, name } of spare)
+  for (const { id, name } of unconnectedMasters)
     if (shownReplicas.some((one) => one.id === id))
       warnings.push(text('The text expects {0} to be a replica, but no ticked command makes it one.', name));
   for (const node of nodes)
-    if (spare.length > 0 && isTarget(monitors, node) && !hasReplica(node))
+    if (unconnectedMasters.length > 0 && isTarget(monitorCommands, node) && !hasReplica(node))
       warnings.push(
         text('No ticked command gives {0} a replica, so the sentinels cannot fail over.', node.name),
       );

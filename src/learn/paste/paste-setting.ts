@@ -1,11 +1,11 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { ListedCommand } from '../console/command-list';
 import type { Alias } from './aliases';
-import type { NodeNames, TutorialServer } from './match-servers';
+import type { NodeNameByAlias, TutorialServer } from './match-servers';
 import type { Paste } from './paste';
 
 /** How far a run has come, and what the user has decided. */
-export interface Progress {
+export interface PasteProgress {
   /** The position of the first command after the latest pause. */
   readonly from: number;
   /** The ids of commands and pauses. */
@@ -16,26 +16,29 @@ export interface Progress {
   readonly started?: string | undefined;
 }
 
-export const NOT_BEGUN: Progress = { from: 0, done: new Set(), ticks: new Map() };
+export const INITIAL_PASTE_PROGRESS: PasteProgress = { from: 0, done: new Set(), ticks: new Map() };
 
-export interface PasteSetting {
-  readonly progress: Progress;
+export interface PasteContext {
+  readonly progress: PasteProgress;
   readonly topology: TopologySnapshot;
   /** The console's node, for commands that name none. */
   readonly current: NodeSnapshot;
   readonly list: readonly ListedCommand[];
-  readonly chosen: NodeNames;
-  readonly remembered: NodeNames;
+  readonly chosen: NodeNameByAlias;
+  readonly remembered: NodeNameByAlias;
 }
 
 /** A paste in its setting, once its servers have been given their nodes. */
-export interface MatchedPaste extends Paste, PasteSetting {
+export interface MatchedPaste extends Paste, PasteContext {
   readonly servers: readonly TutorialServer[];
   serverOf(alias?: Alias): TutorialServer | undefined;
   nodeOf(alias?: Alias): NodeSnapshot | undefined;
 }
 
-export function withServers(paste: Paste & PasteSetting, servers: readonly TutorialServer[]): MatchedPaste {
+export function toMatchedPaste(
+  paste: Paste & PasteContext,
+  servers: readonly TutorialServer[],
+): MatchedPaste {
   const serverOf = (alias = '') => servers.find(({ aliases }) => aliases.includes(alias));
   return { ...paste, servers, serverOf, nodeOf: (alias) => serverOf(alias)?.node };
 }

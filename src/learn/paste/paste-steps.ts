@@ -12,18 +12,20 @@ export interface PasteStep {
  * The lines to send for the commands that the user has confirmed, with a SELECT wherever the tutorial is in another database.
  * @param modes the prompts' modes by node name
  */
-export function stepsOf(
+export function pasteStepsOf(
   commands: readonly PlannedCommand[],
   modes: Readonly<Record<string, string>>,
 ): PasteStep[] {
-  const selected = new Map<string, number>();
+  const databaseByNode = new Map<string, number>();
   const runs = commands.flatMap((command) => command.nodes.map((node) => ({ command, node })));
   return runs.flatMap(({ command, node }) => {
     const { line, database } = command;
-    const before = selected.get(node.name) ?? Number(/\d+/.exec(modes[node.name] ?? '')?.[0] ?? 0);
-    const own = /^select +(\d+)$/i.exec(line)?.[1];
-    selected.set(node.name, Number(own ?? database ?? before));
-    const needsSelect = own === undefined && database !== undefined && database !== before;
+    const currentDatabase =
+      databaseByNode.get(node.name) ?? Number(/\d+/.exec(modes[node.name] ?? '')?.[0] ?? 0);
+    const selectedByLine = /^select +(\d+)$/i.exec(line)?.[1];
+    databaseByNode.set(node.name, Number(selectedByLine ?? database ?? currentDatabase));
+    const needsSelect =
+      selectedByLine === undefined && database !== undefined && database !== currentDatabase;
     const lines = needsSelect ? [`SELECT ${database}`, line] : [line];
     return lines.map((one) => ({ command, node, line: one }));
   });

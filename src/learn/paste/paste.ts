@@ -1,5 +1,5 @@
-import type { Fact } from './aliases';
-import type { Interruption } from './interruptions';
+import type { AliasFact } from './aliases';
+import type { TutorialInterruption } from './interruptions';
 import type { PastedCommand } from './pasted-command';
 
 export interface LeftOutLine {
@@ -13,9 +13,9 @@ export interface LeftOutLine {
 /** What a pasted text says, whatever the topology. */
 export interface Paste {
   readonly commands: readonly PastedCommand[];
-  readonly interruptions: readonly Interruption[];
+  readonly interruptions: readonly TutorialInterruption[];
   readonly leftOut: readonly LeftOutLine[];
-  readonly facts: readonly Fact[];
+  readonly facts: readonly AliasFact[];
   /** The most replicas that a master's reply counts. */
   readonly replicaCount: number;
   /** Set if nothing was read, because the text exceeds the limits. */

@@ -1,29 +1,30 @@
 import { isCommand } from '../../core/model/parse/typed-command';
 import { type Alias, addressAlias } from './aliases';
-import type { FileOrigin } from './config-file';
-import type { Role } from './headings';
+import type { ConfigFileOrigin } from './config-file';
+import type { TutorialRole } from './headings';
 
 /** Commands between which nothing suggests that the author has moved to another server. */
-export interface Visit {
+export interface ServerVisit {
   /** The latest line above them that speaks of a server. */
   readonly intro?: string | undefined;
   /** Set if their heading is only a role. */
-  readonly role?: Role | undefined;
+  readonly role?: TutorialRole | undefined;
   /** Whether the text shows how redis-cli was started. */
   readonly isOpened?: true;
 }
 
 /** `reply`: it stood where a reply would. `unlisted`: the server does not have it. `unchecked`: no server has listed any. */
-const NO_COMMAND = ['prose', 'reply', 'unlisted', 'unchecked'] as const;
+const NON_COMMAND_DOUBTS = ['prose', 'reply', 'unlisted', 'unchecked'] as const;
 
 /** Such a line causes no question and no pause. */
-export const mayBeNoCommand = ({ doubt }: PastedCommand): boolean => NO_COMMAND.some((one) => one === doubt);
+export const mayBeNoCommand = ({ doubt }: PastedCommand): boolean =>
+  NON_COMMAND_DOUBTS.some((one) => one === doubt);
 
 /** A command for Redis, still with the tutorial's addresses. */
 export interface PastedCommand {
   /** As it would be typed into redis-cli. */
   readonly line: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** `bare`: nothing stood before it, as in a script. `config`: it was a setting with which a server is started. */
   readonly form: 'bare' | 'config' | 'prompt' | 'shell';
   /** Whether it stood behind the prompt of redis-cli or of a shell, so that its reply may follow. */
@@ -37,13 +38,19 @@ export interface PastedCommand {
    * `prose`: it reads like a sentence, or stood in one. `sample`: its master is none of the text's servers.
    * `shell`: it stood behind `$`.
    */
-  readonly doubt?: 'comment' | 'quotes' | 'sample' | 'shell' | (typeof NO_COMMAND)[number] | undefined;
+  readonly doubt?:
+    | 'comment'
+    | 'quotes'
+    | 'sample'
+    | 'shell'
+    | (typeof NON_COMMAND_DOUBTS)[number]
+    | undefined;
   /** Its server is only where the author was before a sentence about servers. */
   readonly mayHaveMoved?: boolean | undefined;
   /** Whether the author was at `127.0.0.1:6379`, by the prompt or the call of redis-cli. */
   readonly isAtDefault?: boolean;
   /** Set if the text gives its server no name, but shows its role. */
-  readonly role?: Role | undefined;
+  readonly role?: TutorialRole | undefined;
   /** The sentence in which it stood, if the code there names no server of its own. */
   readonly quotedIn?: string;
   /** Its reply went to a pipe or a file. */
@@ -51,23 +58,21 @@ export interface PastedCommand {
   /** The tutorial shows an error as its reply. */
   expectsError?: boolean;
   /** The role that its reply shows its server to have. */
-  shownRole?: Role | undefined;
+  shownRole?: TutorialRole | undefined;
   /** The master that its reply names, if a sentinel gave that. */
   shownMaster?: Alias | undefined;
   /** How many replicas its reply counts. */
   shownReplicas?: number;
-  readonly visit?: Visit | undefined;
+  readonly visit?: ServerVisit | undefined;
   /** The configuration file of which it is a line. */
-  file?: FileOrigin;
+  file?: ConfigFileOrigin;
   /** The text says only that its server is a replica, so the console's node will do if that is one. */
   readonly isOfAnyReplica?: true;
   /** It is a line of the one file that all sentinels have. */
   readonly isForAllSentinels?: true;
 }
 
-export function masterNamedBy({ words }: PastedCommand): Alias | undefined {
-  const [, host, port = ''] = words;
-  return isCommand(words, 'REPLICAOF', 'SLAVEOF') && /^\d+$/.test(port)
-    ? addressAlias(host, port)
-    : undefined;
+export function masterNamedBy({ args }: PastedCommand): Alias | undefined {
+  const [, host, port = ''] = args;
+  return isCommand(args, 'REPLICAOF', 'SLAVEOF') && /^\d+$/.test(port) ? addressAlias(host, port) : undefined;
 }

@@ -2,23 +2,28 @@ import { containerHealth } from '../../core/model/health/node-health';
 import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, rightfulMaster, sentinelNodes } from '../../core/model/topology';
-import { toolCallIn } from '../console/cluster-tool-command';
-import { joinWords } from '../console/command-line';
+import { authoritativeMaster, dataNodes, sentinelNodes } from '../../core/model/topology';
+import { parseClusterToolLine } from '../console/cluster-tool-command';
+import { joinCommandLine } from '../console/command-line';
 import { asSentinelConfig, asSentinelSet } from '../console/rewrite';
-import { afterFailover } from './after-failover';
-import { type Alias, aliasLabel, isNodeId, isUnplaced } from './aliases';
-import { Cautions, hasPassword } from './cautions';
-import { takesDown } from './interruptions';
+import { rematchAfterFailover } from './after-failover';
+import { type Alias, aliasLabel, isNodeId, isUnnamedAlias } from './aliases';
+import { commandHasPassword, PasteCautions } from './cautions';
+import { takesServerDown } from './interruptions';
 import { PASTE_LIMITS } from './lines';
-import { type Mention, matchServers, type NodeNames, type TutorialServer } from './match-servers';
-import { createdFrom, idInComment, mentionsIn, mentionsOf } from './mentions';
+import { type AliasMention, matchServers, type NodeNameByAlias, type TutorialServer } from './match-servers';
+import { findClusterCreateAliases, idFactsInComment, mentionsInCommand, mentionsInPaste } from './mentions';
 import type { Paste } from './paste';
-import { type MatchedPaste, type PasteSetting, type Progress, withServers } from './paste-setting';
+import { type MatchedPaste, type PasteContext, type PasteProgress, toMatchedPaste } from './paste-setting';
 import { masterNamedBy, mayBeNoCommand, type PastedCommand } from './pasted-command';
-import { nextInterruption, type Pause, roleMismatch } from './pauses';
-import { configuredReplicas, type Place, PlannedLinks } from './planned-links';
-import { choose, masterNames, rewritten, rewrittenTool } from './rewrite-command';
+import { findNextPause, findRoleMismatchPause, type PastePause } from './pauses';
+import { type CommandPlacement, PlannedRoles, placeReplicaOfLines } from './planned-links';
+import {
+  chooseNodeMessage,
+  createMasterNameMapper,
+  rewriteClusterToolCall,
+  rewriteCommand,
+} from './rewrite-command';
 
 /** A pasted command as it would run here. */
 export interface PlannedCommand {
@@ -52,14 +57,14 @@ export interface PastePlan {
   /** Those that have not run. Behind the pause, their nodes may still change. */
   readonly commands: readonly PlannedCommand[];
   /** The next place at which the run needs the user. */
-  readonly pause?: Pause | undefined;
+  readonly pause?: PastePause | undefined;
   /** The masters of the text after the ticked commands before the pause. */
   readonly masters: readonly NodeSnapshot[];
   /** What later pastes should remember. */
-  readonly names: NodeNames;
+  readonly names: NodeNameByAlias;
   readonly servers: readonly TutorialServer[];
   /** Those of them that a command refers to. */
-  readonly mentioned: readonly TutorialServer[];
+  readonly mentionedServers: readonly TutorialServer[];
   /** The nodes whose servers a reply shows to be replicas. */
   readonly shownReplicas: readonly NodeSnapshot[];
   /** Set if it has no commands because the text exceeds {@link PASTE_LIMITS}. */
@@ -67,13 +72,16 @@ export interface PastePlan {
 }
 
 /** Gives each pasted command its node, and replaces the tutorial's addresses and ids with ours. */
-export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
-  const { topology, progress } = setting;
+export function planPaste(paste: Paste, context: PasteContext): PastePlan {
+  const { topology, progress } = context;
   const mentions = [
-    ...mentionsOf(paste),
-    ...paste.interruptions.flatMap(({ server }): Mention[] => (server ? [{ alias: server }] : [])),
+    ...mentionsInPaste(paste),
+    ...paste.interruptions.flatMap(({ server }): AliasMention[] => (server ? [{ alias: server }] : [])),
   ];
-  const facts = [...paste.facts, ...paste.commands.flatMap((command) => idInComment(command, paste.facts))];
+  const facts = [
+    ...paste.facts,
+    ...paste.commands.flatMap((command) => idFactsInComment(command, paste.facts)),
+  ];
   if (
     paste.isTooLarge ||
     facts.length + new Set(mentions.map(({ alias }) => alias)).size > PASTE_LIMITS.servers
@@ -81,69 +89,73 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
     return {
       commands: [],
       servers: [],
-      mentioned: [],
+      mentionedServers: [],
       shownReplicas: [],
       masters: [],
       names: {},
       isTooLarge: true,
     };
-  const created = createdFrom(paste.commands, mentions, topology);
+  const created = findClusterCreateAliases(paste.commands, mentions, topology);
   const hasUnnamedReplicas = paste.commands.some(
     (one) => masterNamedBy(one) && !one.server && one.form === 'config',
   );
-  const remembered = withConsoleNode(paste, setting);
-  const clues = { ...setting, remembered, mentions, facts, created, hasUnnamedReplicas };
-  const proposed = withServers({ ...paste, ...setting }, matchServers(clues, topology));
-  const { matched, names } = afterFailover(proposed);
+  const remembered = withConsoleNode(paste, context);
+  const clues = { ...context, remembered, mentions, facts, created, hasUnnamedReplicas };
+  const proposed = toMatchedPaste({ ...paste, ...context }, matchServers(clues, topology));
+  const { matched, names } = rematchAfterFailover(proposed);
   const { servers, nodeOf } = matched;
-  const nameOf = masterNames(paste.commands, topology);
-  const named = paste.commands.flatMap((one) => nodeOf(masterNamedBy(one)) ?? []);
-  const links = new PlannedLinks(topology, named);
-  let pause = nextInterruption(matched);
-  const cautions = new Cautions(matched);
-  const replicas = configuredReplicas(matched);
+  const nameOf = createMasterNameMapper(paste.commands, topology);
+  const namedMasters = paste.commands.flatMap((one) => nodeOf(masterNamedBy(one)) ?? []);
+  const roles = new PlannedRoles(topology, namedMasters);
+  let pause = findNextPause(matched);
+  const cautions = new PasteCautions(matched);
+  const replicas = placeReplicaOfLines(matched);
   const lacksNodes = servers.some(
     ({ aliases, isSurplus }) =>
       isSurplus && mentions.some(({ alias, isOfCluster }) => isOfCluster && aliases.includes(alias)),
   );
-  const lastCreate = paste.commands.findLastIndex(({ words }) => toolCallIn(words)?.action === 'create');
+  const lastCreateIndex = paste.commands.findLastIndex(
+    ({ args }) => parseClusterToolLine(args)?.action === 'create',
+  );
   const commands = paste.commands.flatMap((command, i) => {
-    if (takesDown(command, paste.commands.length)) return [];
-    const call = toolCallIn(command.words);
-    const { words, replaced, obstacle, target, runsOn } = call
-      ? rewrittenTool(call, matched)
-      : rewritten(command, matched, nameOf);
-    const byRole = nodeOf(command.server)
+    if (takesServerDown(command, paste.commands.length)) return [];
+    const call = parseClusterToolLine(command.args);
+    const { args, replaced, obstacle, target, runsOn } = call
+      ? rewriteClusterToolCall(call, matched)
+      : rewriteCommand(command, matched, nameOf);
+    const nodesByRole = nodeOf(command.server)
       ? []
-      : links.nodesByRole(command, paste.commands, i === progress.from ? progress.started : undefined);
-    const unmatched = mentionsIn(command)
+      : roles.nodesByRole(command, paste.commands, i === progress.from ? progress.started : undefined);
+    const unmatched = mentionsInCommand(command)
       .map(({ alias }) => alias)
       .filter((alias) => !nodeOf(alias))
-      .filter((alias) => alias !== command.server || !(command.isForAllSentinels || byRole.length > 0));
+      .filter((alias) => alias !== command.server || !(command.isForAllSentinels || nodesByRole.length > 0));
     const isTooMany = (call?.addresses.length ?? 0) > topology.nodes.length;
-    const missing = isTooMany ? tooManyServers() : whyMissing(unmatched, matched, lacksNodes);
-    const places: readonly Place[] = call
-      ? [{ node: runsOn ?? setting.current }]
-      : (replicas.places.get(command) ??
-        (byRole.length > 0 ? byRole : nodesFor(command, matched)).map((node) => ({ node })));
+    const missingNodesCaution = isTooMany
+      ? tooManyServersMessage()
+      : explainUnmatched(unmatched, matched, lacksNodes);
+    const placements: readonly CommandPlacement[] = call
+      ? [{ node: runsOn ?? context.current }]
+      : (replicas.placements.get(command) ??
+        (nodesByRole.length > 0 ? nodesByRole : nodesFor(command, matched)).map((node) => ({ node })));
     // It may work here, and would then stand in the way of the one that the text goes on with.
-    const retried =
-      call?.action === 'create' && command.expectsError && i < lastCreate
+    const retryCaution =
+      call?.action === 'create' && command.expectsError && i < lastCreateIndex
         ? text('fails in the text, which tries again below')
         : undefined;
-    const rows = places.map(({ node, caution, remark }, copy): PlannedCommand => {
-      const id = `${i}.${copy}`;
+    const rows = placements.map(({ node, caution, remark }, placementIndex): PlannedCommand => {
+      const id = `${i}.${placementIndex}`;
       const doubt =
-        ((obstacle || !node) && !mayBeNoCommand(command) ? missing : undefined) ??
-        retried ??
-        cautions.about({ ...command, words }, node, target);
-      const why = doubt ?? links.cautionAbout(command, node, target) ?? caution;
-      const isTicked = progress.ticks.get(id) ?? !why;
+        ((obstacle || !node) && !mayBeNoCommand(command) ? missingNodesCaution : undefined) ??
+        retryCaution ??
+        cautions.cautionFor({ ...command, args }, node, target);
+      const finalCaution = doubt ?? roles.cautionAbout(command, node, target) ?? caution;
+      const isTicked = progress.ticks.get(id) ?? !finalCaution;
       const isNext = (): boolean =>
         i >= progress.from && !progress.done.has(id) && (!pause || i < pause.before);
       if (node && isNext() && (progress.ticks.get(id) ?? !doubt))
-        pause = roleMismatch(command, i, node, links, matched) ?? pause;
-      if (isTicked && isNext()) links.noteTicked(command, node, target);
+        pause = findRoleMismatchPause(command, i, node, roles, matched) ?? pause;
+      if (isTicked && isNext()) roles.noteTicked(command, node, target);
       return {
         id,
         at: i,
@@ -151,56 +163,60 @@ export function planPaste(paste: Paste, setting: PasteSetting): PastePlan {
         node,
         nodes: node ? [node] : [],
         unmatched,
-        line: words === command.words ? command.line : joinWords(words),
+        line: args === command.args ? command.line : joinCommandLine(args),
         database:
           node?.intended === 'sentinel' || Number.isNaN(command.database) ? undefined : command.database,
         replaced,
         target,
-        obstacle: node ? (notRunning(node) ?? obstacle) : choose(command.server ?? ''),
-        caution: why,
+        obstacle: node ? (explainNotRunning(node) ?? obstacle) : chooseNodeMessage(command.server ?? ''),
+        caution: finalCaution,
         remark:
           remark ??
-          (byRole.length > 0 && command.role === 'replica'
+          (nodesByRole.length > 0 && command.role === 'replica'
             ? text('the text does not say which replica')
             : remarkOn(command)),
-        expectsError: command.expectsError === true || links.rejects(command, node),
+        expectsError: command.expectsError === true || roles.rejectsWrite(command, node),
       };
     });
-    if (missing && !retried && call?.action === 'create') cautions.noteMissingCluster();
-    return isCommand(words, 'SENTINEL') || byRole.length > 1 ? asOneRow(rows, progress) : rows;
+    if (missingNodesCaution && !retryCaution && call?.action === 'create') cautions.noteMissingCluster();
+    return isCommand(args, 'SENTINEL') || nodesByRole.length > 1 ? mergeRows(rows, progress) : rows;
   });
   return {
     commands: commands.filter(({ id, at }) => at >= progress.from && !progress.done.has(id)),
     pause,
-    masters: links.masters(pause?.action === 'start' ? pause.node : undefined),
+    masters: roles.masters(pause?.action === 'start' ? pause.node : undefined),
     names,
     servers,
-    mentioned: servers.filter(({ aliases }) => mentions.some(({ alias }) => aliases.includes(alias))),
-    shownReplicas: replicas.shown,
+    mentionedServers: servers.filter(({ aliases }) => mentions.some(({ alias }) => aliases.includes(alias))),
+    shownReplicas: replicas.shownReplicas,
   };
 }
 
-const tooManyServers = (): Text => text('the text has more servers than this topology has nodes');
+const tooManyServersMessage = (): Text => text('the text has more servers than this topology has nodes');
 
 /**
  * Why a command whose servers have no nodes is not ticked; undefined if the user only has to choose them.
  * @param lacksNodes whether the text's cluster has more servers than ours
  */
-function whyMissing(unmatched: readonly Alias[], paste: MatchedPaste, lacksNodes: boolean): Text | undefined {
-  if (unmatched.some((alias) => paste.serverOf(alias)?.isSurplus)) return tooManyServers();
+function explainUnmatched(
+  unmatched: readonly Alias[],
+  paste: MatchedPaste,
+  lacksNodes: boolean,
+): Text | undefined {
+  if (unmatched.some((alias) => paste.serverOf(alias)?.isSurplus)) return tooManyServersMessage();
   const id = lacksNodes ? unmatched.find(isNodeId) : undefined;
   if (id) return text('{0} may be a server for which this topology has no node', aliasLabel(id));
-  const unplaced = unmatched.find(isUnplaced);
-  return unplaced
+  const unnamed = unmatched.find(isUnnamedAlias);
+  return unnamed
     ? text(
         'the text does not say where this runs: choose the node for {0}',
-        aliasLabel(unplaced).replace(/ .*/, ''),
+        aliasLabel(unnamed).replace(/ .*/, ''),
       )
     : undefined;
 }
 
 /** Joins the rows of one command for several nodes. It leaves out those that cannot take it, unless none can. */
-function asOneRow(rows: readonly PlannedCommand[], { ticks }: Progress): PlannedCommand[] {
+function mergeRows(rows: readonly PlannedCommand[], { ticks }: PasteProgress): PlannedCommand[] {
   const ready = rows.filter(({ caution, obstacle }) => !caution && !obstacle);
   const joined = ready.length > 0 ? ready : rows;
   const [first] = joined;
@@ -214,40 +230,40 @@ function asOneRow(rows: readonly PlannedCommand[], { ticks }: Progress): Planned
 /** A REPLICAOF that is pasted for each replica in turn goes to the selected node, unless that is the master. */
 function withConsoleNode(
   { commands: [first] }: Paste,
-  { topology, current, remembered }: PasteSetting,
-): NodeNames {
-  const master = rightfulMaster(topology) ?? dataNodes(topology)[0];
-  const fits = current.intended !== 'sentinel' && current.id !== master?.id;
-  return first?.isOfAnyReplica && first.server && fits
+  { topology, current, remembered }: PasteContext,
+): NodeNameByAlias {
+  const master = authoritativeMaster(topology) ?? dataNodes(topology)[0];
+  const canBeReplica = current.intended !== 'sentinel' && current.id !== master?.id;
+  return first?.isOfAnyReplica && first.server && canBeReplica
     ? { ...remembered, [first.server]: current.name }
     : remembered;
 }
 
-const notRunning = (node: NodeSnapshot): Text | undefined =>
+const explainNotRunning = (node: NodeSnapshot): Text | undefined =>
   containerHealth(node) && text('{0} is not running: start it, or choose another node', node.name);
 
 function remarkOn(command: PastedCommand): Text | undefined {
   // It stays selected: the commands after it would hand over a slot whose keys have not moved.
-  if (isCommand(command.words, 'MIGRATE') && hasPassword(command))
+  if (isCommand(command.args, 'MIGRATE') && commandHasPassword(command))
     return text('uses the password from the pasted text');
-  if (toolCallIn(command.words)?.addresses.length === 0)
+  if (parseClusterToolLine(command.args)?.addresses.length === 0)
     return text('with all nodes, instead of the script’s list');
   return command.wasPiped ? text('runs without the pipe or redirection that follows it') : undefined;
 }
 
 function nodesFor(
-  { server, words, form, isForAllSentinels }: PastedCommand,
+  { server, args, form, isForAllSentinels }: PastedCommand,
   { topology, current, nodeOf }: MatchedPaste,
 ): readonly (NodeSnapshot | undefined)[] {
   const node = server ? nodeOf(server) : current;
   const sentinels = sentinelNodes(topology);
-  if (!isCommand(words, 'SENTINEL') || sentinels.length === 0) return [node];
+  if (!isCommand(args, 'SENTINEL') || sentinels.length === 0) return [node];
   const isNamed = server !== undefined && (form !== 'bare' || node?.intended === 'sentinel');
   // Every sentinel has the lines of sentinel.conf.
   const isSetting =
-    asSentinelSet(words) ||
-    asSentinelConfig(words) ||
-    (!isNamed && isCommand(words, 'SENTINEL MONITOR', 'SENTINEL SET'));
+    asSentinelSet(args) ||
+    asSentinelConfig(args) ||
+    (!isNamed && isCommand(args, 'SENTINEL MONITOR', 'SENTINEL SET'));
   if (isForAllSentinels || (form === 'bare' && isSetting)) return sentinels;
   return [isNamed || node?.intended === 'sentinel' ? node : sentinels[0]];
 }

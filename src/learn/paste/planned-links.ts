@@ -1,69 +1,79 @@
 import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, masterOf, observedRole, sentinelsMaster } from '../../core/model/topology';
+import { dataNodes, masterChosenBySentinels, masterOf, observedRole } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
-import { headingAlias, type Role } from './headings';
-import { WRITE } from './line-patterns';
+import { headingAlias, type TutorialRole } from './headings';
+import { WRITE_COMMAND_PATTERN } from './line-patterns';
 import type { MatchedPaste } from './paste-setting';
 import type { PastedCommand } from './pasted-command';
-import { argumentIn } from './rewrite-command';
+import { findServerArgument } from './rewrite-command';
 
 /** After these, it matters which replica got them. */
-const CHANGES_SERVER = /^(?:(?:replica|slave)of|shutdown|debug|config (?!get)|acl|client|cluster|flush)/i;
+const SERVER_CHANGING_PATTERN =
+  /^(?:(?:replica|slave)of|shutdown|debug|config (?!get)|acl|client|cluster|flush)/i;
 
 /** Follows the roles from those that the nodes have now through the ticked commands, in the order of the text. */
-export class PlannedLinks {
+export class PlannedRoles {
   /** By replica. */
-  readonly #masters = new Map<NodeSnapshot | undefined, NodeSnapshot | undefined>();
-  readonly #writable = new Set<NodeSnapshot | undefined>();
+  readonly #masterByReplica = new Map<NodeSnapshot | undefined, NodeSnapshot | undefined>();
+  readonly #writableReplicas = new Set<NodeSnapshot | undefined>();
   /** The nodes that are or were connected. The others are only spare. */
-  readonly #involved: Set<NodeSnapshot | undefined>;
+  readonly #connectedNodes: Set<NodeSnapshot | undefined>;
   /** All commands of a visit stay on its nodes, even if one of them changes the role. */
-  readonly #visits = new Map<PastedCommand['server'], readonly NodeSnapshot[]>();
+  readonly #nodesByVisit = new Map<PastedCommand['server'], readonly NodeSnapshot[]>();
 
-  /** @param named the nodes that the text names as masters */
+  /** @param namedMasters the nodes that the text names as masters */
   constructor(
     readonly topology: TopologySnapshot,
-    private readonly named: readonly NodeSnapshot[],
+    private readonly namedMasters: readonly NodeSnapshot[],
   ) {
     for (const node of topology.nodes)
-      if (observedRole(node) === 'replica') this.#masters.set(node, masterOf(node, topology));
-    this.#involved = new Set([...named, ...[...this.#masters].flat(), sentinelsMaster(topology)]);
+      if (observedRole(node) === 'replica') this.#masterByReplica.set(node, masterOf(node, topology));
+    this.#connectedNodes = new Set([
+      ...namedMasters,
+      ...[...this.#masterByReplica].flat(),
+      masterChosenBySentinels(topology),
+    ]);
   }
 
-  noteTicked({ words, line }: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): void {
-    if (/^config set \w+-read-only no/i.test(line)) this.#writable.add(node);
-    if (!isCommand(words, 'REPLICAOF', 'SLAVEOF')) return;
-    this.#involved.add(node);
-    if (target) this.#masters.set(node, target);
-    else this.#masters.delete(node);
+  noteTicked({ args, line }: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): void {
+    if (/^config set \w+-read-only no/i.test(line)) this.#writableReplicas.add(node);
+    if (!isCommand(args, 'REPLICAOF', 'SLAVEOF')) return;
+    this.#connectedNodes.add(node);
+    if (target) this.#masterByReplica.set(node, target);
+    else this.#masterByReplica.delete(node);
   }
 
   /** Undefined for a sentinel, and for a node that does not answer. */
-  roleOf(node: NodeSnapshot): Role | undefined {
+  roleOf(node: NodeSnapshot): TutorialRole | undefined {
     if (node.answer.kind !== 'data') return undefined;
-    return this.#masters.has(node) ? 'replica' : 'master';
+    return this.#masterByReplica.has(node) ? 'replica' : 'master';
   }
 
   masterOf(node: NodeSnapshot): NodeSnapshot | undefined {
-    return this.#masters.get(node);
+    return this.#masterByReplica.get(node);
   }
 
   /** A node that was never connected, if a master has fewer replicas than that. */
-  spareFor(master: NodeSnapshot, count: number): NodeSnapshot | undefined {
-    const replicas = [...this.#masters.values()].filter((one) => one === master);
+  findSpareNode(master: NodeSnapshot, count: number): NodeSnapshot | undefined {
+    const replicas = [...this.#masterByReplica.values()].filter((one) => one === master);
     if (replicas.length >= count || this.topology.shape === 'cluster') return undefined;
-    return this.topology.nodes.find((one) => one !== master && !this.#involved.has(one) && this.roleOf(one));
+    return this.topology.nodes.find(
+      (one) => one !== master && !this.#connectedNodes.has(one) && this.roleOf(one),
+    );
   }
 
-  /** @param started a node that is about to start. A former master stays one, unless sentinels demote it. */
-  masters(started?: NodeSnapshot): NodeSnapshot[] {
+  /** @param startingNode a node that is about to start. A former master stays one, unless sentinels demote it. */
+  masters(startingNode?: NodeSnapshot): NodeSnapshot[] {
     if (this.topology.shape === 'cluster') return [];
-    const returns = (node: NodeSnapshot): boolean =>
-      node === started && !this.roleOf(node) && this.named.includes(node) && !sentinelsMaster(this.topology);
+    const returnsAsMaster = (node: NodeSnapshot): boolean =>
+      node === startingNode &&
+      !this.roleOf(node) &&
+      this.namedMasters.includes(node) &&
+      !masterChosenBySentinels(this.topology);
     return dataNodes(this.topology).filter(
-      (node) => returns(node) || (this.#involved.has(node) && this.roleOf(node) === 'master'),
+      (node) => returnsAsMaster(node) || (this.#connectedNodes.has(node) && this.roleOf(node) === 'master'),
     );
   }
 
@@ -73,61 +83,64 @@ export class PlannedLinks {
    */
   nodesByRole(
     { role, server }: PastedCommand,
-    all: readonly PastedCommand[],
+    commands: readonly PastedCommand[],
     started: string | undefined,
   ): readonly NodeSnapshot[] {
     if (!role || this.topology.shape === 'cluster') return [];
-    return getOrCreate(this.#visits, server, () => {
+    return getOrCreate(this.#nodesByVisit, server, () => {
       const nodes = dataNodes(this.topology).filter((node) => this.roleOf(node) === role);
       if (role === 'master') {
         const masters = this.masters();
         if (masters.length > 1) return [];
-        return masters.length === 0 && (nodes.length === 1 || this.#masters.size === 0)
+        return masters.length === 0 && (nodes.length === 1 || this.#masterByReplica.size === 0)
           ? nodes.slice(0, 1)
           : masters;
       }
-      if (nodes.length > 1 && all.some((one) => one.server === server && CHANGES_SERVER.test(one.line)))
+      if (
+        nodes.length > 1 &&
+        commands.some((one) => one.server === server && SERVER_CHANGING_PATTERN.test(one.line))
+      )
         return [];
-      const back = nodes.filter(({ name }) => name === started);
-      return back.length > 0 ? back : nodes;
+      const restarted = nodes.filter(({ name }) => name === started);
+      return restarted.length > 0 ? restarted : nodes;
     });
   }
 
   /** In a cluster, a replica redirects a write instead. */
-  rejects({ words: [name = ''] }: PastedCommand, node: NodeSnapshot | undefined): boolean {
+  rejectsWrite({ args: [name = ''] }: PastedCommand, node: NodeSnapshot | undefined): boolean {
     return (
-      WRITE.test(name) &&
-      this.#masters.has(node) &&
-      !this.#writable.has(node) &&
+      WRITE_COMMAND_PATTERN.test(name) &&
+      this.#masterByReplica.has(node) &&
+      !this.#writableReplicas.has(node) &&
       this.topology.shape !== 'cluster'
     );
   }
 
   /** Why a command does not suit the roles here. */
   cautionAbout(command: PastedCommand, node?: NodeSnapshot, target?: NodeSnapshot): Text | undefined {
-    const { words, form, shownRole, expectsError } = command;
+    const { args, form, shownRole, expectsError } = command;
     if (!node) return undefined;
-    if (target && isCommand(words, 'REPLICAOF', 'SLAVEOF') && this.#masters.get(target) === node)
+    if (target && isCommand(args, 'REPLICAOF', 'SLAVEOF') && this.#masterByReplica.get(target) === node)
       return text('{0} is still a replica here', target.name);
     const isMaster = this.roleOf(node) === 'master';
     if (
       isMaster &&
-      [...this.#masters.values()].includes(node) &&
-      isCommand(words, 'REPLICAOF NO', 'SLAVEOF NO')
+      [...this.#masterByReplica.values()].includes(node) &&
+      isCommand(args, 'REPLICAOF NO', 'SLAVEOF NO')
     )
       return text('{0} is already a master', node.name);
-    if (shownRole === 'replica' && isMaster && WRITE.test(words[0] ?? ''))
+    if (shownRole === 'replica' && isMaster && WRITE_COMMAND_PATTERN.test(args[0] ?? ''))
       return text('the text expects a replica, but {0} may accept this write', node.name);
     // Tutorials also write to a replica on purpose, to show that it fails.
-    const isAimed = form !== 'bare' || command.role !== undefined || command.visit?.isOpened;
-    return this.rejects(command, node) && !expectsError && (shownRole === 'master' || !isAimed)
+    const isDeliberate = form !== 'bare' || command.role !== undefined || command.visit?.isOpened;
+    return this.rejectsWrite(command, node) && !expectsError && (shownRole === 'master' || !isDeliberate)
       ? text('{0} is still a replica here', node.name)
       : undefined;
   }
 }
 
 /** Where a command would run. */
-export interface Place {
+export interface CommandPlacement {
   readonly node: NodeSnapshot | undefined;
   readonly caution?: Text;
   readonly remark?: Text;
@@ -135,64 +148,78 @@ export interface Place {
 
 interface ConfiguredReplicas {
   /** The nodes whose servers a reply shows to be replicas. */
-  readonly shown: readonly NodeSnapshot[];
+  readonly shownReplicas: readonly NodeSnapshot[];
   /** Other commands have no entry. */
-  readonly places: ReadonlyMap<PastedCommand, readonly Place[]>;
+  readonly placements: ReadonlyMap<PastedCommand, readonly CommandPlacement[]>;
 }
 
 /** Finds the nodes for the `replicaof` lines of configuration files. Tutorials often show one file for all their replicas. */
-export function configuredReplicas(paste: MatchedPaste): ConfiguredReplicas {
+export function placeReplicaOfLines(paste: MatchedPaste): ConfiguredReplicas {
   const { commands, facts, replicaCount, servers, topology, current, nodeOf } = paste;
-  const masterIn = (words: readonly string[]) => nodeOf(argumentIn(words)?.alias);
+  const masterIn = (args: readonly string[]) => nodeOf(findServerArgument(args)?.alias);
   const ownerOf = ({ server }: PastedCommand) => nodeOf(server);
-  const places = new Map<PastedCommand, readonly Place[]>();
-  const lines = commands.filter(
-    ({ words, doubt }) => isCommand(words, 'REPLICAOF', 'SLAVEOF') && doubt !== 'sample' && masterIn(words),
+  const placements = new Map<PastedCommand, readonly CommandPlacement[]>();
+  const replicaOfLines = commands.filter(
+    ({ args, doubt }) => isCommand(args, 'REPLICAOF', 'SLAVEOF') && doubt !== 'sample' && masterIn(args),
   );
   // No server is its own replica, so such a line belongs to the next file, or does not mean the console's node.
-  const anonymous = lines.filter((line) => {
-    const isOwnMaster = (line.server ? ownerOf(line) : current) === masterIn(line.words);
+  const unownedLines = replicaOfLines.filter((line) => {
+    const isOwnMaster = (line.server ? ownerOf(line) : current) === masterIn(line.args);
     return line.form === 'config'
       ? !line.server || isOwnMaster
       : line.form === 'bare' && commands.length > 1 && isOwnMaster;
   });
-  const owned = lines.filter((line) => !anonymous.includes(line));
-  const [master] = lines.map(({ words }) => masterIn(words));
-  const unwired = dataNodes(topology).filter((node) => node !== master && !owned.map(ownerOf).includes(node));
-  const mentioned = unwired.filter((node) => servers.some((server) => server.node === node));
-  const candidates = [...new Set([...mentioned, ...unwired])];
+  const ownedLines = replicaOfLines.filter((line) => !unownedLines.includes(line));
+  const [master] = replicaOfLines.map(({ args }) => masterIn(args));
+  const unconnectedNodes = dataNodes(topology).filter(
+    (node) => node !== master && !ownedLines.map(ownerOf).includes(node),
+  );
+  const mentionedNodes = unconnectedNodes.filter((node) => servers.some((server) => server.node === node));
+  const candidates = [...new Set([...mentionedNodes, ...unconnectedNodes])];
   const remark = text('a line of a replica’s configuration');
-  const maybe = (node: NodeSnapshot): Place => ({
+  const doubtfulPlacement = (node: NodeSnapshot): CommandPlacement => ({
     node,
     caution: text('the text does not say whether this node gets the line too'),
   });
   // Next to a typed command, a file may only show another way to connect the same replica.
-  const isTyped = owned.some(({ form }) => form !== 'config');
-  for (const [i, line] of anonymous.entries()) {
-    const isLast = i === anonymous.length - 1;
-    const end = isLast ? Math.max(mentioned.length, i + 1, replicaCount - owned.length) : i + 1;
-    const limit = isTyped && line.form === 'config' ? Math.min(end, mentioned.length) : end;
+  const isTyped = ownedLines.some(({ form }) => form !== 'config');
+  for (const [i, line] of unownedLines.entries()) {
+    const isLast = i === unownedLines.length - 1;
+    const end = isLast ? Math.max(mentionedNodes.length, i + 1, replicaCount - ownedLines.length) : i + 1;
+    const limit = isTyped && line.form === 'config' ? Math.min(end, mentionedNodes.length) : end;
     const nodes = candidates.slice(i, limit);
-    const others = isLast ? candidates.slice(i + nodes.length) : [];
-    const own = [...nodes.map((node) => ({ node, remark })), ...others.map(maybe)];
-    const taken = dataNodes(topology).find((node) => node !== masterIn(line.words));
-    places.set(line, own.length > 0 ? own : [maybe(taken ?? current)]);
+    const remainingNodes = isLast ? candidates.slice(i + nodes.length) : [];
+    const linePlacements = [
+      ...nodes.map((node) => ({ node, remark })),
+      ...remainingNodes.map(doubtfulPlacement),
+    ];
+    const anyReplica = dataNodes(topology).find((node) => node !== masterIn(line.args));
+    placements.set(
+      line,
+      linePlacements.length > 0 ? linePlacements : [doubtfulPlacement(anyReplica ?? current)],
+    );
   }
-  const model = owned.findLast((line) => line.form === 'config' && masterIn(line.words) === master);
-  const listed = facts.flatMap(({ subject, isReplica }) => (isReplica ? nodeOf(subject) : []));
-  const others = (model?.quotedIn && ownerOf(model) ? unwired : mentioned).map((node) =>
-    listed.includes(node) ? { node, remark } : maybe(node),
+  const templateLine = ownedLines.findLast(
+    (line) => line.form === 'config' && masterIn(line.args) === master,
   );
-  if (model && anonymous.length === 0) places.set(model, [{ node: ownerOf(model) }, ...others]);
-  const answering = commands.filter(({ shownRole }) => shownRole === 'replica').map(ownerOf);
-  const shown = dataNodes(topology).filter((node) => listed.includes(node) || answering.includes(node));
+  const listedReplicas = facts.flatMap(({ subject, isReplica }) => (isReplica ? nodeOf(subject) : []));
+  const otherPlacements = (
+    templateLine?.quotedIn && ownerOf(templateLine) ? unconnectedNodes : mentionedNodes
+  ).map((node) => (listedReplicas.includes(node) ? { node, remark } : doubtfulPlacement(node)));
+  if (templateLine && unownedLines.length === 0)
+    placements.set(templateLine, [{ node: ownerOf(templateLine) }, ...otherPlacements]);
+  const nodesAnsweringAsReplica = commands.filter(({ shownRole }) => shownRole === 'replica').map(ownerOf);
+  const shownReplicas = dataNodes(topology).filter(
+    (node) => listedReplicas.includes(node) || nodesAnsweringAsReplica.includes(node),
+  );
   // A text may type the command once, and leave the other replicas to the reader.
-  const typed = owned.findLast((line) => ownerOf(line) && masterIn(line.words) === master);
-  const intro = owned.length === 1 && typed?.server === 'replica1' && typed.visit?.intro;
+  const typedLine = ownedLines.findLast((line) => ownerOf(line) && masterIn(line.args) === master);
+  const intro = ownedLines.length === 1 && typedLine?.server === 'replica1' && typedLine.visit?.intro;
   const isUnnamed = intro && headingAlias(intro) !== 'replica1';
-  const left = unwired.filter(
-    (node) => (isUnnamed || shown.includes(node)) && observedRole(node) !== 'replica',
+  const remainingReplicas = unconnectedNodes.filter(
+    (node) => (isUnnamed || shownReplicas.includes(node)) && observedRole(node) !== 'replica',
   );
-  if (typed && places.size === 0) places.set(typed, [{ node: ownerOf(typed) }, ...left.map(maybe)]);
-  return { shown, places };
+  if (typedLine && placements.size === 0)
+    placements.set(typedLine, [{ node: ownerOf(typedLine) }, ...remainingReplicas.map(doubtfulPlacement)]);
+  return { shownReplicas, placements };
 }

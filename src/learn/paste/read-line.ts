@@ -1,110 +1,123 @@
 /** Tells what kind of line one is, and hands it to the reader for that kind. */
 
-import { joinWords, withAsciiSyntax } from '../console/command-line';
-import { unplacedAlias } from './aliases';
+import { joinCommandLine, withAsciiSyntax } from '../console/command-line';
+import { unnamedAlias } from './aliases';
 import { headingAlias, mentionsServer } from './headings';
 import { interruptionsInProse } from './interruptions';
 import {
-  COMMENT,
-  DECORATION,
-  DIRECTIVE,
-  FENCE,
+  CODE_FENCE_PATTERN,
+  COMMAND_DIRECTIVE_PATTERN,
+  COMMENT_PATTERN,
+  DECORATION_PATTERN,
+  DIRECTIVE_PATTERN,
   LIST_MARKER,
-  OUTPUT,
-  PROGRAMS,
-  PROSE,
+  OUTPUT_PATTERN,
+  PROSE_PATTERN,
   REDIS_PROMPT,
   SENTINEL_FILE_ONLY,
-  SETTING,
+  SHELL_PROGRAM_PATTERN,
   SHELL_PROMPT,
 } from './line-patterns';
-import { endsSentence, isUnfinished, looksLikeCommand, soundsLikeProse } from './looks-like-command';
-import { readBare, readInput, readPrompted } from './read-redis-lines';
-import { followLoop, readShellLine, start } from './read-shell-lines';
-import type { Reading, Why } from './reading';
+import { endsSentence, isUnfinishedSentence, looksLikeCommand, soundsLikeProse } from './looks-like-command';
+import { readBareLine, readHereDocumentLine, readPromptedLine } from './read-redis-lines';
+import { readShellLine, recordServerStart, trackShellLoop } from './read-shell-lines';
+import type { LeftOutReason, PasteReaderState } from './reading';
 import { readServerStart, startsServer } from './server-start';
 import { splitComment } from './split-comment';
 
-export function readLine(reading: Reading, line: string): Why {
-  const { author, file, transcript } = reading;
-  if (reading.isOutsideCode !== undefined && FENCE.test(line)) reading.isOutsideCode = !reading.isOutsideCode;
-  if (DECORATION.test(line)) {
+export function readPastedLine(state: PasteReaderState, line: string): LeftOutReason {
+  const { author, file, transcript } = state;
+  if (state.isOutsideCode !== undefined && CODE_FENCE_PATTERN.test(line))
+    state.isOutsideCode = !state.isOutsideCode;
+  if (DECORATION_PATTERN.test(line)) {
     transcript.noteGap();
-    reading.unfinished = undefined;
+    state.unfinishedProse = undefined;
     if (line === '') return undefined;
-    reading.block = undefined;
-    file.pause();
+    state.block = undefined;
+    file.noteBreak();
     return undefined;
   }
   transcript.noteLine(line);
-  const why = take(reading, unquoted(reading, line));
+  const leftOutReason = dispatchLine(state, withoutQuoteMark(state, line));
   // A line of prose may begin like a command, a directive, a program or a reply.
-  const sound = why === 'comment' ? 'no' : soundsLikeProse(withAsciiSyntax(line));
-  const isProse = why === 'text' || sound === 'yes' || (sound === 'maybe' && !why);
-  reading.unfinished = isProse && isUnfinished(line) ? line : undefined;
-  if (why === 'config') author.readOtherProgram();
-  if (why === 'text' || why === 'comment' || why === 'reply')
+  const proseLikelihood = leftOutReason === 'comment' ? 'no' : soundsLikeProse(withAsciiSyntax(line));
+  const isProse =
+    leftOutReason === 'text' || proseLikelihood === 'yes' || (proseLikelihood === 'maybe' && !leftOutReason);
+  state.unfinishedProse = isProse && isUnfinishedSentence(line) ? line : undefined;
+  if (leftOutReason === 'config') author.readOtherProgram();
+  if (leftOutReason === 'text' || leftOutReason === 'comment' || leftOutReason === 'reply')
     transcript.noteInterruptions(interruptionsInProse(line));
-  if ((why === 'text' || why === 'comment') && !OUTPUT.test(line)) {
-    file.noteName(line);
+  if ((leftOutReason === 'text' || leftOutReason === 'comment') && !OUTPUT_PATTERN.test(line)) {
+    file.noteFileName(line);
     transcript.noteProse();
 
-    if (why === 'text') author.doubtUnusedPrompt();
+    if (leftOutReason === 'text') author.doubtUnusedPrompt();
     if (!headingAlias(line)) author.readProse(line);
   }
-  if (why !== 'text') return why;
-  file.pause();
-  return readSentence(reading, line);
+  if (leftOutReason !== 'text') return leftOutReason;
+  file.noteBreak();
+  return readSentence(state, line);
 }
 
 /** `>` is a prompt before a command, and marks a quotation before another prompt or a line of a file. */
-function unquoted({ file }: Reading, line: string): string {
+function withoutQuoteMark({ file }: PasteReaderState, line: string): string {
   const rest = line.replace(/^>\s*/, '');
-  const isInFile = DIRECTIVE.test(rest) || (file.state === 'shown' && SETTING.test(rest));
+  const isInFile =
+    DIRECTIVE_PATTERN.test(rest) || (file.state === 'shown' && COMMAND_DIRECTIVE_PATTERN.test(rest));
   return isInFile || SHELL_PROMPT.test(rest) || REDIS_PROMPT.exec(rest)?.[2] ? rest : line;
 }
 
 /** With options or in a container, a call is no sentence, whatever stands above it. */
-function isSentenceAboutCli(program: string, continues: boolean): boolean {
+function isSentenceAboutCli(program: string, continuesSentence: boolean): boolean {
   const rest = /^(?:redis|valkey)-cli ([a-z].*)/.exec(program)?.[1];
   if (!rest) return endsSentence(program);
-  return continues || PROSE.test(rest) || soundsLikeProse(rest) !== 'no';
+  return continuesSentence || PROSE_PATTERN.test(rest) || soundsLikeProse(rest) !== 'no';
 }
 
-function take(reading: Reading, line: string): Why {
-  const { author, file, transcript, list } = reading;
-  const unlisted = line.replace(LIST_MARKER, '').replace(/^`([^`]+)`$/, '$1');
+function dispatchLine(state: PasteReaderState, line: string): LeftOutReason {
+  const { author, file, transcript, commandList } = state;
+  const withoutListMarker = line.replace(LIST_MARKER, '').replace(/^`([^`]+)`$/, '$1');
   // The names in a list continue the sentence above it.
-  const continues = reading.unfinished !== undefined || (LIST_MARKER.test(line) && !/\s/.test(unlisted));
-  const shell = SHELL_PROMPT.exec(unlisted);
-  const prompt = REDIS_PROMPT.exec(unlisted);
+  const continuesSentence =
+    state.unfinishedProse !== undefined || (LIST_MARKER.test(line) && !/\s/.test(withoutListMarker));
+  const shellPrompt = SHELL_PROMPT.exec(withoutListMarker);
+  const redisPrompt = REDIS_PROMPT.exec(withoutListMarker);
   // A new prompt shows that a loop has ended, even if its `done` was not pasted.
-  if (shell || prompt?.[2]) reading.block = undefined;
-  if (reading.block?.kind === 'hereDocument')
-    return readInput(reading, line.replace(/^> /, ''), reading.block);
-  const entered = unlisted.slice(shell?.[0].length ?? 0);
-  if (followLoop(reading, entered)) return /-cli/.test(line) ? 'variable' : 'shell';
-  if (shell?.[0].trim() === '$' && /^(?:set|get)\s+\w/i.test(entered) && looksLikeCommand(entered, list)) {
-    const words = splitComment(entered, list);
-    transcript.add({ ...words, ...author.atBareLine(), form: 'bare', doubt: 'shell' });
+  if (shellPrompt || redisPrompt?.[2]) state.block = undefined;
+  if (state.block?.kind === 'hereDocument')
+    return readHereDocumentLine(state, line.replace(/^> /, ''), state.block);
+  const entered = withoutListMarker.slice(shellPrompt?.[0].length ?? 0);
+  if (trackShellLoop(state, entered)) return /-cli/.test(line) ? 'variable' : 'shell';
+  if (
+    shellPrompt?.[0].trim() === '$' &&
+    /^(?:set|get)\s+\w/i.test(entered) &&
+    looksLikeCommand(entered, commandList)
+  ) {
+    const parsed = splitComment(entered, commandList);
+    transcript.add({ ...parsed, ...author.locateBareLine(), form: 'bare', doubt: 'shell' });
     return undefined;
   }
-  if (shell) {
-    const kind = /^PS/.test(shell[0]) ? 'powershell' : /^[a-z]:/i.test(shell[0]) ? 'cmd' : undefined;
-    return readShellLine(reading, entered, { machine: shell[1], shell: kind, hasPrompt: true });
+  if (shellPrompt) {
+    const shellKind = /^PS/.test(shellPrompt[0])
+      ? 'powershell'
+      : /^[a-z]:/i.test(shellPrompt[0])
+        ? 'cmd'
+        : undefined;
+    return readShellLine(state, entered, { machine: shellPrompt[1], shell: shellKind, hasPrompt: true });
   }
-  const [, mark, program = ''] = /^(?:([#>])\s*)?(.*)$/.exec(unlisted) ?? [];
+  const [, mark, program = ''] = /^(?:([#>])\s*)?(.*)$/.exec(withoutListMarker) ?? [];
   if (
-    PROGRAMS.test(program) ||
+    SHELL_PROGRAM_PATTERN.test(program) ||
     (!mark && /^\S+ .* --(?:slave|replica)of /.test(program) && /^[$./]/.test(program))
   ) {
-    if (mark === '#' && !reading.hasRootPrompts)
-      return readShellLine(reading, program, { hasPrompt: true, doubt: 'comment' });
-    if (mark) return readShellLine(reading, program, { hasPrompt: true });
-    const mayBeProse = isSentenceAboutCli(withAsciiSyntax(program), continues);
-    return readShellLine(reading, program, { doubt: mayBeProse ? 'prose' : undefined });
+    if (mark === '#' && !state.hasRootPrompts)
+      return readShellLine(state, program, { hasPrompt: true, doubt: 'comment' });
+    if (mark) return readShellLine(state, program, { hasPrompt: true });
+    const mayBeProse = isSentenceAboutCli(withAsciiSyntax(program), continuesSentence);
+    return readShellLine(state, program, { doubt: mayBeProse ? 'prose' : undefined });
   }
-  if (prompt) return readPrompted(reading, unlisted.slice(prompt[0].length), prompt);
+  if (redisPrompt)
+    return readPromptedLine(state, withoutListMarker.slice(redisPrompt[0].length), redisPrompt);
   const heading = headingAlias(line);
   if (heading) {
     author.readHeading(heading, line);
@@ -112,71 +125,79 @@ function take(reading: Reading, line: string): Why {
   }
   // Scripts show replies in comments.
   const reply = /^#\s+((?:role:|connected_slaves:|\(error\) ).*)/.exec(line)?.[1];
-  if (!reply && (heading || COMMENT.test(line))) return 'comment';
+  if (!reply && (heading || COMMENT_PATTERN.test(line))) return 'comment';
   if (transcript.takeReply(reply ?? line) || reply) return 'reply';
-  if (SENTINEL_FILE_ONLY.test(unlisted)) return 'config';
-  if (looksLikeCommand(unlisted, list))
-    return readBare(
-      reading,
-      unlisted,
-      continues || (reading.isOutsideCode && /^[^`]*$/.test(line) && /^[a-z ]+$/.test(unlisted)),
+  if (SENTINEL_FILE_ONLY.test(withoutListMarker)) return 'config';
+  if (looksLikeCommand(withoutListMarker, commandList))
+    return readBareLine(
+      state,
+      withoutListMarker,
+      continuesSentence ||
+        (state.isOutsideCode && /^[^`]*$/.test(line) && /^[a-z ]+$/.test(withoutListMarker)),
     );
-  if (DIRECTIVE.test(line)) {
+  if (DIRECTIVE_PATTERN.test(line)) {
     file.noteDirective(line);
     return 'config';
   }
   // In a sentence, or behind a prompt that we do not know.
-  if (/-cli(?:\.exe)?["']? +-[hpnu]/.test(line)) author.openUnread(line, true);
+  if (/-cli(?:\.exe)?["']? +-[hpnu]/.test(line)) author.openUnparsedPrompt(line, true);
   return 'text';
 }
 
 /** What such a sentence quotes may be something to avoid or to undo. */
-const AGAINST = /\b(?:not|never|if|remove|delete|comment)\b|n['’]t|[不别勿删]|去掉|注释|如果/i;
+const NEGATION_PATTERN = /\b(?:not|never|if|remove|delete|comment)\b|n['’]t|[不别勿删]|去掉|注释|如果/i;
 
 /** A call of redis-cli that says where to connect, and has no command. */
-const OPENS_PROMPT = /(?: exec .*-cli|-cli(?:\.exe)?(?= ))(?: -[hpnua] ?[^\s-]\S*| -c| --raw)*$/;
+const OPENS_PROMPT_PATTERN = /(?: exec .*-cli|-cli(?:\.exe)?(?= ))(?: -[hpnua] ?[^\s-]\S*| -c| --raw)*$/;
 
 /** Reads the code that stands inside a sentence. */
-function readSentence(reading: Reading, sentence: string): Why {
-  const { author, transcript } = reading;
+function readSentence(state: PasteReaderState, sentence: string): LeftOutReason {
+  const { author, transcript } = state;
   const { commands } = transcript;
-  const count = commands.length;
+  const commandCountBefore = commands.length;
   const quoted = (sentence.match(/`[^`]*`/g) ?? []).map((code) => code.slice(1, -1));
-  const programs = quoted.filter((code) => code.length < 500 && PROGRAMS.test(code));
-  const isAgainst = AGAINST.test(sentence.replace(/`[^`]*`/g, ' '));
-  const unnamed = quoted.flatMap((code) =>
+  const programs = quoted.filter((code) => code.length < 500 && SHELL_PROGRAM_PATTERN.test(code));
+  const isNegated = NEGATION_PATTERN.test(sentence.replace(/`[^`]*`/g, ' '));
+  const unplacedCommands = quoted.flatMap((code) =>
     /^(?:replicaof|slaveof) \S+ \d+$/i.test(code) ? [code.split(' ')] : [],
   );
-  for (const one of programs.filter(startsServer).map(readServerStart)) {
-    if (one.fact) start(reading, one, undefined, isAgainst ? 'prose' : undefined);
-    else unnamed.push(...one.wiring.filter(([name]) => name !== 'sentinel').map((words) => [...words]));
+  for (const serverStart of programs.filter(startsServer).map(readServerStart)) {
+    if (serverStart.fact) recordServerStart(state, serverStart, undefined, isNegated ? 'prose' : undefined);
+    else
+      unplacedCommands.push(
+        ...serverStart.wiring.filter(([name]) => name !== 'sentinel').map((words) => [...words]),
+      );
   }
-  const why = commands.length > count ? undefined : 'text';
-  const words = unnamed.at(-1);
+  const leftOutReason = commands.length > commandCountBefore ? undefined : 'text';
+  const args = unplacedCommands.at(-1);
 
-  if (words)
+  if (args)
     commands.push({
-      line: joinWords(words),
-      words,
+      line: joinCommandLine(args),
+      args,
       form: 'config',
       comment: '',
-      server: unplacedAlias(sentence, commands.length + 1),
-      doubt: isAgainst || unnamed.length > 1 ? 'prose' : undefined,
+      server: unnamedAlias(sentence, commands.length + 1),
+      doubt: isNegated || unplacedCommands.length > 1 ? 'prose' : undefined,
       quotedIn: sentence,
     });
   const calls = programs.filter((code) => code.includes('-cli'));
-  const call = calls.find((code) => OPENS_PROMPT.test(code));
+  const call = calls.find((code) => OPENS_PROMPT_PATTERN.test(code));
   if (call) {
-    if (isAgainst || calls.length > 1 || movesOn(sentence.slice(sentence.indexOf(call) + call.length)))
-      author.openUnread(sentence);
-    else readShellLine(reading, call, {});
+    if (
+      isNegated ||
+      calls.length > 1 ||
+      continuesWithOtherTopic(sentence.slice(sentence.indexOf(call) + call.length))
+    )
+      author.openUnparsedPrompt(sentence);
+    else readShellLine(state, call, {});
     author.noteOpenedBy(sentence);
   }
-  return why;
+  return leftOutReason;
 }
 
 /** Whether the rest of a line has another sentence, or a clause about a server. */
-const movesOn = (rest: string): boolean =>
+const continuesWithOtherTopic = (rest: string): boolean =>
   /(?:\. |。)[^*]/.test(rest) ||
   rest
     .split(/[,;，；]|\b(?:and|then)\b|然后|再/)

@@ -1,24 +1,24 @@
 import type { ListedCommand } from '../console/command-list';
-import { addressAlias, DEFAULT_PORT, type Fact, isLocal } from './aliases';
-import { Author } from './author-session';
-import { ConfigFile } from './config-file';
+import { type AliasFact, addressAlias, DEFAULT_REDIS_PORT, isLocalOrNoHost } from './aliases';
+import { AuthorTracker } from './author-session';
+import { ConfigFileTracker } from './config-file';
 import { headingAlias } from './headings';
-import { interruptionsOf } from './interruptions';
-import { hasCodeBlocks, hasRootPrompts, hasSeveralMachines, WIRING } from './line-patterns';
-import { isTooLarge, linesOf, PASTE_LIMITS } from './lines';
-import { doubtByList } from './looks-like-command';
+import { mergeInterruptions } from './interruptions';
+import { hasCodeBlocks, hasRootPrompts, hasSeveralMachines, WIRING_PATTERN } from './line-patterns';
+import { isTooLarge, PASTE_LIMITS, splitPastedLines } from './lines';
+import { doubtFromCommandList } from './looks-like-command';
 import type { LeftOutLine, Paste } from './paste';
 import { masterNamedBy, type PastedCommand } from './pasted-command';
-import { readLine } from './read-line';
+import { readPastedLine } from './read-line';
 import { readComposeService } from './read-shell-lines';
-import { type Reading, variablesIn } from './reading';
+import { type PasteReaderState, variablesIn } from './reading';
 import { placeSentinelFiles } from './sentinel-files';
-import { flatService } from './server-start';
-import { wordsInRanges } from './shell-line';
-import { Transcript } from './transcript';
-import { placeUnnamed, sharedNames } from './unnamed-servers';
+import { flattenService } from './server-start';
+import { countWordsInRanges } from './shell-line';
+import { TutorialTranscript } from './transcript';
+import { findSharedAliases, placeUnnamedCommands } from './unnamed-servers';
 
-const TOO_LARGE: Paste = {
+const TOO_LARGE_PASTE: Paste = {
   commands: [],
   interruptions: [],
   leftOut: [],
@@ -32,59 +32,67 @@ const TOO_LARGE: Paste = {
  * @param list the commands of a data node, which tell a command from prose
  */
 export function readPaste(text: string, list: readonly ListedCommand[]): Paste {
-  if (isTooLarge(text) || wordsInRanges(text) > PASTE_LIMITS.words) return TOO_LARGE;
-  const lines = linesOf(text);
-  const plain = lines.filter((line) => typeof line === 'string');
-  const reading: Reading = {
-    hasRootPrompts: hasRootPrompts(plain),
-    isOutsideCode: hasCodeBlocks(plain) || undefined,
-    list,
+  if (isTooLarge(text) || countWordsInRanges(text) > PASTE_LIMITS.words) return TOO_LARGE_PASTE;
+  const lines = splitPastedLines(text);
+  const textLines = lines.filter((line) => typeof line === 'string');
+  const state: PasteReaderState = {
+    hasRootPrompts: hasRootPrompts(textLines),
+    isOutsideCode: hasCodeBlocks(textLines) || undefined,
+    commandList: list,
     variables: variablesIn(text),
-    author: new Author(hasSeveralMachines(plain)),
-    file: new ConfigFile(),
-    transcript: new Transcript(),
+    author: new AuthorTracker(hasSeveralMachines(textLines)),
+    file: new ConfigFileTracker(),
+    transcript: new TutorialTranscript(),
   };
-  const leftOut = lines.flatMap((one) => {
-    const isLine = typeof one === 'string';
-    const why = isLine ? readLine(reading, one) : readComposeService(reading, one);
-    return why ? { why, line: isLine ? one : `${one.name}: ${flatService(one)}` } : [];
+  const leftOut = lines.flatMap((item) => {
+    const isLine = typeof item === 'string';
+    const why = isLine ? readPastedLine(state, item) : readComposeService(state, item);
+    return why ? { why, line: isLine ? item : `${item.name}: ${flattenService(item)}` } : [];
   });
-  return asWhole(reading, leftOut);
+  return finishPaste(state, leftOut);
 }
 
 /** Decides what only the whole text can tell. */
-function asWhole(
-  { author, list, transcript: { commands: read, facts, interruptions: found } }: Reading,
+function finishPaste(
+  {
+    author,
+    commandList,
+    transcript: { commands: rawCommands, facts, interruptions: rawInterruptions },
+  }: PasteReaderState,
   leftOut: readonly Omit<LeftOutLine, 'matters'>[],
 ): Paste {
-  if (found.length > PASTE_LIMITS.servers) return TOO_LARGE;
-  const short = author.shortAliases();
+  if (rawInterruptions.length > PASTE_LIMITS.servers) return TOO_LARGE_PASTE;
+  const shortAliases = author.shortAliases();
   // Next to a REPLICAOF of its own line, one in a sentence only explains.
-  const isLinked = read.some((one) => !one.quotedIn && masterNamedBy(one));
-  const placed = placeSentinelFiles(read).map((one) => (isLinked && one?.quotedIn ? undefined : one));
+  const hasOwnReplicaOfLine = rawCommands.some((one) => !one.quotedIn && masterNamedBy(one));
+  const placed = placeSentinelFiles(rawCommands).map((one) =>
+    hasOwnReplicaOfLine && one?.quotedIn ? undefined : one,
+  );
   const commands = placed.flatMap((one) =>
     one
       ? {
           ...one,
-          server: short.get(one.server ?? '') ?? one.server,
-          doubt: doubtByList(one.words, list) ?? one.doubt,
+          server: shortAliases.get(one.server ?? '') ?? one.server,
+          doubt: doubtFromCommandList(one.args, commandList) ?? one.doubt,
         }
       : [],
   );
-  const interruptions = interruptionsOf(
-    found.map((one) => ({ ...one, before: placed.slice(0, one.before).filter(Boolean).length })),
+  const interruptions = mergeInterruptions(
+    rawInterruptions.map((one) => ({ ...one, before: placed.slice(0, one.before).filter(Boolean).length })),
     commands,
   );
   const prose = leftOut.flatMap(({ line, why }) => (why === 'text' || why === 'comment' ? line : []));
-  const interrupted = interruptions[0]?.before ?? commands.length;
-  const shared = sharedNames(commands, interrupted);
+  const firstInterruptionIndex = interruptions[0]?.before ?? commands.length;
+  const sharedAliases = findSharedAliases(commands, firstInterruptionIndex);
   return {
-    commands: placeUnnamed(
-      commands.map((one) => (shared.has(one.server) ? { ...one, mayHaveMoved: true } : one)),
+    commands: placeUnnamedCommands(
+      commands.map((one) => (sharedAliases.has(one.server) ? { ...one, mayHaveMoved: true } : one)),
       facts,
-      interrupted,
+      firstInterruptionIndex,
     ),
-    interruptions: interruptions.map((one) => (shared.has(one.server) ? { ...one, server: undefined } : one)),
+    interruptions: interruptions.map((one) =>
+      sharedAliases.has(one.server) ? { ...one, server: undefined } : one,
+    ),
     leftOut: withMissingWiring(leftOut, commands),
     facts: [...facts, ...addressesOfNames(prose, commands)],
     replicaCount: Math.max(
@@ -95,12 +103,14 @@ function asWhole(
 }
 
 /** The way in which a line connects servers: by itself, and with each port and address that the line has. */
-function linksIn(line: string): string[] {
-  const found = WIRING.exec(line)?.[0].toLowerCase();
-  if (!found) return [];
-  const way = /^(?:cluster +)?(meet|addslots|replicate|sentinel)|(create|add-node)$/.exec(found);
-  const places = line.match(/\b(?!127\.)(?:\d{1,3}\.){3}\d{1,3}|(?<!\d)[2-9]\d{3,4}(?!\d)/g) ?? [];
-  return ['', ...places].map((place) => `${way?.[1] ?? way?.[2] ?? 'replicaof'} ${place}`);
+function wiringKeysIn(line: string): string[] {
+  const wiringText = WIRING_PATTERN.exec(line)?.[0].toLowerCase();
+  if (!wiringText) return [];
+  const method = /^(?:cluster +)?(meet|addslots|replicate|sentinel)|(create|add-node)$/.exec(wiringText);
+  const portsAndAddresses = line.match(/\b(?!127\.)(?:\d{1,3}\.){3}\d{1,3}|(?<!\d)[2-9]\d{3,4}(?!\d)/g) ?? [];
+  return ['', ...portsAndAddresses].map(
+    (portOrAddress) => `${method?.[1] ?? method?.[2] ?? 'replicaof'} ${portOrAddress}`,
+  );
 }
 
 /** Marks the lines that connect servers in a way that none of the commands does. */
@@ -108,37 +118,38 @@ function withMissingWiring(
   leftOut: readonly Omit<LeftOutLine, 'matters'>[],
   commands: readonly PastedCommand[],
 ): LeftOutLine[] {
-  const links = new Set(commands.flatMap(({ line, server = '' }) => linksIn(`${line} ${server}`)));
+  const wiringKeys = new Set(commands.flatMap(({ line, server = '' }) => wiringKeysIn(`${line} ${server}`)));
   const sentences = new Set(commands.map(({ quotedIn }) => quotedIn));
   // `--cluster create` meets, assigns slots and replicates.
-  const isMade = (link: string): boolean =>
-    links.has(link) || links.has(link.replace(/^(?:meet|addslots|replicate) /, 'create '));
+  const isCovered = (link: string): boolean =>
+    wiringKeys.has(link) || wiringKeys.has(link.replace(/^(?:meet|addslots|replicate) /, 'create '));
   return leftOut.map(({ line, why }) => {
     if (why === 'comment' || why === 'reply' || sentences.has(line)) return { line, why, matters: false };
     // Prose and forms with placeholders mostly explain a command that the text also has.
     const mayExplain = why === 'text' || !/[$%`]/.test(line);
-    return { line, why, matters: linksIn(line).some((link) => !mayExplain || !isMade(link)) };
+    return { line, why, matters: wiringKeysIn(line).some((link) => !mayExplain || !isCovered(link)) };
   });
 }
 
 /** The first two cells of a row, whatever separates them. */
-const CELLS = /^[\s#|*-]*([\w.:-]+)[\s|:：=>[(（]+([\w.:-]+)/;
+const ROW_CELLS_PATTERN = /^[\s#|*-]*([\w.:-]+)[\s|:：=>[(（]+([\w.:-]+)/;
 
-const ADDRESS = /^(\d{1,3}(?:\.\d{1,3}){3})(?::(\d+))?$/;
+const IP_ADDRESS_PATTERN = /^(\d{1,3}(?:\.\d{1,3}){3})(?::(\d+))?$/;
 
 /** Reads the rows that give an address to a machine or container in which commands run, as in a table, a heading or /etc/hosts. */
-function addressesOfNames(lines: readonly string[], commands: readonly PastedCommand[]): Fact[] {
+function addressesOfNames(lines: readonly string[], commands: readonly PastedCommand[]): AliasFact[] {
   const names = new Set(commands.map(({ server }) => server));
-  const facts = new Map<string, Fact>();
+  const facts = new Map<string, AliasFact>();
   for (const line of lines) {
     // Without a number, a role may stand for several servers.
     const heading = /^(?:replica|slave)-?\d$/.exec(headingAlias(line) ?? '')?.[0];
     const cells = heading
       ? [heading, /[(（]([\d.:]+)/.exec(line)?.[1] ?? '']
-      : (CELLS.exec(line)?.slice(1) ?? []).map((cell) => cell.replace(/:$/, ''));
+      : (ROW_CELLS_PATTERN.exec(line)?.slice(1) ?? []).map((cell) => cell.replace(/:$/, ''));
     const subject = cells.find((cell) => names.has(cell) && !cell.includes(':'));
-    const [, host, port = DEFAULT_PORT] = cells.map((cell) => ADDRESS.exec(cell)).find(Boolean) ?? [];
-    if (subject && !isLocal(host) && !facts.has(subject))
+    const [, host, port = DEFAULT_REDIS_PORT] =
+      cells.map((cell) => IP_ADDRESS_PATTERN.exec(cell)).find(Boolean) ?? [];
+    if (subject && !isLocalOrNoHost(host) && !facts.has(subject))
       facts.set(subject, { subject, aliases: [addressAlias(host, port)] });
   }
   return [...facts.values()];

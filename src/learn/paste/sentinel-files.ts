@@ -1,30 +1,31 @@
 /** Tells the files of several sentinels from one file for all of them. */
 
 import { isCommand } from '../../core/model/parse/typed-command';
-import { type Alias, SENTINEL_PORT, splitAlias } from './aliases';
-import type { FileOrigin } from './config-file';
+import { type Alias, DEFAULT_SENTINEL_PORT, splitAlias } from './aliases';
+import type { ConfigFileOrigin } from './config-file';
 import type { PastedCommand } from './pasted-command';
 
-export const suitsSentinel = ([name = '']: readonly string[]): boolean =>
+export const isSentinelCompatible = ([name = '']: readonly string[]): boolean =>
   /^(?:sentinel|ping|info|role|auth|hello|help|client|command|acl|shutdown|publish|p?(?:un)?subscribe)$/i.test(
     name,
   );
 
-const isSentinelSetting = ({ form, words }: PastedCommand): boolean =>
-  form === 'config' && isCommand(words, 'SENTINEL');
+const isSentinelSetting = ({ form, args }: PastedCommand): boolean =>
+  form === 'config' && isCommand(args, 'SENTINEL');
 
 /** A machine may have a data server too, which is known by the machine's name. */
-function ownerOf({ owner, port }: FileOrigin): Alias | undefined {
+function aliasByOwner({ owner, port }: ConfigFileOrigin): Alias | undefined {
   if (owner === undefined || /sentinel|^:/i.test(owner)) return owner;
-  return `${splitAlias(owner).name}:${port ?? SENTINEL_PORT}`;
+  return `${splitAlias(owner).name}:${port ?? DEFAULT_SENTINEL_PORT}`;
 }
 
-function nameOf({ path }: FileOrigin): Alias | undefined {
+function aliasByPath({ path }: ConfigFileOrigin): Alias | undefined {
   const number = /(?:sentinel|\bs)[-_]?0?(\d)(?!\d)/i.exec(path ?? '')?.[1];
   return number ? `sentinel${number}` : path?.replace(/^.*[/\\]/, '');
 }
 
-const portOf = ({ port }: FileOrigin): Alias | undefined => (port === undefined ? undefined : `:${port}`);
+const aliasByPort = ({ port }: ConfigFileOrigin): Alias | undefined =>
+  port === undefined ? undefined : `:${port}`;
 
 /**
  * Gives each line of a sentinel's file its own sentinel if the text has files for several, and all of them otherwise.
@@ -38,19 +39,19 @@ export function placeSentinelFiles(commands: readonly PastedCommand[]): (PastedC
   const files = (monitors.length > 0 ? monitors : commands.filter(isSentinelSetting)).map(
     ({ file = {} }) => file,
   );
-  const serviceOf = ({ service }: FileOrigin): Alias | undefined => service;
-  const tellsApart = [serviceOf, portOf, ownerOf, nameOf].find(
+  const aliasByService = ({ service }: ConfigFileOrigin): Alias | undefined => service;
+  const distinguishingAlias = [aliasByService, aliasByPort, aliasByOwner, aliasByPath].find(
     (aliasOf) => new Set(files.flatMap((file) => aliasOf(file) ?? [])).size > 1,
   );
-  const seen = new Set<string>();
+  const seenLines = new Set<string>();
   return commands.map((command) => {
     if (!isSentinelSetting(command)) return command;
     const { file = {} } = command;
-    const server = tellsApart?.(file);
+    const server = distinguishingAlias?.(file);
     if (server) return { ...command, server };
     // Tutorials print the same file once for each sentinel.
-    if (seen.has(command.line)) return undefined;
-    seen.add(command.line);
-    return { ...command, server: serviceOf(file) ?? portOf(file), isForAllSentinels: true };
+    if (seenLines.has(command.line)) return undefined;
+    seenLines.add(command.line);
+    return { ...command, server: aliasByService(file) ?? aliasByPort(file), isForAllSentinels: true };
   });
 }

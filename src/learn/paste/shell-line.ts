@@ -1,62 +1,62 @@
 /** Reads a line that was written for a shell. Nothing here runs it. */
 
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
-import { REMARK } from './split-comment';
+import { TRAILING_REMARK_PATTERN } from './split-comment';
 
 /** One of the commands that `;`, `&&` or `|` separate. */
 export interface ShellCommand {
-  readonly words: readonly ShellWord[];
+  readonly words: readonly PastedShellWord[];
   /** It reads from a pipe or a file. */
   readonly hasInput: boolean;
   /** It writes to a pipe or a file. */
   readonly hasOutput: boolean;
 }
 
-export interface ShellWord {
+export interface PastedShellWord {
   readonly value: string;
   /** `variable`: only a shell knows its value. `range`: it has braces that a shell expands, such as `{0..9}`. */
   readonly kind: 'plain' | 'variable' | 'range';
 }
 
 /** `windows`: PowerShell or cmd, and the text does not say which. */
-export type Shell = 'posix' | 'powershell' | 'cmd' | 'windows';
+export type ShellDialect = 'posix' | 'powershell' | 'cmd' | 'windows';
 
-interface Syntax {
+interface ShellSyntax {
   /** One piece of a word. Its groups are the text in double quotes, in single quotes, and an escaped character. */
   readonly piece: string;
   readonly variable: RegExp;
-  readonly inDouble: (quoted: string) => string;
+  readonly unescapeDoubleQuoted: (quoted: string) => string;
   /** What cmd takes for ordinary characters. */
   readonly separators: string;
 }
 
-const POWERSHELL: Syntax = {
+const POWERSHELL: ShellSyntax = {
   piece: String.raw`"((?:[^"\x60]|\x60.|"")*)"|'((?:[^']|'')*)'|\x60(.)|\$\([^()]*\)|[^\s"'\x60;|&<>]`,
   variable: /(?<!`)\$[\w{(]/,
-  inDouble: (quoted) =>
+  unescapeDoubleQuoted: (quoted) =>
     quoted.replace(/`(.)|""/g, (_, char = '"') => ({ n: '\n', r: '\r', t: '\t' })[char as 'n'] ?? char),
   separators: ';|&',
 };
 
-const SYNTAX: Readonly<Record<Shell, Syntax>> = {
+const SYNTAX_BY_SHELL: Readonly<Record<ShellDialect, ShellSyntax>> = {
   posix: {
     piece: String.raw`"((?:[^"\\]|\\.)*)"|'([^']*)'|\\(.)|\$'(?:[^'\\]|\\.)*'|\$\((?:[^()]|\([^()]*\))*\)|\x60[^\x60]*\x60|[^\s"'\\;|&<>]`,
     variable: /(?<!\\)(?:\$[\w{(]|`)/,
-    inDouble: (quoted) => quoted.replace(/\\(["\\$`])/g, '$1'),
+    unescapeDoubleQuoted: (quoted) => quoted.replace(/\\(["\\$`])/g, '$1'),
     separators: ';|&',
   },
   powershell: POWERSHELL,
   cmd: {
     piece: String.raw`"((?:\\"|""|[^"])*)"|(?!)()|\^(.)|[^\s"^|&<>]`,
     variable: /%%?\w+%|%%\w/,
-    inDouble: (quoted) => quoted.replace(/\\"|""/g, '"'),
+    unescapeDoubleQuoted: (quoted) => quoted.replace(/\\"|""/g, '"'),
     separators: '|&',
   },
   windows: { ...POWERSHELL, variable: /(?<!`)\$[\w{(]|%\w+%/ },
 };
 
 /** The shell for which a line without a prompt was written, by how it names its program. */
-export const shellOf = (line: string): Shell =>
+export const guessShellDialect = (line: string): ShellDialect =>
   /^& /.test(line)
     ? 'powershell'
     : /^(?:start )?["']?(?:[a-z]:\\|\S*\\\w|\S+\.exe\b)/i.test(line)
@@ -64,15 +64,15 @@ export const shellOf = (line: string): Shell =>
       : 'posix';
 
 /** Whether PowerShell and cmd would pass different words to the program. */
-export const isAmbiguous = (line: string, shell: Shell): boolean =>
+export const isAmbiguousOnWindows = (line: string, shell: ShellDialect): boolean =>
   shell === 'windows' && /['`^;]|\\"/.test(line);
 
 /** Undefined if a quote is not closed. */
 export function splitShellLine(
   line: string,
-  shell: Shell,
+  shell: ShellDialect,
 ): { commands: ShellCommand[]; comment: string } | undefined {
-  const syntax = SYNTAX[shell];
+  const syntax = SYNTAX_BY_SHELL[shell];
   const token = new RegExp(
     String.raw`\s*(?:(#.*|\\#\p{sc=Han}.*|//(?:\s|\p{sc=Han}).*)|(&&|\|\||[${syntax.separators}])|(<\p{L}[\p{L}\w-]*>\S*)|(\d?>>?&?|<+)|((?:${syntax.piece})+))`,
     'uy',
@@ -82,11 +82,11 @@ export function splitShellLine(
     // Of the hosts that a text offers, as in `[a|b]`, the first will do.
     .replace(/(?<=-h )[[<]([\w.-]+)\|[\w.|-]+[\]>]|(?<= )[[<]([\w.-]+)\|[\w.|-]+[\]>](?=:\d)/g, '$1$2')
     .replace(/\$\(seq (\d+) (\d+)\)|`seq (\d+) (\d+)`/g, '{$1$3..$2$4}');
-  const begin = (hasInput: boolean) => ({ words: [] as ShellWord[], hasInput, hasOutput: false });
-  let current = begin(false);
+  const newCommand = (hasInput: boolean) => ({ words: [] as PastedShellWord[], hasInput, hasOutput: false });
+  let current = newCommand(false);
   const commands = [current];
   let isFileName = false;
-  const remarkAt = source.search(REMARK);
+  const remarkAt = source.search(TRAILING_REMARK_PATTERN);
   while (token.lastIndex < source.length) {
     const match = token.exec(source);
     if (!match) return undefined;
@@ -97,7 +97,7 @@ export function splitShellLine(
     if (comment) return { commands, comment };
     if (separator) {
       current.hasOutput ||= separator === '|';
-      current = begin(separator === '|');
+      current = newCommand(separator === '|');
       commands.push(current);
     } else if (redirection) current[redirection.startsWith('<') ? 'hasInput' : 'hasOutput'] = true;
     else if (!isFileName)
@@ -107,9 +107,9 @@ export function splitShellLine(
   return { commands, comment: '' };
 }
 
-function readWord(word: string, { piece, variable, inDouble }: Syntax): ShellWord {
+function readWord(word: string, { piece, variable, unescapeDoubleQuoted }: ShellSyntax): PastedShellWord {
   /** What the shell looks into: all that is neither escaped nor in single quotes. */
-  let expanded = '';
+  let expandable = '';
   let unquoted = '';
   let isUnclear = false;
   const value = word.replace(
@@ -118,19 +118,23 @@ function readWord(word: string, { piece, variable, inDouble }: Syntax): ShellWor
       if (single !== undefined || escaped !== undefined)
         return single?.replaceAll("''", "'") ?? escaped ?? '';
       if (bare.startsWith("$'")) {
-        const decoded = ansiString(bare.slice(2, -1));
+        const decoded = decodeAnsiCString(bare.slice(2, -1));
         isUnclear ||= decoded === undefined;
         return decoded ?? bare;
       }
-      expanded += bare;
+      expandable += bare;
       if (double === undefined) unquoted += bare;
-      return double === undefined ? bare : inDouble(double);
+      return double === undefined ? bare : unescapeDoubleQuoted(double);
     },
   );
   return {
     value,
     kind:
-      isUnclear || variable.test(expanded) ? 'variable' : /\{\d+\.\.\d+\}/.test(unquoted) ? 'range' : 'plain',
+      isUnclear || variable.test(expandable)
+        ? 'variable'
+        : /\{\d+\.\.\d+\}/.test(unquoted)
+          ? 'range'
+          : 'plain',
   };
 }
 
@@ -144,7 +148,7 @@ const ANSI_ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** The value of `$'…'`. Undefined if it has another escape, which may stand for a byte that is not text. */
-function ansiString(quoted: string): string | undefined {
+function decodeAnsiCString(quoted: string): string | undefined {
   let isClear = true;
   const value = quoted.replace(/\\(?:x([0-7][\da-fA-F])|(.))/gs, (_, hex: string | undefined, char = '') => {
     const decoded = hex && hex !== '00' ? String.fromCharCode(Number.parseInt(hex, 16)) : ANSI_ESCAPES[char];
@@ -155,7 +159,7 @@ function ansiString(quoted: string): string | undefined {
 }
 
 /** How many words the ranges in a text stand for, at most. */
-export function wordsInRanges(text: string): number {
+export function countWordsInRanges(text: string): number {
   let count = 0;
   for (const [, first, last] of text.matchAll(/(?:\{|seq )(\d+)(?:\.\.| )(\d+)/g))
     count += Math.min(Math.max(Number(last) - Number(first) + 1, 0) || 0, SLOT_COUNT);
@@ -172,53 +176,53 @@ export function expandBraces(word: string): string[] | undefined {
 }
 
 /** Options of `docker exec`, `docker compose exec` and `kubectl exec` that take a value. */
-const EXEC_VALUES = /^(?:-[euwnc]|--(?:env|env-file|user|workdir|index|namespace|container))$/;
+const EXEC_OPTIONS_WITH_VALUE = /^(?:-[euwnc]|--(?:env|env-file|user|workdir|index|namespace|container))$/;
 
 /** The container in which `docker exec` and its relatives run a program, and that program with its arguments. */
-export function readExec(
-  words: readonly ShellWord[],
-): { container: ShellWord; program: readonly ShellWord[] } | undefined {
+export function parseContainerExec(
+  words: readonly PastedShellWord[],
+): { container: PastedShellWord; program: readonly PastedShellWord[] } | undefined {
   const values = words.map(({ value }) => value);
-  const exec = values.indexOf('exec');
-  if (exec < 0 || !/^(?:docker|podman|nerdctl|kubectl)/.test(values[0] ?? '')) return undefined;
-  const afterOptions = (from: number): number => {
-    let at = from;
-    while (values[at]?.startsWith('-')) at += EXEC_VALUES.test(values[at] ?? '') ? 2 : 1;
-    return at;
+  const execIndex = values.indexOf('exec');
+  if (execIndex < 0 || !/^(?:docker|podman|nerdctl|kubectl)/.test(values[0] ?? '')) return undefined;
+  const skipOptions = (from: number): number => {
+    let index = from;
+    while (values[index]?.startsWith('-')) index += EXEC_OPTIONS_WITH_VALUE.test(values[index] ?? '') ? 2 : 1;
+    return index;
   };
-  const at = afterOptions(exec + 1);
-  const container = words[at];
-  return container && { container, program: words.slice(afterOptions(at + 1)) };
+  const containerIndex = skipOptions(execIndex + 1);
+  const container = words[containerIndex];
+  return container && { container, program: words.slice(skipOptions(containerIndex + 1)) };
 }
 
-export const isCli = (program: string): boolean =>
+export const isRedisCli = (program: string): boolean =>
   /(?:^|[/\\])(?:redis|valkey)-cli(?:\.exe)?$/i.test(program);
 
 /** What redis-cli is told. */
-export interface CliCall {
+export interface PastedCliCall {
   readonly host: string | undefined;
   readonly port: string | undefined;
   readonly database: string;
   /** Empty if it opens a prompt. */
-  readonly command: readonly ShellWord[];
+  readonly command: readonly PastedShellWord[];
   /** An option with which redis-cli does something other than send the command once, such as `--scan`. */
   readonly mode: string | undefined;
 }
 
-const CLI_VALUES = /^(?:-[hpnuatdD]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
+const CLI_OPTIONS_WITH_VALUE = /^(?:-[hpnuatdD]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
 
 const CLI_FLAGS = /^(?:-[ce2346]|--(?:raw|no-raw|csv|json|tls|insecure|no-auth-warning|askpass))$/;
 
 /** @param words the arguments of redis-cli. Its login is ignored, since the console has its own. */
-export function readCliCall(words: readonly ShellWord[]): CliCall {
+export function parseCliCall(words: readonly PastedShellWord[]): PastedCliCall {
   const options = new Map<string, string>();
   let mode: string | undefined;
-  let at = 0;
-  for (; !mode && words[at]?.value.startsWith('-'); at++) {
-    const option = words[at]?.value ?? '';
+  let index = 0;
+  for (; !mode && words[index]?.value.startsWith('-'); index++) {
+    const option = words[index]?.value ?? '';
     // Tutorials write `-p6380`, although redis-cli refuses it.
     if (/^-p\d+$/.test(option)) options.set('-p', option.slice(2));
-    else if (CLI_VALUES.test(option)) options.set(option, words[++at]?.value ?? '');
+    else if (CLI_OPTIONS_WITH_VALUE.test(option)) options.set(option, words[++index]?.value ?? '');
     else if (!CLI_FLAGS.test(option)) mode = option;
   }
   const [, host, port, database] =
@@ -227,7 +231,7 @@ export function readCliCall(words: readonly ShellWord[]): CliCall {
     host: options.get('-h') ?? host,
     port: options.get('-p') ?? port,
     database: options.get('-n') ?? database ?? '0',
-    command: words.slice(at),
+    command: words.slice(index),
     mode,
   };
 }

@@ -1,20 +1,21 @@
-import { attachContainer, type HelperContainer } from '../../core/docker/containers/helper-container';
+import { type HelperContainer, startHelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { startRelay } from '../../core/docker/networks/loopback-relay';
-import { HOST_NAME, isLoopback } from '../../core/model/addresses/addresses';
+import { ANNOUNCED_LOOPBACK, isLoopback } from '../../core/model/addresses/addresses';
 import { selfPeer } from '../../core/model/cluster-facts';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import { SERVER_UID } from '../../topologies/servers/inspect-image';
 import type { ListedCommand } from '../console/command-list';
-import { mayWrite } from '../console/precautions';
+import { commandMayWrite } from '../console/precautions';
 
 /** The container in which redis-cli runs. It is released when redis-cli has ended. */
 export type CliContainer = Pick<HelperContainer, 'id' | 'release'>;
 
 /** Common commands that are never redirected. Servers accept DEBUG and MODULE only from their own container. */
-export const ABOUT_THE_NODE = /^(acl|client|cluster|config|dbsize|debug|info|module|ping|role|shutdown)$/i;
+export const NEVER_REDIRECTED_PATTERN =
+  /^(acl|client|cluster|config|dbsize|debug|info|module|ping|role|shutdown)$/i;
 
 const VALUE_OPTION = /^(-[adDinrtX]|--(user|pass|name|show-pushes|pattern|count|pipe-timeout))$/;
 
@@ -25,20 +26,20 @@ const withoutValueOptions = (args: readonly string[]): string[] =>
   args.filter((word, i) => !VALUE_OPTION.test(word) && !VALUE_OPTION.test(args[i - 1] ?? ''));
 
 /** Whether redis-cli takes its commands from its input with these arguments. */
-export const readsCommands = (args: readonly string[]): boolean =>
+export const readsCommandsFromInput = (args: readonly string[]): boolean =>
   withoutValueOptions(args).every((word) => SESSION_OPTION.test(word));
 
 /** Modes in which redis-cli sends commands of its own that only read. */
-const READING_MODE =
+const READ_ONLY_MODE_PATTERN =
   /^--(scan|stat|(big|mem|hot)keys|keystats|latency(-history|-dist)?|(functions-)?rdb|help|version)$/;
 
 /** Whether redis-cli may change anything because of these arguments. What it reads from its input is another matter. */
-export function argumentsMayWrite(args: readonly string[], list: readonly ListedCommand[]): boolean {
-  const words = withoutValueOptions(args).filter((word) => !SESSION_OPTION.test(word));
-  const [first] = words;
+export function argumentsMayWrite(args: readonly string[], commandList: readonly ListedCommand[]): boolean {
+  const commandArgs = withoutValueOptions(args).filter((word) => !SESSION_OPTION.test(word));
+  const [first] = commandArgs;
   if (first === undefined) return false;
-  if (!first.startsWith('-')) return mayWrite(words, list);
-  return !words.every((word) => READING_MODE.test(word) || !word.startsWith('-'));
+  if (!first.startsWith('-')) return commandMayWrite(commandArgs, commandList);
+  return !commandArgs.every((word) => READ_ONLY_MODE_PATTERN.test(word) || !word.startsWith('-'));
 }
 
 /**
@@ -53,13 +54,13 @@ export async function isRedirectedToLoopback(
   args: readonly string[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { id, ip = '' } = containerOf(node);
+  const { id, ip = '' } = requireContainer(node);
   const command = withoutValueOptions(args).find((word) => !/^(-|\d+$)/.test(word)) ?? '';
   return (
     topology.origin === 'created' &&
-    topology.nodes.some((one) => selfPeer(one)?.hostname === HOST_NAME) &&
+    topology.nodes.some((one) => selfPeer(one)?.hostname === ANNOUNCED_LOOPBACK) &&
     !isLoopback(ip) &&
-    !ABOUT_THE_NODE.test(command) &&
+    !NEVER_REDIRECTED_PATTERN.test(command) &&
     // This mode follows no redirections.
     !args.includes('--pipe') &&
     !(await startRelay(engine, id, signal))
@@ -71,16 +72,16 @@ export async function isRedirectedToLoopback(
  * published ports. That has the node's volume for its password and certificate.
  * @throws Failure, Cancelled
  */
-export async function cliContainerOf(
+export async function acquireCliContainer(
   engine: Engine,
   node: NodeSnapshot,
   isLocal: boolean,
   signal: AbortSignal,
 ): Promise<CliContainer> {
-  const { id, image, volumeName, cutOffFrom, publishedOn = HOST_NAME } = containerOf(node);
-  const isPublished = cutOffFrom === undefined && [HOST_NAME, '0.0.0.0', ''].includes(publishedOn);
+  const { id, image, volumeName, cutOffFrom, publishedOn = ANNOUNCED_LOOPBACK } = requireContainer(node);
+  const isPublished = cutOffFrom === undefined && [ANNOUNCED_LOOPBACK, '0.0.0.0', ''].includes(publishedOn);
   if (isLocal || !isPublished || volumeName === undefined) return { id, release: async () => {} };
   const volume = { name: volumeName, target: DATA_DIR, readOnly: false };
   const options = { image, script: 'cat >/dev/null', volume, user: String(SERVER_UID), hostNetwork: true };
-  return attachContainer(engine, options, undefined, signal);
+  return startHelperContainer(engine, options, undefined, signal);
 }

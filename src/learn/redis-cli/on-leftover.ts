@@ -3,14 +3,14 @@ import type { Application } from '../../core/application';
 import { errorMessage } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { Server } from '../../topologies/nodes/node-handle';
-import { keepTopology, whileReading } from '../../topologies/temporary/keep-topology';
+import type { NodeInTopology } from '../../topologies/nodes/node-handle';
+import { makeTopologyPermanent, withUncountedReads } from '../../topologies/temporary/keep-topology';
 import { type ListedCommand, parseCommandList } from '../console/command-list';
-import { mayWrite } from '../console/precautions';
-import { argumentsMayWrite, readsCommands } from './container';
-import { batchesOf } from './piped-redirections';
+import { commandMayWrite } from '../console/precautions';
+import { argumentsMayWrite, readsCommandsFromInput } from './container';
+import { readLineBatches } from './piped-redirections';
 
-export interface CliCall extends Server {
+export interface RedisCliRun extends NodeInTopology {
   readonly args: readonly string[];
   /** Undefined on a terminal, where what the user types is not seen before the server gets it. */
   readonly input: Readable | undefined;
@@ -21,28 +21,31 @@ export interface CliCall extends Server {
  * @param run gets the input for redis-cli
  * @throws Failure, Cancelled
  */
-export async function keepingOnWrite<T>(
+export async function runKeepingTopologyOnWrite<T>(
   app: Application,
-  { topology, node, args, input }: CliCall,
+  { topology, node, args, input }: RedisCliRun,
   operation: OperationContext,
   run: (input: Readable | undefined) => Promise<T>,
 ): Promise<T> {
   if (!topology.temporary) return run(input);
-  const keep = (): Promise<void> => keepTopology(app, topology, operation);
-  const list = await commandsOf(app, node);
-  const isSession = readsCommands(args);
-  if (isSession ? !input : argumentsMayWrite(args, list)) {
+  const keep = (): Promise<void> => makeTopologyPermanent(app, topology, operation);
+  const commandList = await readCommandList(app, node);
+  const isSession = readsCommandsFromInput(args);
+  if (isSession ? !input : argumentsMayWrite(args, commandList)) {
     await keep();
     return run(input);
   }
-  if (!isSession || !input) return whileReading(app, topology, () => run(input));
+  if (!isSession || !input) return withUncountedReads(app, topology, () => run(input));
 
-  let failed: { readonly error: unknown } | undefined;
-  async function* guarded(from: Readable): AsyncGenerator<Buffer> {
+  let inputFailure: { readonly error: unknown } | undefined;
+  async function* guardedInput(source: Readable): AsyncGenerator<Buffer> {
     let isKept = false;
     try {
-      for await (const lines of batchesOf(from)) {
-        if (!isKept && lines.some((line) => line.trim() !== '' && mayWrite(line.trim().split(/\s+/), list))) {
+      for await (const lines of readLineBatches(source)) {
+        if (
+          !isKept &&
+          lines.some((line) => line.trim() !== '' && commandMayWrite(line.trim().split(/\s+/), commandList))
+        ) {
           await keep();
           isKept = true;
         }
@@ -50,16 +53,16 @@ export async function keepingOnWrite<T>(
       }
     } catch (error) {
       // The end of its input ends redis-cli; an error of the stream would not.
-      failed = { error };
+      inputFailure = { error };
     }
   }
-  const result = await whileReading(app, topology, () => run(Readable.from(guarded(input))));
-  if (failed) throw failed.error;
+  const result = await withUncountedReads(app, topology, () => run(Readable.from(guardedInput(input))));
+  if (inputFailure) throw inputFailure.error;
   return result;
 }
 
 /** Empty if the server does not tell, as while a script blocks it. Most commands then count as writes. */
-async function commandsOf({ monitor, log }: Application, node: NodeSnapshot): Promise<ListedCommand[]> {
+async function readCommandList({ monitor, log }: Application, node: NodeSnapshot): Promise<ListedCommand[]> {
   try {
     return parseCommandList(await (await monitor.connectionTo(node.id)).run(['COMMAND']), undefined);
   } catch (error) {

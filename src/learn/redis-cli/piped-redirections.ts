@@ -1,43 +1,44 @@
 import { addAbortSignal, Readable } from 'node:stream';
 import { throwIfCancelled } from '../../core/model/failure';
-import { ABOUT_THE_NODE } from './container';
+import { NEVER_REDIRECTED_PATTERN } from './container';
 
-const LOCAL_ONLY = /^(debug|module)$/i;
+const LOCAL_ONLY_COMMAND_PATTERN = /^(debug|module)$/i;
 
 /** What follows these depends on their connection. */
-const STATEFUL = /^(asking|auth|client|connect|exit|hello|multi|quit|readonly|select|watch)$/i;
+const STATEFUL_COMMAND_PATTERN =
+  /^(asking|auth|client|connect|exit|hello|multi|quit|readonly|select|watch)$/i;
 
 /** A line may begin with a number of repetitions. */
-const commandIn = (line: string): string => /^\s*(?:\d+\s+)?["']?(\w*)/.exec(line)?.[1] ?? '';
+const commandNameIn = (line: string): string => /^\s*(?:\d+\s+)?["']?(\w*)/.exec(line)?.[1] ?? '';
 
-interface PlacedLine {
+interface RoutedLine {
   readonly line: string;
   readonly isLocal: boolean;
 }
 
 /** The complete lines that have arrived, in Latin-1, which keeps every byte. */
-export async function* batchesOf(input: Readable): AsyncGenerator<string[]> {
-  let rest = '';
+export async function* readLineBatches(input: Readable): AsyncGenerator<string[]> {
+  let partialLine = '';
   for await (const chunk of input) {
     const lines = Buffer.from(chunk).toString('latin1').split('\n');
-    lines[0] = rest + lines[0];
-    rest = lines.pop() ?? '';
+    lines[0] = partialLine + lines[0];
+    partialLine = lines.pop() ?? '';
     yield lines;
   }
-  if (rest !== '') yield [rest];
+  if (partialLine !== '') yield [partialLine];
 }
 
-async function* placedLines(input: Readable): AsyncGenerator<PlacedLine, undefined> {
+async function* routeLines(input: Readable): AsyncGenerator<RoutedLine, undefined> {
   let isLocal = true;
   let isPinned = false;
-  for await (const lines of batchesOf(input)) {
-    const commands = lines.map(commandIn);
+  for await (const lines of readLineBatches(input)) {
+    const commands = lines.map(commandNameIn);
     for (const [i, command] of commands.entries()) {
       if (!isPinned) {
-        isPinned = STATEFUL.test(command);
-        if (isPinned) isLocal = commands.slice(i).some((later) => LOCAL_ONLY.test(later));
-        else if (LOCAL_ONLY.test(command)) isLocal = true;
-        else if (command !== '' && !ABOUT_THE_NODE.test(command)) isLocal = false;
+        isPinned = STATEFUL_COMMAND_PATTERN.test(command);
+        if (isPinned) isLocal = commands.slice(i).some((later) => LOCAL_ONLY_COMMAND_PATTERN.test(later));
+        else if (LOCAL_ONLY_COMMAND_PATTERN.test(command)) isLocal = true;
+        else if (command !== '' && !NEVER_REDIRECTED_PATTERN.test(command)) isLocal = false;
       }
       yield { line: `${lines[i]}\n`, isLocal };
     }
@@ -51,24 +52,24 @@ async function* placedLines(input: Readable): AsyncGenerator<PlacedLine, undefin
  * @returns the last exit code
  * @throws Failure, Cancelled
  */
-export async function runInTurns(
+export async function runPipedCommandsInTurns(
   input: Readable,
   signal: AbortSignal,
   run: (isLocal: boolean, input: Readable) => Promise<number>,
 ): Promise<number> {
-  const lines = placedLines(addAbortSignal(signal, input));
-  let next: PlacedLine | undefined;
-  let unreadable: unknown;
+  const lines = routeLines(addAbortSignal(signal, input));
+  let next: RoutedLine | undefined;
+  let readError: unknown;
   // An error ends the input of redis-cli, and is thrown when that has exited.
   const advance = async (): Promise<void> => {
     next = undefined;
     try {
       next = (await lines.next()).value;
     } catch (error) {
-      unreadable = error;
+      readError = error;
     }
   };
-  async function* turn(isLocal: boolean): AsyncGenerator<Buffer> {
+  async function* linesOfTurn(isLocal: boolean): AsyncGenerator<Buffer> {
     for (; next?.isLocal === isLocal; await advance()) yield Buffer.from(next.line, 'latin1');
   }
   try {
@@ -76,10 +77,10 @@ export async function runInTurns(
     for (;;) {
       throwIfCancelled(signal);
       const isLocal = next?.isLocal ?? true;
-      const code = await run(isLocal, Readable.from(turn(isLocal)));
-      if (unreadable) throw unreadable;
+      const exitCode = await run(isLocal, Readable.from(linesOfTurn(isLocal)));
+      if (readError) throw readError;
       const otherSideHasTurn = next !== undefined && next.isLocal !== isLocal;
-      if (code !== 0 || !otherSideHasTurn) return code;
+      if (exitCode !== 0 || !otherSideHasTurn) return exitCode;
     }
   } finally {
     input.destroy();

@@ -3,16 +3,16 @@ import { type ExecStreams, execWithStreams } from '../../core/docker/exec/exec-s
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { type TlsFilePaths, tlsWords } from '../../core/startup/configuration';
+import { type TlsFilePaths, tlsCliArgs } from '../../core/startup/configuration';
 import { cliCommand } from '../../topologies/nodes/cli-command';
-import { cliContainerOf, isRedirectedToLoopback, readsCommands } from './container';
-import { runInTurns } from './piped-redirections';
+import { acquireCliContainer, isRedirectedToLoopback, readsCommandsFromInput } from './container';
+import { runPipedCommandsInTurns } from './piped-redirections';
 
 /** Printed by a program just before it reads the password; echo is already off by then. */
 export const READY_FOR_PASSWORD = '\u0006password\u0006';
 
 /** The terminal types the password, so it does not appear in what the engine reports about the process. */
-const ASKING = String.raw`
+const READ_PASSWORD_FROM_TERMINAL = String.raw`
 stty -echo || exit 1
 printf '\006password\006'
 IFS= read -r REDISCLI_AUTH
@@ -21,9 +21,9 @@ stty echo
 `;
 
 /** Without a terminal, the password is the first line of the input. */
-const READING = 'IFS= read -r REDISCLI_AUTH; export REDISCLI_AUTH';
+const READ_PASSWORD_FROM_STDIN = 'IFS= read -r REDISCLI_AUTH; export REDISCLI_AUTH';
 
-const FOUND_SCRIPT = `
+const EXEC_CLI_SCRIPT = `
 for cli in redis-cli valkey-cli; do
   if command -v "$cli" >/dev/null; then exec "$cli" "$@"; fi
 done
@@ -43,16 +43,16 @@ export interface CliLogin {
  * Like {@link cliCommand}, for a discovered server. If that requires a password, the program waits for it; see
  * {@link READY_FOR_PASSWORD}. Certificates and keys are files in the container already and stay there.
  */
-export function foundCliCommand(
+export function discoveredCliCommand(
   { port }: NodeSnapshot,
-  cluster: boolean,
+  isCluster: boolean,
   { login, tls }: CliLogin,
-  readPassword: string = ASKING,
+  readPasswordScript: string = READ_PASSWORD_FROM_TERMINAL,
 ): string[] {
-  const as = login?.user === undefined ? [] : ['--user', login.user];
-  const script = login ? readPassword + FOUND_SCRIPT : FOUND_SCRIPT;
-  const words = ['redis-cli', '-p', String(port), ...as, ...(tls ? tlsWords(tls) : [])];
-  return ['sh', '-c', script, ...words, ...(cluster ? ['-c'] : [])];
+  const userArgs = login?.user === undefined ? [] : ['--user', login.user];
+  const script = login ? readPasswordScript + EXEC_CLI_SCRIPT : EXEC_CLI_SCRIPT;
+  const args = ['redis-cli', '-p', String(port), ...userArgs, ...(tls ? tlsCliArgs(tls) : [])];
+  return ['sh', '-c', script, ...args, ...(isCluster ? ['-c'] : [])];
 }
 
 /** How redis-cli connects to a node; undefined if the node's own files say it all. */
@@ -81,17 +81,22 @@ export async function runRedisCli(
   streams: ExecStreams,
   { staysInContainer = false } = {},
 ): Promise<number> {
-  const cluster = topology.shape === 'cluster';
-  const entrance = await cliLoginOf(monitor, topology, node);
-  const command = entrance ? foundCliCommand(node, cluster, entrance, READING) : cliCommand(node, cluster);
-  const words = [...command, ...args];
-  const firstInput = entrance?.login && `${entrance.login.password}\n`;
+  const isCluster = topology.shape === 'cluster';
+  const cliLogin = await cliLoginOf(monitor, topology, node);
+  const command = cliLogin
+    ? discoveredCliCommand(node, isCluster, cliLogin, READ_PASSWORD_FROM_STDIN)
+    : cliCommand(node, isCluster);
+  const argv = [...command, ...args];
+  const passwordLine = cliLogin?.login && `${cliLogin.login.password}\n`;
   const engine = await monitor.connect();
   const { stdin, signal } = streams;
   const run = async (isLocal: boolean, input: Readable | undefined): Promise<number> => {
-    const { id, release } = await cliContainerOf(engine, node, isLocal, signal);
-    return execWithStreams(engine, id, words, { ...streams, stdin: input }, firstInput).finally(release);
+    const { id, release } = await acquireCliContainer(engine, node, isLocal, signal);
+    return execWithStreams(engine, id, argv, { ...streams, stdin: input }, passwordLine).finally(release);
   };
-  const misled = !staysInContainer && (await isRedirectedToLoopback(engine, topology, node, args, signal));
-  return misled && stdin && readsCommands(args) ? runInTurns(stdin, signal, run) : run(!misled, stdin);
+  const redirectsToLoopback =
+    !staysInContainer && (await isRedirectedToLoopback(engine, topology, node, args, signal));
+  return redirectsToLoopback && stdin && readsCommandsFromInput(args)
+    ? runPipedCommandsInTurns(stdin, signal, run)
+    : run(!redirectsToLoopback, stdin);
 }

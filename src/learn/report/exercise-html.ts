@@ -1,9 +1,15 @@
-import { type Box, type Cell, cellText, partText, type SectionPart } from '../../core/document';
+import {
+  cellText,
+  type DiagramBox,
+  type ReportCell,
+  renderPart,
+  type SectionPart,
+} from '../../core/document';
 import type { Text } from '../../core/model/text';
 import type { ExerciseReport } from './exercise-report';
-import { dataElement } from './report-data';
+import { reportDataElement } from './report-data';
 
-type Say = (words: Text) => string;
+type RenderText = (message: Text) => string;
 
 const STYLE = `
 @page { size: A4; margin: 16mm 15mm; @bottom-center { content: counter(page) " / " counter(pages); font: 8pt sans-serif } }
@@ -37,28 +43,30 @@ figure { margin: 6pt 0; text-align: center; font-size: 8.5pt; line-height: 1.35 
 .row + .row { margin-top: 8pt }
 `;
 
-const escaped = (words: string): string => words.replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+const escapeHtml = (content: string): string =>
+  content.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 
 /** A report as one page for printing, which loads nothing and runs nothing. Secrets are masked as in Markdown. */
-export function htmlText(
+export function renderReportHtml(
   { heading, lead, sections, data }: ExerciseReport,
-  say: Say,
+  renderText: RenderText,
   language: string,
 ): string {
   return [
-    `<!DOCTYPE html>\n<html lang="${escaped(language)}">\n<meta charset="utf-8">`,
+    `<!DOCTYPE html>\n<html lang="${escapeHtml(language)}">\n<meta charset="utf-8">`,
     `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`,
-    element('title', heading, say),
-    dataElement(data),
+    element('title', heading, renderText),
+    reportDataElement(data),
     `<style>${STYLE}</style>`,
-    element('h1', heading, say),
+    element('h1', heading, renderText),
     // The first line is for what the student adds before printing.
     ...lead.map(
-      (words, i) => `<p${i === 0 ? ' contenteditable="true"' : ''}>${escaped(cellText(words, say))}</p>`,
+      (line, i) =>
+        `<p${i === 0 ? ' contenteditable="true"' : ''}>${escapeHtml(cellText(line, renderText))}</p>`,
     ),
     ...sections.flatMap(({ title, parts }) => [
-      element('h2', title, say),
-      ...parts.map((part) => partHtml(part, say)),
+      element('h2', title, renderText),
+      ...parts.map((part) => partHtml(part, renderText)),
     ]),
     '</html>\n',
   ]
@@ -66,51 +74,56 @@ export function htmlText(
     .join('\n');
 }
 
-const element = (tag: string, cell: Cell, say: Say): string =>
-  `<${tag}>${escaped(cellText(cell, say))}</${tag}>`;
+const element = (tag: string, cell: ReportCell, renderText: RenderText): string =>
+  `<${tag}>${escapeHtml(cellText(cell, renderText))}</${tag}>`;
 
-function partHtml(part: SectionPart, say: Say): string {
-  const each = (tag: string, cells: readonly Cell[]): string =>
-    cells.map((cell) => element(tag, cell, say)).join('');
+function partHtml(part: SectionPart, renderText: RenderText): string {
+  const elements = (tag: string, cells: readonly ReportCell[]): string =>
+    cells.map((cell) => element(tag, cell, renderText)).join('');
   switch (part.kind) {
     case 'note':
-      return element('p', part.note, say);
+      return element('p', part.note, renderText);
     case 'heading':
-      return element('h3', part.title, say);
+      return element('h3', part.title, renderText);
     case 'subheading':
-      return `<h4>${element('span', part.title, say)} ${each('small', part.aside ? [part.aside] : [])}</h4>`;
+      return `<h4>${element('span', part.title, renderText)} ${elements('small', part.aside ? [part.aside] : [])}</h4>`;
     case 'list':
-      return `<ul>${each('li', part.items)}</ul>`;
+      return `<ul>${elements('li', part.items)}</ul>`;
     case 'blank':
       return '<div class="blank" contenteditable="true"></div>';
     case 'columns':
-      return `<div class="columns">${part.columns.map((lines) => partHtml({ kind: 'lines', lines }, say)).join('\n')}</div>`;
+      return `<div class="columns">${part.columns.map((lines) => partHtml({ kind: 'lines', lines }, renderText)).join('\n')}</div>`;
     case 'grid':
-      return `<table><tr>${each('th', part.head)}</tr>${part.rows.map((row) => `\n<tr>${each('td', row)}</tr>`).join('')}</table>`;
+      return `<table><tr>${elements('th', part.head)}</tr>${part.rows.map((row) => `\n<tr>${elements('td', row)}</tr>`).join('')}</table>`;
     case 'diagram':
-      return `<figure>${part.rows.map((row) => boxesHtml(row, say)).join('')}</figure>`;
+      return `<figure>${part.rows.map((row) => boxesHtml(row, renderText)).join('')}</figure>`;
     case 'folded': {
       // No <details> element: the report may be printed, and collapsed content would be missing on paper.
-      const inner = part.parts.map((one) => partHtml(one, say)).join('');
-      return inner && element('p', part.summary, say) + inner;
+      const inner = part.parts.map((one) => partHtml(one, renderText)).join('');
+      return inner && element('p', part.summary, renderText) + inner;
     }
     default: {
-      const block = partText(part, say);
+      const block = renderPart(part, renderText);
       const lines = block.split('\n').map((line) => line.slice(4));
-      const shown = lines
+      const linesHtml = lines
         .map((line) =>
-          /^(\$|[\w.()[\]-]+>) /.test(line) ? `<b>${escaped(line)}</b>` : `<span>${escaped(line)}</span>`,
+          /^(\$|[\w.()[\]-]+>) /.test(line)
+            ? `<b>${escapeHtml(line)}</b>`
+            : `<span>${escapeHtml(line)}</span>`,
         )
         .join('\n');
-      return block && `<pre>${shown}</pre>`;
+      return block && `<pre>${linesHtml}</pre>`;
     }
   }
 }
 
-function boxesHtml(boxes: readonly Box[], say: Say): string {
+function boxesHtml(boxes: readonly DiagramBox[], renderText: RenderText): string {
   const trees = boxes.map(({ name, address, role, what, below }) => {
-    const words = element('b', name, say) + element('code', address, say) + element('span', what, say);
-    return `<div class="tree"><div class="box ${escaped(role)}">${words}</div>${boxesHtml(below, say)}</div>`;
+    const content =
+      element('b', name, renderText) +
+      element('code', address, renderText) +
+      element('span', what, renderText);
+    return `<div class="tree"><div class="box ${escapeHtml(role)}">${content}</div>${boxesHtml(below, renderText)}</div>`;
   });
   return trees.length > 0 ? `<div class="row">${trees.join('')}</div>` : '';
 }

@@ -1,4 +1,4 @@
-import { type Box, note, type SectionPart, stamp } from '../../core/document';
+import { type DiagramBox, formatTimestamp, notePart, type SectionPart } from '../../core/document';
 import { type Text, text } from '../../core/model/text';
 import type { ConsoleEntry } from '../console/entry';
 import { isLayout, type NodeLayout } from '../exercises/goals/layout';
@@ -9,16 +9,21 @@ interface FinalLayout {
 }
 
 /** If no node responds, as of the last check, whose time is then given. */
-export function finalLayout(now: readonly NodeLayout[], entries: readonly ConsoleEntry[]): FinalLayout {
-  const check = now.some(({ role }) => role) ? undefined : entries.findLast(({ layout }) => isLayout(layout));
-  return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: now };
+export function finalLayout(
+  currentNodes: readonly NodeLayout[],
+  entries: readonly ConsoleEntry[],
+): FinalLayout {
+  const check = currentNodes.some(({ role }) => role)
+    ? undefined
+    : entries.findLast(({ layout }) => isLayout(layout));
+  return isLayout(check?.layout) ? { nodes: check.layout, at: check.at } : { nodes: currentNodes };
 }
 
 /** The nodes now and at each check: one that is stopped has no address. */
-export const layoutsOf = (now: readonly NodeLayout[], entries: readonly ConsoleEntry[]): NodeLayout[] => [
-  ...now,
-  ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : [])),
-];
+export const allLayoutsOf = (
+  currentNodes: readonly NodeLayout[],
+  entries: readonly ConsoleEntry[],
+): NodeLayout[] => [...currentNodes, ...entries.flatMap(({ layout }) => (isLayout(layout) ? layout : []))];
 
 export const containerTable = ({ nodes }: FinalLayout): SectionPart => ({
   kind: 'grid',
@@ -33,7 +38,7 @@ export const containerTable = ({ nodes }: FinalLayout): SectionPart => ({
     node.container,
     node.address,
     node.publishedPort,
-    roleOf(node),
+    describeRole(node),
     node.containerId,
   ]),
 });
@@ -43,13 +48,20 @@ export function resultParts({ nodes, at }: FinalLayout): SectionPart[] {
   const sentinels = nodes.filter(({ role }) => role === 'sentinel');
   return [
     ...(at
-      ? [note(text('The nodes are not running. This is their state at the last check, {0}.', stamp(at)))]
+      ? [
+          notePart(
+            text(
+              'The nodes are not running. This is their state at the last check, {0}.',
+              formatTimestamp(at),
+            ),
+          ),
+        ]
       : []),
     { kind: 'diagram', rows: [sentinels, nodes.filter((node) => !sentinels.includes(node))].map(boxesOf) },
   ];
 }
 
-function roleOf({ role, master, slots }: NodeLayout): Text {
+function describeRole({ role, master, slots }: NodeLayout): Text {
   if (role === 'replica') return text('replica of {0}', master);
   if (role === 'sentinel') return master ? text('sentinel, monitors {0}', master) : text('sentinel');
   if (role !== 'master') return text('not responding');
@@ -57,14 +69,14 @@ function roleOf({ role, master, slots }: NodeLayout): Text {
 }
 
 /** Each node with its replicas beneath it. */
-function boxesOf(nodes: readonly NodeLayout[]): Box[] {
+function boxesOf(nodes: readonly NodeLayout[]): DiagramBox[] {
   const drawn = new Set<NodeLayout>();
-  const draw = (node: NodeLayout): Box[] => {
+  const draw = (node: NodeLayout): DiagramBox[] => {
     if (drawn.has(node)) return [];
     drawn.add(node);
     const { name, address, role } = node;
-    const below = nodes.filter((one) => one.role === 'replica' && one.master === name).flatMap(draw);
-    return [{ name, address, role, what: roleOf(node), below }];
+    const replicaBoxes = nodes.filter((one) => one.role === 'replica' && one.master === name).flatMap(draw);
+    return [{ name, address, role, what: describeRole(node), below: replicaBoxes }];
   };
   // Replicas that are left after the others lead to no master.
   const roots = [...nodes.filter(({ role }) => role !== 'replica'), ...nodes];

@@ -3,7 +3,7 @@ import { type Text, text } from '../../core/model/text';
 
 interface Theory {
   readonly aim: Text;
-  readonly why: readonly Text[];
+  readonly benefits: readonly Text[];
   readonly how: readonly Text[];
   readonly limits: Text;
   /** What holds once the nodes are set up. */
@@ -17,7 +17,7 @@ export const THEORY: Readonly<Record<Shape, Theory>> = {
     aim: text(
       'Set up one master with two replicas, and verify that writes are copied and that replicas are read-only.',
     ),
-    why: [
+    benefits: [
       text('Redundancy: each replica is a live copy of the data, in addition to persistence.'),
       text('Recovery: if the master fails, a replica can be promoted to serve in its place.'),
       text(
@@ -46,7 +46,7 @@ export const THEORY: Readonly<Record<Shape, Theory>> = {
     aim: text(
       'Have three sentinels monitor a master with two replicas. Stop the master, and verify that it is replaced and returns as a replica.',
     ),
-    why: [
+    benefits: [
       text(
         'Automatic failover: with replication alone, somebody has to notice a failure and promote a replica.',
       ),
@@ -80,7 +80,7 @@ export const THEORY: Readonly<Record<Shape, Theory>> = {
     aim: text(
       'Build a cluster of three masters and three replicas, assign all 16384 slots, and verify its state and its redirections.',
     ),
-    why: [
+    benefits: [
       text('Capacity: data that exceeds one machine’s memory is split among several masters.'),
       text(
         'Throughput: all masters take writes, so one machine’s processor and network are no longer the limit.',

@@ -1,120 +1,122 @@
-import { type Cell, note, type SectionPart, stamp } from '../../core/document';
+import { formatTimestamp, notePart, type ReportCell, type SectionPart } from '../../core/document';
 import { parseLog } from '../../core/logs/parse-log';
 import type { Shape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import type { ConsoleEntry } from '../console/entry';
-import { EVIDENCE, type EvidenceId, evidenceIn } from '../exercises/goals/evidence';
+import { EVIDENCE_IDS_BY_SHAPE, type EvidenceId, latestEvidenceEntries } from '../exercises/goals/evidence';
 import { isLayout } from '../exercises/goals/layout';
-import { quoted } from './exercise-steps';
+import { quoteEntry } from './exercise-steps';
 
 /** `reading` is said only of replies that were collected. `isWide`: its lines are too long for columns. */
 const CAPTIONS: Readonly<
-  Record<EvidenceId, { readonly title: Text; readonly reading: Text; readonly isWide?: true }>
+  Record<EvidenceId, { readonly title: Text; readonly interpretation: Text; readonly isWide?: true }>
 > = {
   unlinked: {
     title: text('Roles before the setup'),
-    reading: text('Every node is a master of its own.'),
+    interpretation: text('Every node is a master of its own.'),
   },
   linked: {
     title: text('Roles once replication is set up'),
-    reading: text('The master lists its replicas, and each of them reports that its link is up.'),
+    interpretation: text('The master lists its replicas, and each of them reports that its link is up.'),
   },
   copied: {
     title: text('The key on each node'),
-    reading: text('The master’s key is on every replica too.'),
+    interpretation: text('The master’s key is on every replica too.'),
   },
   refused: {
     title: text('Replicas refuse writes'),
-    reading: text(
+    interpretation: text(
       'READONLY is the expected reply: only the master takes writes. XX keeps this test from creating a key.',
     ),
     isWide: true,
   },
   config: {
     title: text('The file sentinel.conf'),
-    reading: text(
+    interpretation: text(
       'The monitor line has the master’s name, address and port, and the quorum; down-after-milliseconds is how long it may be silent. A sentinel saves its settings and the nodes that it has found, but omits defaults, such as failover-timeout 180000 and parallel-syncs 1.',
     ),
   },
   quorum: {
     title: text('The sentinels can reach their quorum'),
-    reading: text('The sentinels have found each other, and are enough for a failover.'),
+    interpretation: text('The sentinels have found each other, and are enough for a failover.'),
     isWide: true,
   },
   log: {
     title: text('The sentinels’ log, and the failover’s timeline'),
-    reading: text('Every sentinel has switched to the new master.'),
+    interpretation: text('Every sentinel has switched to the new master.'),
   },
   promoted: {
     title: text('Roles while the old master is down'),
-    reading: text('A former replica is the master, and the sentinels give clients its address.'),
+    interpretation: text('A former replica is the master, and the sentinels give clients its address.'),
   },
   rejoined: {
     title: text('The old master returns as a replica'),
-    reading: text('The old master has not got its role back: it replicates the new one.'),
+    interpretation: text('The old master has not got its role back: it replicates the new one.'),
   },
   copiedAgain: {
     title: text('The key on each node after the failover'),
-    reading: text('The new master’s key is on every replica, the old master included.'),
+    interpretation: text('The new master’s key is on every replica, the old master included.'),
   },
   alone: {
     title: text('The cluster’s state before the setup'),
-    reading: text('The node runs in cluster mode, but knows only itself.'),
+    interpretation: text('The node runs in cluster mode, but knows only itself.'),
   },
   clusterInfo: {
     title: text('The cluster’s state after the setup'),
-    reading: text('All slots are assigned, and the cluster is up.'),
+    interpretation: text('All slots are assigned, and the cluster is up.'),
   },
   clusterNodes: {
     title: text('The cluster’s nodes'),
-    reading: text('A master’s line ends with its slots, and a replica’s line has the id of its master.'),
+    interpretation: text(
+      'A master’s line ends with its slots, and a replica’s line has the id of its master.',
+    ),
   },
   slots: {
     title: text('Who serves which slots'),
-    reading: text(
+    interpretation: text(
       'Each item has a first and a last slot, and the master’s address. A replica follows once its replication offset is above 0.',
     ),
   },
   redirected: {
     title: text('A redirection'),
-    reading: text(
+    interpretation: text(
       'MOVED is the expected reply: it names the key’s slot and its owner. The owner answers itself, with (nil) if there is no such key.',
     ),
     isWide: true,
   },
   spread: {
     title: text('The number of keys on each node'),
-    reading: text('Each master and its replicas have keys.'),
+    interpretation: text('Each master and its replicas have keys.'),
   },
 };
 
 /** What Topology Lab saw on the servers, and when. */
 export function verificationParts(shape: Shape, entries: readonly ConsoleEntry[]): SectionPart[] {
-  const ids: readonly EvidenceId[] = EVIDENCE[shape];
-  const missing = ids.filter((id) => evidenceIn(entries, id).length === 0);
-  const shown = ids
+  const ids: readonly EvidenceId[] = EVIDENCE_IDS_BY_SHAPE[shape];
+  const missing = ids.filter((id) => latestEvidenceEntries(entries, id).length === 0);
+  const parts = ids
     .filter((id) => !missing.includes(id))
     .flatMap((id, i): SectionPart[] => {
-      const { title, reading, isWide } = CAPTIONS[id];
-      const seen = evidenceIn(entries, id);
+      const { title, interpretation, isWide } = CAPTIONS[id];
+      const collected = latestEvidenceEntries(entries, id);
       const replies: SectionPart = {
         kind: 'columns',
-        columns: isWide ? [seen.flatMap(quoted)] : seen.map(quoted),
+        columns: isWide ? [collected.flatMap(quoteEntry)] : collected.map(quoteEntry),
       };
       return [
         {
           kind: 'subheading',
           title: text('Check {0}: {1}', i + 1, title),
-          aside: text('Collected by Topology Lab, {0}', stamp(seen[0]?.at ?? 0)),
+          aside: text('Collected by Topology Lab, {0}', formatTimestamp(collected[0]?.at ?? 0)),
         },
-        ...(id === 'log' ? failoverParts(seen) : [replies]),
-        note(reading),
+        ...(id === 'log' ? failoverParts(collected) : [replies]),
+        notePart(interpretation),
       ];
     });
-  if (missing.length === 0) return shown;
+  if (missing.length === 0) return parts;
   return [
-    ...shown,
-    note(text('Not collected:')),
+    ...parts,
+    notePart(text('Not collected:')),
     { kind: 'list', items: missing.map((id) => CAPTIONS[id].title) },
   ];
 }
@@ -138,21 +140,21 @@ function failoverParts(logs: readonly ConsoleEntry[]): SectionPart[] {
   if (!leader) return [];
   const layout = logs.map((log) => log.layout).find(isLayout) ?? [];
   const log = parseLog(leader.reply.join('\n'));
-  const last = log.slice(
+  const lastFailoverLog = log.slice(
     log.slice(0, -1).findLastIndex(({ message }) => message.startsWith('+switch-master')) + 1,
   );
-  const events = Object.entries(MILESTONES).flatMap(([start, say]) => {
-    const { at, message = '' } = last.findLast((one) => one.message.startsWith(start)) ?? {};
+  const events = Object.entries(MILESTONES).flatMap(([start, describe]) => {
+    const { at, message = '' } = lastFailoverLog.findLast((one) => one.message.startsWith(start)) ?? {};
     const nodes = [...message.matchAll(/ (\S+) (\d+)(?= |$)/g)]
       .map(([, host, port]) => `${host}:${port}`)
-      .map((named) => layout.find(({ address }) => address === named)?.name ?? named);
-    return at ? [{ at, start, what: say(...nodes) }] : [];
+      .map((nodeAddress) => layout.find(({ address }) => address === nodeAddress)?.name ?? nodeAddress);
+    return at ? [{ at, start, what: describe(...nodes) }] : [];
   });
-  const ends = (one: ConsoleEntry): Cell[] =>
-    quoted({ ...one, reply: one.reply.filter((line) => /\+(monitor|switch-master)/.test(line)) });
+  const quoteKeyEvents = (one: ConsoleEntry): ReportCell[] =>
+    quoteEntry({ ...one, reply: one.reply.filter((line) => /\+(monitor|switch-master)/.test(line)) });
   return [
-    { kind: 'lines', lines: quoted(leader) },
-    { kind: 'lines', lines: others.flatMap(ends) },
+    { kind: 'lines', lines: quoteEntry(leader) },
+    { kind: 'lines', lines: others.flatMap(quoteKeyEvents) },
     {
       kind: 'grid',
       head: [text('Time in the log'), text('Seconds elapsed'), text('Event'), text('What it means')],

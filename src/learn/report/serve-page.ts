@@ -4,13 +4,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 /** Long enough to confirm a forwarded port, and to reload the page. */
-const SERVED_MS = 10 * 60_000;
+const SERVE_DURATION_MS = 10 * 60_000;
 
 /**
  * Serves one page on the loopback address for a while. Its path is random, because other users of the machine can reach the port.
  * @returns its URL
  */
-export async function servePage(html: string, forMs: number = SERVED_MS): Promise<string> {
+export async function servePage(html: string, durationMs: number = SERVE_DURATION_MS): Promise<string> {
   const path = `/${randomUUID()}`;
   const server = createServer(({ url = '' }, response) => {
     // A port forwarder may add a query of its own.
@@ -19,6 +19,6 @@ export async function servePage(html: string, forMs: number = SERVED_MS): Promis
     else response.writeHead(404).end();
   });
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  setTimeout(() => server.close().closeAllConnections(), forMs).unref();
+  setTimeout(() => server.close().closeAllConnections(), durationMs).unref();
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
 }

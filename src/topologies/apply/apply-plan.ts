@@ -4,12 +4,12 @@ import type { ProgramImpact } from '../../core/model/observed/program-impact';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { inEditor, joinTexts, type Text, text } from '../../core/model/text';
-import type { NodeChange } from './rolling-restart/restart-plan';
-import type { Values, WantedSetting } from './settings';
-import type { Goal } from './wanted-spec';
+import type { RestartChange } from './rolling-restart/restart-plan';
+import type { SettingValues, WantedSetting } from './settings';
+import type { ApplyGoal } from './wanted-spec';
 
 /** A field that is not as wanted. */
-export interface Difference {
+export interface SpecDifference {
   /** Its name in a topology file. */
   readonly field: string;
   /** For display. Lists all values if the nodes disagree; empty if it is not set. */
@@ -20,13 +20,14 @@ export interface Difference {
   readonly inPlace: boolean;
 }
 
-export const isPort = ({ field }: Difference): boolean => PORT_FIELDS.some((name) => name === field);
+export const isPortDifference = ({ field }: SpecDifference): boolean =>
+  PORT_FIELDS.some((name) => name === field);
 
-export function describeDifference(difference: Difference): Text {
+export function describeDifference(difference: SpecDifference): Text {
   const { from, to } = difference;
   const field = fieldTitle(difference.field);
   if (from === to) return text('{0}: the last change was not finished', field);
-  return isPort(difference)
+  return isPortDifference(difference)
     ? text('{0}: {1} → {2}, which needs a new topology', field, from, to)
     : text('{0}: {1} → {2}', field, from || text('not set'), to || text('not set'));
 }
@@ -36,7 +37,7 @@ export class CannotChangeInPlace extends Failure {
   constructor(
     /** Has the name and ports of the existing topology. */
     readonly wanted: Spec,
-    readonly differences: readonly Difference[],
+    readonly differences: readonly SpecDifference[],
   ) {
     const list = joinTexts(differences.map(describeDifference), '; ') ?? '';
     super(text('{0} cannot be changed in place ({1})', wanted.name, list), {
@@ -66,8 +67,8 @@ export type ApplyStep =
   | { readonly kind: 'discardAdditions'; readonly nodes: readonly JoiningNode[] }
   | { readonly kind: 'finishMigration' }
   | RemoveStep
-  | { readonly kind: 'restart'; readonly change: NodeChange }
-  | { readonly kind: 'configure' | 'configureSentinels'; readonly values: Values }
+  | { readonly kind: 'restart'; readonly change: RestartChange }
+  | { readonly kind: 'configure' | 'configureSentinels'; readonly values: SettingValues }
   | { readonly kind: 'announce'; readonly clients: ClientLocation }
   /** Planned again when its turn comes, because earlier steps may change roles and slots. */
   | { readonly kind: 'resize'; readonly steps: readonly SizeStep[] };
@@ -75,9 +76,9 @@ export type ApplyStep =
 /** Everything that applying a request will do, as plain data. */
 export interface ApplyPlan {
   readonly topology: TopologySnapshot;
-  readonly goal: Goal;
+  readonly goal: ApplyGoal;
   readonly settings: readonly WantedSetting[];
-  readonly differences: readonly Difference[];
+  readonly differences: readonly SpecDifference[];
   readonly steps: readonly ApplyStep[];
   /** What the user has to accept. */
   readonly losses: readonly Text[];
@@ -85,23 +86,23 @@ export interface ApplyPlan {
   readonly avoidLosses?: Text | undefined;
 }
 
-export const allSteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>
+export const allApplySteps = ({ steps }: ApplyPlan): (ApplyStep | SizeStep)[] =>
   steps.flatMap<ApplyStep | SizeStep>((step) => (step.kind === 'resize' ? step.steps : step));
 
-export const kindsOf = (plan: ApplyPlan): Set<(ApplyStep | SizeStep)['kind']> =>
-  new Set(allSteps(plan).map(({ kind }) => kind));
+export const stepKindsOf = (plan: ApplyPlan): Set<(ApplyStep | SizeStep)['kind']> =>
+  new Set(allApplySteps(plan).map(({ kind }) => kind));
 
-export const removedBy = (plan: ApplyPlan): NodeSnapshot[] =>
-  allSteps(plan).flatMap((step) => (step.kind === 'remove' ? step.nodes : []));
+export const nodesRemovedBy = (plan: ApplyPlan): NodeSnapshot[] =>
+  allApplySteps(plan).flatMap((step) => (step.kind === 'remove' ? step.nodes : []));
 
 export const changesAnything = ({ differences, steps, topology }: ApplyPlan): boolean =>
   differences.length > 0 || steps.length > 0 || topology.unfinishedChange !== undefined;
 
 /** What was changed, after it was read back from the servers. */
-export interface Applied {
+export interface ApplyResult {
   /** False if everything was as wanted already. */
   readonly changed: boolean;
-  readonly differences: readonly Difference[];
+  readonly differences: readonly SpecDifference[];
   /** One sentence. */
   readonly summary: Text;
   readonly remarks: readonly Text[];
@@ -112,7 +113,7 @@ export interface Applied {
 }
 
 /** As in the wizard, and with the unit that a field's name ends in. */
-const TITLES: ReadonlyMap<string, Text> = new Map([
+const FIELD_TITLES: ReadonlyMap<string, Text> = new Map([
   ['appRights', text('Rights of programs')],
   ['auth', text('Password or users')],
   ['clients', text('Clients')],
@@ -138,6 +139,6 @@ const TITLES: ReadonlyMap<string, Text> = new Map([
 
 /** A field of a topology: in the editor by its title, and elsewhere by its name in a topology file. */
 function fieldTitle(field: string): Text | string {
-  const title = TITLES.get(field);
+  const title = FIELD_TITLES.get(field);
   return title ? inEditor(text('{0}', field), title) : field;
 }

@@ -1,41 +1,47 @@
 import type { Application } from '../../core/application';
-import { beginWork } from '../../core/locks/work-lease';
-import { assertPossible } from '../../core/model/conditions';
+import { takeWorkLease } from '../../core/locks/work-lease';
+import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
-import { ALL_SLOTS, removing, restarting } from '../../core/model/health/effects';
-import { versionOf } from '../../core/model/images/server-version';
+import { ALL_SLOTS, removeEffects, restartEffects } from '../../core/model/health/effects';
+import { serverVersionOf } from '../../core/model/images/server-version';
 import type { ProgramImpact } from '../../core/model/observed/program-impact';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { idsOf } from '../../core/model/rules/rule';
-import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
+import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { NodeControl } from '../../core/monitor/roles';
-import { settlePorts } from '../create/published-ports';
-import { loadedTopology } from '../loaded-topology';
+import { waitForPortsOrNotify } from '../create/published-ports';
+import { waitForLoadedTopology } from '../loaded-topology';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { movedTag } from '../servers/running-image';
-import { keepTopology } from '../temporary/keep-topology';
+import { movedTagRemarks } from '../servers/running-image';
+import { makeTopologyPermanent } from '../temporary/keep-topology';
 import {
-  type Applied,
   type ApplyPlan,
+  type ApplyResult,
   changesAnything,
-  type Difference,
   describeDifference,
-  kindsOf,
-  removedBy,
+  nodesRemovedBy,
+  type SpecDifference,
+  stepKindsOf,
 } from './apply-plan';
-import { effectiveDifferences, interruption, overrideRemarks, planLines, planRemarks } from './describe-plan';
-import { differencesFrom, goalOf, portDifferences } from './differences';
-import { concernedDirectives, differs, editedDirectives, planApply } from './plan-apply';
+import {
+  applyPlanRemarks,
+  describeApplySteps,
+  describeInterruption,
+  effectiveDifferences,
+  overrideRemarks,
+} from './describe-plan';
+import { findSpecDifferences, goalOf, portDifferences } from './differences';
+import { concernedDirectives, differsOnAnyNode, editedDirectives, planApply } from './plan-apply';
 import { prepareApply } from './prepare-apply';
-import { readRunning, trySettings } from './read-settings';
+import { readRunningSettings, trySettings } from './read-settings';
 import { checkRestart } from './rolling-restart/check-restart';
 import type { RestartCheck } from './rolling-restart/restart-plan';
 import { runApply } from './run-apply';
-import { literalSetting, settingLines, wantedValue } from './settings';
+import { guessSetting, settingLines, wantedValue } from './settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /** A plan whose settings and version were tried on temporary servers. */
@@ -43,19 +49,21 @@ interface CheckedChange {
   readonly request: ApplyRequest;
   readonly plan: ApplyPlan;
   /** Undefined if no node restarts. */
-  readonly checked: RestartCheck | undefined;
-  readonly unapplied: readonly Text[];
+  readonly restartCheck: RestartCheck | undefined;
+  readonly unappliedRemarks: readonly Text[];
 }
 
 /** What a request asks for, and the topology will not have afterwards. @throws Failure, Cancelled */
-async function unappliedRemarks(
+async function describeUnapplied(
   monitor: NodeControl,
   request: ApplyRequest,
   plan: ApplyPlan,
 ): Promise<Text[]> {
   // A topology file says `redis:8` every time it is applied. That is no request for the newest image with this tag.
   const asksForImage = request.omitted === 'keep' && request.fields.image !== undefined;
-  const stays = asksForImage ? await movedTag(monitor, plan.topology, plan.goal.wanted.image) : [];
+  const movedTagNotice = asksForImage
+    ? await movedTagRemarks(monitor, plan.topology, plan.goal.wanted.image)
+    : [];
   return [
     ...overrideRemarks(plan),
     ...portDifferences(plan.topology, request).map(({ field, from, to }) =>
@@ -66,8 +74,8 @@ async function unappliedRemarks(
         to,
       ),
     ),
-    ...stays.map((note) =>
-      text('{0} To switch to the new image, specify it with a more exact tag or with its digest.', note),
+    ...movedTagNotice.map((remark) =>
+      text('{0} To switch to the new image, specify it with a more exact tag or with its digest.', remark),
     ),
   ];
 }
@@ -75,82 +83,93 @@ async function unappliedRemarks(
 /** Changes a topology as planned, all under one lock. @throws LossRefused, Failure, Cancelled */
 async function applyChange(
   app: Application,
-  { request, plan: agreed, checked, unapplied }: CheckedChange,
+  { request, plan: agreedPlan, restartCheck, unappliedRemarks }: CheckedChange,
   operation: OperationContext,
-): Promise<Applied> {
+): Promise<ApplyResult> {
   const { monitor, migrations } = app;
-  const { topology } = agreed;
-  const differences = effectiveDifferences(agreed);
-  const isUnmet = text('{0} was not changed as requested', topology.name);
-  await keepTopology(app, topology, operation);
-  if (!changesAnything(agreed))
+  const { topology } = agreedPlan;
+  const differences = effectiveDifferences(agreedPlan);
+  const unmetMessage = text('{0} was not changed as requested', topology.name);
+  await makeTopologyPermanent(app, topology, operation);
+  if (!changesAnything(agreedPlan))
     return {
       changed: false,
       differences,
-      summary: unapplied.length > 0 ? isUnmet : text('{0} is already as requested', topology.name),
-      remarks: unapplied,
+      summary:
+        unappliedRemarks.length > 0 ? unmetMessage : text('{0} is already as requested', topology.name),
+      remarks: unappliedRemarks,
       programs: [],
     };
   const doing = text('Changing {0}', topology.name);
-  const list = joinTexts(differences.map(describeDifference), '; ');
-  const isOverridden = !list && agreed.differences.length > 0;
-  const isResumed = !list || differences.some(({ from, to }) => from === to);
-  const done = isResumed
+  const differenceList = joinTexts(differences.map(describeDifference), '; ');
+  const isOverridden = !differenceList && agreedPlan.differences.length > 0;
+  const isResumed = !differenceList || differences.some(({ from, to }) => from === to);
+  const successMessage = isResumed
     ? text('Finished the interrupted change of {0}', topology.name)
-    : text('Changed {0} ({1})', topology.name, list);
-  const summary = isOverridden ? isUnmet : done;
+    : text('Changed {0} ({1})', topology.name, differenceList);
+  const summary = isOverridden ? unmetMessage : successMessage;
   const entry = {
     nodes: idsOf(topology.nodes),
-    gathers: ['making', 'start', 'end', 'removal'] as const,
-    ended: ({ remarks }: Applied) => {
-      const all = joinTexts(remarks, ' ');
-      return { severity: 'good' as const, what: all ? text('{0}. {1}', summary, all) : summary };
+    stepActions: ['making', 'start', 'end', 'removal'] as const,
+    describeOutcome: ({ remarks }: ApplyResult) => {
+      const joinedRemarks = joinTexts(remarks, ' ');
+      return {
+        severity: 'good' as const,
+        what: joinedRemarks ? text('{0}. {1}', summary, joinedRemarks) : summary,
+      };
     },
   };
-  const effects = applying(agreed);
-  return runOperation(app, topology, { doing, effects, entry }, operation, async (own) => {
-    const plan = await prepareApply({ monitor, operation: own }, topology.id, request, agreed);
-    if (!isAgreed(plan, agreed))
+  const effects = effectsOfApply(agreedPlan);
+  return runOperation(app, topology, { doing, effects, entry }, operation, async (context) => {
+    const plan = await prepareApply({ monitor, operation: context }, topology.id, request, agreedPlan);
+    if (!matchesAgreedPlan(plan, agreedPlan))
       throw new Failure(text('{0} has changed since the plan was made', topology.name), {
         next: text('Nothing was changed.'),
         remedies: ['retry'],
       });
     let programs: readonly ProgramImpact[] = [];
-    const onPrograms = (found: readonly ProgramImpact[]): void => {
-      programs = found;
-      own.onPrograms?.(found);
+    const onPrograms = (impacts: readonly ProgramImpact[]): void => {
+      programs = impacts;
+      context.onPrograms?.(impacts);
     };
-    const work = await beginWork(await monitor.connect(), topology.id, monitor.log);
+    const workLease = await takeWorkLease(await monitor.connect(), topology.id, monitor.log);
     // A seed is a path on this machine, and is loaded only once.
-    const again = { ...request, fields: { ...request.fields, seed: undefined } };
-    const resumable = { creator: work.creator, request: again };
-    const options = { monitor, migrations, checked, resumable, budgetMs: app.blockBudgetMs() };
+    const repeatableRequest = { ...request, fields: { ...request.fields, seed: undefined } };
+    const resumable = { creator: workLease.creator, request: repeatableRequest };
+    const options = { monitor, migrations, restartCheck, resumable, budgetMs: app.blockBudgetMs() };
     const slotsMove = differences.some(({ field }) => field === 'masters');
-    const apply = () => runApply(options, plan, own);
+    const apply = () => runApply(options, plan, context);
     const result = await app.features
-      .observePrograms(app, plan.topology, doing, { ...own, onPrograms }, apply, { slotsMove })
-      .finally(() => work.release());
-    await settlePorts(app, topology.id, own);
+      .observePrograms(app, plan.topology, doing, { ...context, onPrograms }, apply, { slotsMove })
+      .finally(() => workLease.release());
+    await waitForPortsOrNotify(app, topology.id, context);
     const changed = !isOverridden || plan.steps.length > 0;
-    return { ...result, changed, differences, summary, programs, remarks: [...unapplied, ...result.remarks] };
+    return {
+      ...result,
+      changed,
+      differences,
+      summary,
+      programs,
+      remarks: [...unappliedRemarks, ...result.remarks],
+    };
   });
 }
 
 /** Whether a plan has the same goal as the one that the user saw, and restarts and removes no more. */
-function isAgreed(plan: ApplyPlan, agreed: ApplyPlan): boolean {
-  const fields = agreed.differences.map(({ field }) => field);
+function matchesAgreedPlan(plan: ApplyPlan, agreedPlan: ApplyPlan): boolean {
+  const fields = agreedPlan.differences.map(({ field }) => field);
   // After an interruption, the servers may still be settling, which shows up in other fields.
-  const isResumed = agreed.topology.unfinishedChange !== undefined;
+  const isResumed = agreedPlan.topology.unfinishedChange !== undefined;
   return (
-    deepEqual(plan.goal.wanted, agreed.goal.wanted) &&
+    deepEqual(plan.goal.wanted, agreedPlan.goal.wanted) &&
     (isResumed || plan.differences.every(({ field }) => fields.includes(field))) &&
-    (kindsOf(agreed).has('restart') || !kindsOf(plan).has('restart')) &&
-    removedBy(plan).length <= removedBy(agreed).length
+    (stepKindsOf(agreedPlan).has('restart') || !stepKindsOf(plan).has('restart')) &&
+    nodesRemovedBy(plan).length <= nodesRemovedBy(agreedPlan).length
   );
 }
 
-export interface ApplyProposal extends Proposal<Applied> {
-  readonly differences: readonly Difference[];
+export interface ApplyProposal extends Proposal<ApplyResult> {
+  readonly differences: readonly SpecDifference[];
   readonly brief: readonly Text[];
   readonly wanted: Spec;
   /** False if there is nothing to confirm. */
@@ -167,41 +186,47 @@ export async function proposeApply(
   request: ApplyRequest,
   operation: OperationContext,
 ): Promise<ApplyProposal> {
-  assertPossible(topology, 'apply');
-  const loaded = await loadedTopology(app, topology, 'apply', operation);
+  assertActionPossible(topology, 'apply');
+  const loaded = await waitForLoadedTopology(app, topology, 'apply', operation);
   const plan = await prepareApply({ monitor: app.monitor, operation }, loaded.id, request);
-  const unapplied = await unappliedRemarks(app.monitor, request, plan);
+  const unappliedRemarks = await describeUnapplied(app.monitor, request, plan);
   const restart = plan.steps.find((step) => step.kind === 'restart');
-  const shown = { doing: text('Checking {0}', loaded.name), leavesNothing: true };
+  const operationOptions = { doing: text('Checking {0}', loaded.name), leavesNothing: true };
   // Locked, because the check writes and deletes snapshots on the nodes, as backups and restarts do.
-  const checked =
+  const restartCheck =
     restart &&
-    (await runOperation(app, loaded, shown, operation, (own) =>
-      checkRestart(app.monitor, loaded.id, restart.change, own),
+    (await runOperation(app, loaded, operationOptions, operation, (context) =>
+      checkRestart(app.monitor, loaded.id, restart.change, context),
     ));
-  const changes = changesAnything(plan);
+  const hasChanges = changesAnything(plan);
   const effective = effectiveDifferences(plan);
-  const asItIs =
-    unapplied.length > 0
+  const unchangedTitle =
+    unappliedRemarks.length > 0
       ? text('{0} cannot be changed as requested', topology.name)
       : text('{0} is already as requested', topology.name);
-  const first = [...plan.losses, ...effective.map(describeDifference), ...unapplied];
-  const notes = checked?.notes ?? [];
-  const wayBack =
-    checked?.wayBack === false
+  const leadingRemarks = [...plan.losses, ...effective.map(describeDifference), ...unappliedRemarks];
+  const checkRemarks = restartCheck?.notes ?? [];
+  const downgradeRemarks =
+    restartCheck?.canDowngrade === false
       ? [text('To downgrade, restore the backup from before the change into a new topology.')]
       : [];
   return {
-    title: changes ? text('Change {0}?', topology.name) : asItIs,
-    remarks: [...first, ...(checked?.tried ?? []), ...notes, ...wayBack, ...planRemarks(plan)],
-    brief: [...first, ...interruption(plan), ...notes, ...planRemarks(plan)],
-    lines: planLines(plan),
+    title: hasChanges ? text('Change {0}?', topology.name) : unchangedTitle,
+    remarks: [
+      ...leadingRemarks,
+      ...(restartCheck?.trialRemarks ?? []),
+      ...checkRemarks,
+      ...downgradeRemarks,
+      ...applyPlanRemarks(plan),
+    ],
+    brief: [...leadingRemarks, ...describeInterruption(plan), ...checkRemarks, ...applyPlanRemarks(plan)],
+    lines: describeApplySteps(plan),
     differences: [...effective, ...portDifferences(plan.topology, request)],
     wanted: plan.goal.wanted,
-    changes,
+    changes: hasChanges,
     losses: plan.losses,
     avoidLosses: plan.avoidLosses,
-    run: (own) => applyChange(app, { request, plan, checked, unapplied }, own),
+    run: (context) => applyChange(app, { request, plan, restartCheck, unappliedRemarks }, context),
   };
 }
 
@@ -212,39 +237,44 @@ export async function proposeApply(
  */
 export async function readDifferences(
   { monitor }: Application,
-  listed: TopologySnapshot,
+  listedTopology: TopologySnapshot,
   request: ApplyRequest,
-): Promise<Difference[]> {
-  const topology = await monitor.query(listed.id, { retry: true });
+): Promise<SpecDifference[]> {
+  const topology = await monitor.query(listedTopology.id, { retry: true });
   const goal = goalOf(topology, request);
-  const ports = portDifferences(listed, request);
-  const [facts] = topology.nodes.flatMap(({ answer }) => (answer.kind === 'data' ? [answer.server] : []));
-  const server = facts && versionOf(facts);
-  if (!server || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
-    return [...differencesFrom(topology, goal), ...ports];
+  const ports = portDifferences(listedTopology, request);
+  const [serverFacts] = topology.nodes.flatMap(({ answer }) =>
+    answer.kind === 'data' ? [answer.server] : [],
+  );
+  const version = serverFacts && serverVersionOf(serverFacts);
+  if (!version || topology.spec?.shape !== goal.wanted.shape || topology.state !== 'complete')
+    return [...findSpecDifferences(topology, goal), ...ports];
   // A directive that the user has edited is a difference already,
   // so it is not tried on a server: the present image may not even know it.
   const edited = editedDirectives(topology, goal);
   const directives = concernedDirectives(topology, goal).filter((name) => !edited.includes(name));
-  const lines = settingLines(goal.current, server, directives);
-  let settings = directives.map((name) => literalSetting(name, lines));
-  let running = await readRunning(monitor, topology, settings);
+  const lines = settingLines(goal.current, version, directives);
+  let settings = directives.map((name) => guessSetting(name, lines));
+  let running = await readRunningSettings(monitor, topology, settings);
   // Starting a server takes a second, so that is only done if a value may just be spelled differently.
-  if (settings.some((setting) => differs(running.data, setting.name, wantedValue(setting)))) {
-    settings = await trySettings(monitor, topology, goal.current, directives, { signal: NEVER, step() {} });
-    running = await readRunning(monitor, topology, settings);
+  if (settings.some((setting) => differsOnAnyNode(running.data, setting.name, wantedValue(setting)))) {
+    settings = await trySettings(monitor, topology, goal.current, directives, {
+      signal: NEVER_ABORTED,
+      step() {},
+    });
+    running = await readRunningSettings(monitor, topology, settings);
   }
   return [...planApply(running, goal, settings).differences, ...ports];
 }
 
 /** Nodes that are added show no symptoms until they have joined, which is an activity of its own. */
-function applying(plan: ApplyPlan): Effects {
+function effectsOfApply(plan: ApplyPlan): OperationEffects {
   const { topology } = plan;
-  const kinds = kindsOf(plan);
-  const leavers = idsOf(removedBy(plan));
+  const kinds = stepKindsOf(plan);
+  const removedNodeIds = idsOf(nodesRemovedBy(plan));
   return {
-    ...(leavers.length > 0 && removing(topology, leavers)),
-    ...(kinds.has('restart') && restarting(topology, idsOf(topology.nodes))),
+    ...(removedNodeIds.length > 0 && removeEffects(topology, removedNodeIds)),
+    ...(kinds.has('restart') && restartEffects(topology, idsOf(topology.nodes))),
     ...(kinds.has('moveSlots') && { slots: ALL_SLOTS }),
   };
 }

@@ -2,7 +2,7 @@ import { listTopologyContainers } from '../../core/docker/containers/list-contai
 import { LABEL } from '../../core/docker/labels';
 import { writeAppliedRecord } from '../../core/docker/records/applied-records';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { warnOf } from '../../core/model/failure';
+import { warnOnError } from '../../core/model/failure';
 import type { UnfinishedChange } from '../../core/model/observed/unfinished-change';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
@@ -27,20 +27,24 @@ export class ChangeRecord {
     this.#unfinished = { leaving: [], rebalance: false, restarting: false, ...earlier, fields, directives };
   }
 
-  /** @param reached fields that all nodes have now */
-  note(progress: Partial<UnfinishedChange>, reached: Partial<Spec> = {}): Promise<void> {
+  /** @param reachedFields fields that all nodes have now */
+  recordProgress(progress: Partial<UnfinishedChange>, reachedFields: Partial<Spec> = {}): Promise<void> {
     this.#unfinished = { ...this.#unfinished, ...progress };
-    return this.#write((spec) => ({ ...spec, ...reached }) as Spec, this.#unfinished);
+    return this.#write((spec) => ({ ...spec, ...reachedFields }) as Spec, this.#unfinished);
   }
 
   /** Removes the volumes of leaving nodes whose containers are gone. A new node would start with their data. */
-  async removeLeftVolumes(): Promise<void> {
+  async removeOrphanedVolumes(): Promise<void> {
     const { leaving } = this.#unfinished;
     if (leaving.length === 0) return;
     const engine = await this.monitor.connect();
-    const used = (await listTopologyContainers(engine)).map(({ facts }) => facts.volumeName);
+    const usedVolumes = (await listTopologyContainers(engine)).map(({ facts }) => facts.volumeName);
     for (const { name, labels } of await listTopologyVolumes(engine)) {
-      if (labels[LABEL.topology] !== this.plan.topology.id || !leaving.includes(name) || used.includes(name))
+      if (
+        labels[LABEL.topology] !== this.plan.topology.id ||
+        !leaving.includes(name) ||
+        usedVolumes.includes(name)
+      )
         continue;
       await this.operation.proveLock?.();
       await removeVolume(engine, name);
@@ -53,8 +57,10 @@ export class ChangeRecord {
   }
 
   /** Keeps a repair from going on with a change that has failed or was canceled. Never rejects. */
-  giveUp(): Promise<void> {
-    return this.note({ request: undefined }).catch(warnOf(this.monitor.log, 'recording the end of a change'));
+  markAbandoned(): Promise<void> {
+    return this.recordProgress({ request: undefined }).catch(
+      warnOnError(this.monitor.log, 'recording the end of a change'),
+    );
   }
 
   finish(): Promise<void> {

@@ -1,22 +1,31 @@
 import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import {
+  LockLost,
+  NEVER_ABORTED,
+  type OperationContext,
+  refuseLoss,
+} from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { WRITTEN_MS } from '../backup/snapshots/consistent-save';
-import { untilWritten } from '../backup/snapshots/data-files';
+import { SNAPSHOT_WRITE_TIMEOUT_MS } from '../backup/snapshots/consistent-save';
+import { waitUntilPersisted } from '../backup/snapshots/data-files';
 import { sendAll } from '../compare-data/keyspace';
-import { REWRITE } from '../failover/failover-plan';
+import { REWRITE_COMMAND } from '../failover/failover-plan';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/node-state';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { reportedValues } from '../servers/node-config';
+import { readConfigValues } from '../servers/node-config';
 import { readMonitorOptions } from './read-settings';
-import { AVOID_MEMORY_LOSS, isTighter, memoryLoss, type Values } from './settings';
+import { AVOID_MEMORY_LOSS, describeMemoryLoss, isLowerMemoryLimit, type SettingValues } from './settings';
 
 /** A node did not take a setting, and all nodes have their previous values again. */
 export class SettingsRestored extends Failure {}
 
-type Write = (node: NodeHandle, values: Values, operation: OperationContext) => Promise<unknown>;
+type WriteSettings = (
+  node: NodeHandle,
+  values: SettingValues,
+  operation: OperationContext,
+) => Promise<unknown>;
 
 /**
  * Sets and saves settings on running data nodes: on all of them, or on none.
@@ -25,23 +34,23 @@ type Write = (node: NodeHandle, values: Values, operation: OperationContext) => 
  */
 export async function configureDataNodes(
   nodes: readonly NodeHandle[],
-  values: Values,
+  values: SettingValues,
   operation: OperationContext,
 ): Promise<Text[]> {
   const masters = nodes.filter(({ role }) => role === 'master');
   const memory = await settleAll(
-    masters.map(async ({ name, connection }) => ({ name, now: await readMemory(connection) })),
+    masters.map(async ({ name, connection }) => ({ name, usage: await readMemory(connection) })),
   );
-  const losses = memory.flatMap(({ name, now }) => memoryLoss(name, now, values) ?? []);
+  const losses = memory.flatMap(({ name, usage }) => describeMemoryLoss(name, usage, values) ?? []);
   refuseLoss(operation, losses, AVOID_MEMORY_LOSS);
   // Evicted keys cannot be brought back, so what may evict waits until every node has taken the rest.
   const rounds = [false, true].map(
     (mayEvict) => new Map([...values].filter(([name]) => /^maxmemory(-policy)?$/.test(name) === mayEvict)),
   );
-  await allOrNone(
+  await applyToAllOrNone(
     [...nodes.filter((node) => !masters.includes(node)), ...masters],
     rounds.filter(({ size }) => size > 0),
-    ({ connection }) => reportedValues(connection, [...values.keys()]),
+    ({ connection }) => readConfigValues(connection, [...values.keys()]),
     writeConfig,
     operation,
   );
@@ -52,10 +61,10 @@ export async function configureDataNodes(
 export function changeSentinelSettings(
   sentinels: readonly NodeHandle[],
   masterName: string,
-  values: Values,
+  values: SettingValues,
   operation: OperationContext,
 ): Promise<void> {
-  return allOrNone(
+  return applyToAllOrNone(
     sentinels,
     [values],
     ({ connection }) => readMonitorOptions(connection, masterName),
@@ -64,23 +73,23 @@ export function changeSentinelSettings(
   );
 }
 
-async function allOrNone(
+async function applyToAllOrNone(
   nodes: readonly NodeHandle[],
-  rounds: readonly Values[],
-  read: (node: NodeHandle) => Promise<Values>,
-  write: Write,
+  rounds: readonly SettingValues[],
+  read: (node: NodeHandle) => Promise<SettingValues>,
+  write: WriteSettings,
   operation: OperationContext,
 ): Promise<void> {
-  const touched: { node: NodeHandle; before: Values }[] = [];
+  const changedNodes: { node: NodeHandle; before: SettingValues }[] = [];
   const restore = async (): Promise<string[]> => {
     operation.step(text('Restoring the previous settings'));
     const problems: string[] = [];
-    for (const { node, before } of touched.reverse()) {
+    for (const { node, before } of changedNodes.reverse()) {
       await operation.proveLock?.();
       try {
-        const now = await read(node);
-        const changed = new Map([...before].filter(([name, value]) => now.get(name) !== value));
-        if (changed.size > 0) await write(node, changed, { ...operation, signal: NEVER });
+        const currentValues = await read(node);
+        const changed = new Map([...before].filter(([name, value]) => currentValues.get(name) !== value));
+        if (changed.size > 0) await write(node, changed, { ...operation, signal: NEVER_ABORTED });
       } catch (error) {
         problems.push(`${node.name}: ${errorMessage(error)}`);
       }
@@ -94,7 +103,7 @@ async function allOrNone(
         throwIfCancelled(operation.signal);
         const before = new Map([...(await read(node))].filter(([name]) => values.has(name)));
         await operation.proveLock?.();
-        touched.push({ node, before });
+        changedNodes.push({ node, before });
         await write(node, values, operation);
       } catch (error) {
         if (error instanceof LockLost) throw error;
@@ -115,40 +124,43 @@ async function allOrNone(
     }
 }
 
-const writeConfig: Write = async (node, values, operation) => {
-  const now = await reportedValues(node.connection, ['maxmemory', 'appendonly', 'save']);
-  const commands = (names: readonly string[]): string[][] =>
+const writeConfig: WriteSettings = async (node, values, operation) => {
+  const currentValues = await readConfigValues(node.connection, ['maxmemory', 'appendonly', 'save']);
+  const setCommands = (names: readonly string[]): string[][] =>
     names.filter((name) => values.has(name)).map((name) => ['CONFIG', 'SET', name, values.get(name) ?? '']);
-  const others = [...values.keys()].filter((name) => !now.has(name));
+  const otherNames = [...values.keys()].filter((name) => !currentValues.has(name));
   // Say 1gb with noeviction becomes 2gb with allkeys-lru. Setting the policy first could evict keys at 1gb.
   // So a higher limit is set before the policy, and a lower one after it.
-  const isLowered = isTighter(Number(values.get('maxmemory')), Number(now.get('maxmemory')));
-  for (const command of commands(isLowered ? [...others, 'maxmemory'] : ['maxmemory', ...others]))
+  const isLowered = isLowerMemoryLimit(
+    Number(values.get('maxmemory')),
+    Number(currentValues.get('maxmemory')),
+  );
+  for (const command of setCommands(isLowered ? [...otherNames, 'maxmemory'] : ['maxmemory', ...otherNames]))
     await sendAll(node, [command]);
-  const persistence = commands(['save', 'appendonly']);
-  if (persistence.length > 0) await writeData(node, new Map([...now, ...values]), operation);
+  const persistence = setCommands(['save', 'appendonly']);
+  if (persistence.length > 0) await persistData(node, new Map([...currentValues, ...values]), operation);
   // In one batch: if only the file kept the old persistence, the next start would load outdated data.
-  await sendAll(node, [...persistence, REWRITE]);
+  await sendAll(node, [...persistence, REWRITE_COMMAND]);
 };
 
 /** Writes the data in the form that the next start will load, while the old form is still kept up. */
-async function writeData(
+async function persistData(
   node: NodeHandle,
-  wanted: Values,
+  wanted: SettingValues,
   { step, signal, proveLock }: OperationContext,
 ): Promise<void> {
   const isAof = wanted.get('appendonly') === 'yes';
   if (!isAof && wanted.get('save') === '') return;
   const what = text('{0} writes its data to disk', node.name);
-  const notYet = (error: unknown): NotYet => {
+  const toNotYet = (error: unknown): NotYet => {
     if (error instanceof ServerError && /in progress|child process/i.test(error.message))
       return new NotYet(error.message);
     throw error;
   };
-  const begin = () =>
-    sendAll(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch(notYet);
+  const startWriting = () =>
+    sendAll(node, [isAof ? ['CONFIG', 'SET', 'appendonly', 'yes'] : ['BGSAVE']]).catch(toNotYet);
   step(what);
-  await waitUntil(what, begin, { signal, timeoutMs: WRITTEN_MS, everyMs: 50 });
-  await untilWritten(node, isAof ? 'aof' : 'rdb', signal);
+  await waitUntil(what, startWriting, { signal, timeoutMs: SNAPSHOT_WRITE_TIMEOUT_MS, everyMs: 50 });
+  await waitUntilPersisted(node, isAof ? 'aof' : 'rdb', signal);
   await proveLock?.();
 }

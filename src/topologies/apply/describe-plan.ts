@@ -1,29 +1,35 @@
-import { namesIn, numberIn, valueIn } from '../../core/model/config/directives';
+import { directiveNamesIn, directiveValue, parseConfigNumber } from '../../core/model/config/directives';
 import { formatCount } from '../../core/model/format';
-import { namesOf } from '../../core/model/node-names';
+import { joinNames } from '../../core/model/node-names';
 import { type Text, text } from '../../core/model/text';
 import { specProblems } from '../../core/model/validate-spec';
-import { type ApplyPlan, type ApplyStep, type Difference, kindsOf, type SizeStep } from './apply-plan';
-import { describeRestart, loneMasters, needsImage } from './rolling-restart/restart-plan';
-import type { Values, WantedSetting } from './settings';
+import {
+  type ApplyPlan,
+  type ApplyStep,
+  type SizeStep,
+  type SpecDifference,
+  stepKindsOf,
+} from './apply-plan';
+import { describeRestart, mastersWithoutReplicas, needsImage } from './rolling-restart/restart-plan';
+import type { SettingValues, WantedSetting } from './settings';
 
 /** Servers report sizes in bytes. */
-function readable(value: string): string {
+function formatValue(value: string): string {
   const mb = Number(value) / 2 ** 20;
   return mb > 0 && Number.isInteger(mb) ? `${mb}mb` : value || '""';
 }
 
-const listed = (values: Values): string =>
-  [...values].map(([name, value]) => `${name} ${readable(value)}`).join('; ');
+const formatValues = (values: SettingValues): string =>
+  [...values].map(([name, value]) => `${name} ${formatValue(value)}`).join('; ');
 
-export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
+export function describeApplySteps({ topology, steps, differences }: ApplyPlan): Text[] {
   if (steps.length === 0 && differences.length > 0)
     return [text('The servers need no change. Only the topology’s saved settings are updated.')];
   const rolesChange = steps.some(({ kind }) => kind === 'restart');
   const describe = (step: ApplyStep | SizeStep): Text | Text[] => {
     switch (step.kind) {
       case 'discardAdditions':
-        return text('Remove the nodes that were only partly added: {0}', namesOf(step.nodes));
+        return text('Remove the nodes that were only partly added: {0}', joinNames(step.nodes));
       case 'finishMigration':
         return text('Finish the interrupted slot migration');
       case 'restart':
@@ -34,9 +40,9 @@ export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
           ...describeRestart(topology, step.change),
         ];
       case 'configure':
-        return text('Set on every data node, without a restart: {0}', listed(step.values));
+        return text('Set on every data node, without a restart: {0}', formatValues(step.values));
       case 'configureSentinels':
-        return text('Set on every sentinel, without a restart: {0}', listed(step.values));
+        return text('Set on every sentinel, without a restart: {0}', formatValues(step.values));
       case 'announce':
         return step.clients === 'host'
           ? text('Announce 127.0.0.1 and the published ports to clients')
@@ -56,7 +62,7 @@ export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
           ? text(
               'Move {0} slots with their keys, so that no slots remain on {1}',
               formatCount(step.slots),
-              namesOf(step.drained),
+              joinNames(step.drained),
             )
           : text(
               'Move {0} slots with their keys, to balance {1} masters',
@@ -66,17 +72,17 @@ export function planLines({ topology, steps, differences }: ApplyPlan): Text[] {
       case 'remove':
         return rolesChange
           ? text('Remove the surplus nodes ({0}), with their containers and volumes', step.nodes.length)
-          : text('Remove these nodes, with their containers and volumes: {0}', namesOf(step.nodes));
+          : text('Remove these nodes, with their containers and volumes: {0}', joinNames(step.nodes));
     }
   };
   return steps.flatMap(describe);
 }
 
 /** The restarts and removals among a plan's lines, in short. */
-export function interruption(plan: ApplyPlan): Text[] {
-  const kinds = kindsOf(plan);
+export function describeInterruption(plan: ApplyPlan): Text[] {
+  const kinds = stepKindsOf(plan);
   const restart =
-    loneMasters(plan.topology).length > 0
+    mastersWithoutReplicas(plan.topology).length > 0
       ? text('Nodes restart one at a time; a master without a replica is unavailable meanwhile.')
       : text('Nodes restart one at a time, and clients have to reconnect.');
   return [
@@ -88,11 +94,11 @@ export function interruption(plan: ApplyPlan): Text[] {
 }
 
 /** What clients will notice, and what is risky about the result. */
-export function planRemarks(plan: ApplyPlan): Text[] {
-  const kinds = kindsOf(plan);
+export function applyPlanRemarks(plan: ApplyPlan): Text[] {
+  const kinds = stepKindsOf(plan);
   if (kinds.size === 0) return [];
   const { wanted } = plan.goal;
-  const changes = (field: string): boolean =>
+  const changesField = (field: string): boolean =>
     plan.differences.some((difference) => difference.field === field);
   const remarks: Text[] = [];
   if (!kinds.has('restart'))
@@ -106,43 +112,44 @@ export function planRemarks(plan: ApplyPlan): Text[] {
       ),
     );
   if (kinds.has('remove')) remarks.push(text('Clients of the removed nodes are disconnected.'));
-  if (changes('shape'))
+  if (changesField('shape'))
     remarks.push(text('After this change, clients should ask the sentinels for the master’s address.'));
-  if (changes('persistence'))
+  if (changesField('persistence'))
     remarks.push(
       wanted.persistence === 'none'
         ? text('Without persistence, a node that restarts comes back empty.')
         : text('Each data node writes all of its data to disk once.'),
     );
-  const warnings = specProblems(wanted, []).filter(({ field }) => changes(field));
+  const warnings = specProblems(wanted, []).filter(({ field }) => changesField(field));
   return [...remarks, ...warnings.map(({ what }) => what)];
 }
 
 /** Numbers and switches have one meaning however they are spelled. Undefined for all other values. */
-const meaningOf = (value: string): number | boolean | undefined =>
-  /^(yes|no)$/i.test(value) ? value.toLowerCase() === 'yes' : numberIn(value);
+const normalizeValue = (value: string): number | boolean | undefined =>
+  /^(yes|no)$/i.test(value) ? value.toLowerCase() === 'yes' : parseConfigNumber(value);
 
 /** Whether a server accepts a line, but then uses another value, as a Redis cluster does for `databases`. */
 function isOverridden({ name, lines, value }: WantedSetting): boolean {
-  const [asked, used] = [valueIn(name, lines.slice(-1)), value ?? ''].map(meaningOf);
-  return asked !== undefined && typeof asked === typeof used && asked !== used;
+  const [requested, effective] = [directiveValue(name, lines.slice(-1)), value ?? ''].map(normalizeValue);
+  return requested !== undefined && typeof requested === typeof effective && requested !== effective;
 }
 
-const unapplied = ({ settings }: ApplyPlan): WantedSetting[] =>
+const unappliedSettings = ({ settings }: ApplyPlan): WantedSetting[] =>
   settings.filter((setting) => setting.isIgnored || isOverridden(setting));
 
 export const overrideRemarks = (plan: ApplyPlan): Text[] =>
-  unapplied(plan).map(({ name, lines, value }) => {
-    const line = `${name} ${valueIn(name, lines.slice(-1))}`;
+  unappliedSettings(plan).map(({ name, lines, value }) => {
+    const line = `${name} ${directiveValue(name, lines.slice(-1))}`;
     return value === undefined
       ? text('“{0}” is not applied: the servers ignore it.', line)
       : text('“{0}” is not applied: the servers override it, and use {1}.', line, value);
   });
 
 /** The differences that the servers will no longer have. */
-export function effectiveDifferences(plan: ApplyPlan): Difference[] {
-  const names = unapplied(plan).map(({ name }) => name);
+export function effectiveDifferences(plan: ApplyPlan): SpecDifference[] {
+  const names = unappliedSettings(plan).map(({ name }) => name);
   return plan.differences.filter(
-    ({ field, to }) => field !== 'extraConfig' || !namesIn([to]).some((name) => names.includes(name)),
+    ({ field, to }) =>
+      field !== 'extraConfig' || !directiveNamesIn([to]).some((name) => names.includes(name)),
   );
 }

@@ -2,26 +2,31 @@ import { applyEdits, findNodeAtLocation, modify, type Node, parseTree, visit } f
 import type { Spec } from '../../core/model/spec';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import type { TopologyFields } from '../topology-file/topology-fields';
-import { readTopologyFile, withPlainSpaces } from '../topology-file/topology-file';
+import { parseSpecFromFile, withPlainSpaces } from '../topology-file/topology-file';
 
 /**
  * The text of a topology file after some of its fields have got their values from a spec. Comments and layout stay.
  * @throws Failure if the file is invalid, or would become so
  */
-export function updatedFile(content: string, path: string, spec: Spec, fields: readonly string[]): string {
-  const said: TopologyFields = { ...readTopologyFile(content, path) };
+export function updateTopologyFileText(
+  content: string,
+  path: string,
+  spec: Spec,
+  fields: readonly string[],
+): string {
+  const fileFields: TopologyFields = { ...parseSpecFromFile(content, path) };
   const values: TopologyFields = { clients: 'containers', ...spec };
   const plain = withPlainSpaces(content);
   const root = treeOf(plain);
   // The file of a cluster may use the shorter name.
   const nameOf = (field: string): string =>
     field === 'replicasPerMaster' && root && findNodeAtLocation(root, ['replicas']) ? 'replicas' : field;
-  const outdated = fields.filter((field) => !deepEqual(said[field], values[field]));
+  const outdated = fields.filter((field) => !deepEqual(fileFields[field], values[field]));
   const updated = outdated.reduce(
     (edited, field) => withField(edited, nameOf(field), values[field] ?? null),
     outdated.length > 0 ? plain : content,
   );
-  readTopologyFile(updated, path);
+  parseSpecFromFile(updated, path);
   return updated;
 }
 
@@ -30,26 +35,26 @@ const treeOf = (content: string): Node | undefined => parseTree(content, [], { a
 /** @param value null removes the field, which gives it its default */
 function withField(content: string, field: string, value: unknown): string {
   const root = treeOf(content);
-  const present = root && findNodeAtLocation(root, [field]);
+  const valueNode = root && findNodeAtLocation(root, [field]);
   if (!root) return content;
-  if (!present)
+  if (!valueNode)
     return value === null
       ? content
-      : appended(content, root, `${JSON.stringify(field)}: ${JSON.stringify(value)}`);
-  if (value === null) return removed(content, present.parent ?? present);
-  if (present.type !== 'array' || !Array.isArray(value))
+      : appendMember(content, root, `${JSON.stringify(field)}: ${JSON.stringify(value)}`);
+  if (value === null) return removeMember(content, valueNode.parent ?? valueNode);
+  if (valueNode.type !== 'array' || !Array.isArray(value))
     return applyEdits(content, modify(content, [field], value, {}));
   // Line by line, because each may have its comment.
-  const items = present.children ?? [];
-  const kept = items.map((item) => item.value);
+  const items = valueNode.children ?? [];
+  const existingValues = items.map((item) => item.value);
   // The order matters, so lines that are out of place are removed and written again.
-  const isInPlace = deepEqual(kept, value.slice(0, kept.length));
+  const isInPlace = deepEqual(existingValues, value.slice(0, existingValues.length));
   const stale =
     items.findLast((item) => !value.includes(item.value)) ?? (isInPlace ? undefined : items.at(-1));
-  if (stale) return withField(removed(content, stale), field, value);
-  return kept.length === value.length
+  if (stale) return withField(removeMember(content, stale), field, value);
+  return existingValues.length === value.length
     ? content
-    : withField(appended(content, present, JSON.stringify(value[kept.length])), field, value);
+    : withField(appendMember(content, valueNode, JSON.stringify(value[existingValues.length])), field, value);
 }
 
 /** The offset of the comma that follows a member of an object or array; undefined if there is none. */
@@ -69,29 +74,33 @@ const cut = (content: string, offset: number, length: number): string =>
   content.slice(0, offset) + content.slice(offset + length);
 
 /** Unlike the parser's own removal, this leaves the comments around the member. */
-function removed(content: string, member: Node): string {
+function removeMember(content: string, member: Node): string {
   const siblings = member.parent?.children ?? [];
   const previous = siblings[siblings.indexOf(member) - 1];
-  const own = commaAfter(content, member);
-  const rest = cut(own === undefined ? content : cut(content, own, 1), member.offset, member.length);
+  const trailingComma = commaAfter(content, member);
+  const rest = cut(
+    trailingComma === undefined ? content : cut(content, trailingComma, 1),
+    member.offset,
+    member.length,
+  );
   const lineStart = rest.lastIndexOf('\n', member.offset - 1);
-  const [blank = ''] = /^\n[ \t]*\r?(?=\n)/.exec(rest.slice(Math.max(0, lineStart))) ?? [];
-  const tidy = cut(rest, Math.max(0, lineStart), blank.length);
-  const dangling = own === undefined && previous ? commaAfter(content, previous) : undefined;
-  return dangling === undefined ? tidy : cut(tidy, dangling, 1);
+  const [blankLine = ''] = /^\n[ \t]*\r?(?=\n)/.exec(rest.slice(Math.max(0, lineStart))) ?? [];
+  const withoutBlankLine = cut(rest, Math.max(0, lineStart), blankLine.length);
+  const danglingComma = trailingComma === undefined && previous ? commaAfter(content, previous) : undefined;
+  return danglingComma === undefined ? withoutBlankLine : cut(withoutBlankLine, danglingComma, 1);
 }
 
 /** Adds a member at the end, after a comment that belongs to the last one. */
-function appended(content: string, parent: Node, member: string): string {
+function appendMember(content: string, parent: Node, member: string): string {
   const last = parent.children?.at(-1);
-  const close = parent.offset + parent.length - 1;
+  const closingOffset = parent.offset + parent.length - 1;
   if (!last) return content.slice(0, parent.offset + 1) + member + content.slice(parent.offset + 1);
   const end = last.offset + last.length;
   const hasComma = commaAfter(content, last) !== undefined;
-  const at = content.slice(0, close).trimEnd().length;
+  const insertOffset = content.slice(0, closingOffset).trimEnd().length;
   const indent = /^[ \t]*/.exec(content.slice(content.lastIndexOf('\n', last.offset) + 1))?.[0];
-  const gap = content.slice(at, close).includes('\n')
+  const separator = content.slice(insertOffset, closingOffset).includes('\n')
     ? `${content.includes('\r\n') ? '\r\n' : '\n'}${indent}`
     : ' ';
-  return `${content.slice(0, end)}${hasComma ? '' : ','}${content.slice(end, at)}${gap}${member}${hasComma ? ',' : ''}${content.slice(at)}`;
+  return `${content.slice(0, end)}${hasComma ? '' : ','}${content.slice(end, insertOffset)}${separator}${member}${hasComma ? ',' : ''}${content.slice(insertOffset)}`;
 }

@@ -1,49 +1,49 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { namesIn } from '../../core/model/config/directives';
-import { announcedFor } from '../../core/model/connection-info';
+import { directiveNamesIn } from '../../core/model/config/directives';
+import { announcedClientLocation } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
-import { isFullCache, type Memory } from '../../core/model/memory-limits';
+import { isFullCache, type ServerMemory } from '../../core/model/memory-limits';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { lacksContext, machineToWaitFor } from '../create/placement';
-import { stillMigrating } from '../slots/plans/moves';
+import { lacksDockerContext, machineToWaitFor } from '../create/placement';
+import { describeStillMigrating } from '../slots/plans/moves';
 import {
   type ApplyPlan,
   type ApplyStep,
   CannotChangeInPlace,
-  type Difference,
   type SizeStep,
+  type SpecDifference,
 } from './apply-plan';
-import { differencesFrom, goalOf } from './differences';
+import { findSpecDifferences, goalOf } from './differences';
 import { planSize, releasedNodes, withoutReleased } from './plan-size';
-import { type NodeChange, pendingNodes } from './rolling-restart/restart-plan';
+import { nodesToRestart, type RestartChange } from './rolling-restart/restart-plan';
 import {
-  changedDirectives,
+  changedExtraDirectives,
+  describeMemoryLoss,
   FIELD_OF_DIRECTIVE,
-  isTighter,
-  memoryLoss,
+  isLowerMemoryLimit,
   SENTINEL_OPTIONS,
-  type Values,
+  type SettingValues,
   type WantedSetting,
   wantedValue,
 } from './settings';
-import type { ApplyRequest, Goal } from './wanted-spec';
+import type { ApplyGoal, ApplyRequest } from './wanted-spec';
 
 /** What the responding servers of a topology have now. */
-export interface Running {
+export interface RunningSettings {
   readonly topology: TopologySnapshot;
   /** The settings of each data node, and the options of each sentinel. */
-  readonly data: readonly Values[];
-  readonly sentinels: readonly Values[];
+  readonly data: readonly SettingValues[];
+  readonly sentinels: readonly SettingValues[];
   /** Of the masters, by name. */
-  readonly memory: ReadonlyMap<string, Memory>;
+  readonly memory: ReadonlyMap<string, ServerMemory>;
 }
 
 /** Resolves a request that can be carried out now. @throws CannotChangeInPlace, Failure */
-export function reachableGoal(topology: TopologySnapshot, request: ApplyRequest): Goal {
+export function resolveGoal(topology: TopologySnapshot, request: ApplyRequest): ApplyGoal {
   const { name, origin, state, spec } = topology;
   if (origin !== 'created')
     throw new Failure(text('{0} was created elsewhere, so it cannot be changed here', name), {
@@ -51,7 +51,7 @@ export function reachableGoal(topology: TopologySnapshot, request: ApplyRequest)
     });
   if (state !== 'complete' || !spec) throw new Failure(text('{0} is incomplete', name));
   const goal = goalOf(topology, request);
-  const impossible = differencesFrom(topology, goal).filter(({ inPlace }) => !inPlace);
+  const impossible = findSpecDifferences(topology, goal).filter(({ inPlace }) => !inPlace);
   if (impossible.length > 0) throw new CannotChangeInPlace(goal.wanted, impossible);
   // An interrupted restart begins by starting its node, and then checks the others.
   if (!topology.unfinishedChange?.restarting) assertStable(topology);
@@ -61,11 +61,11 @@ export function reachableGoal(topology: TopologySnapshot, request: ApplyRequest)
 
 /** Whether to finish or to undo what another operation has begun is for the user to decide. @throws Failure */
 function assertNothingUnfinished(topology: TopologySnapshot): void {
-  const joining = topology.joining?.map(({ name }) => name).join(', ');
-  if (joining)
-    throw new Failure(text('{0} is still being added. First finish adding it, or remove it', joining));
+  const joiningNames = topology.joining?.map(({ name }) => name).join(', ');
+  if (joiningNames)
+    throw new Failure(text('{0} is still being added. First finish adding it, or remove it', joiningNames));
   const open = openSlots(topology);
-  if (open.length > 0) throw new Failure(stillMigrating(open));
+  if (open.length > 0) throw new Failure(describeStillMigrating(open));
 }
 
 /** A node that missed a change would bring the old state back. @throws Failure */
@@ -77,83 +77,95 @@ export function assertStable(topology: TopologySnapshot): void {
       next: text('Wait until it is ready.'),
       remedies: ['retry'],
     });
-  const silent = nodes.find((node) => !observedRole(node))?.name ?? machineToWaitFor(topology);
-  if (silent !== undefined)
-    throw new Failure(text('{0} cannot be changed while {1} is not responding', name, silent), {
-      next: lacksContext(topology, silent)
+  const unresponsiveName = nodes.find((node) => !observedRole(node))?.name ?? machineToWaitFor(topology);
+  if (unresponsiveName !== undefined)
+    throw new Failure(text('{0} cannot be changed while {1} is not responding', name, unresponsiveName), {
+      next: lacksDockerContext(topology, unresponsiveName)
         ? text(
             'Nodes of this topology may be on {0}. Create a Docker context for that machine, then try again.',
-            silent,
+            unresponsiveName,
           )
         : text('Use {0}, then try again.', userAction('startAll')),
     });
-  const masters = nodes.filter((node) => observedRole(node) === 'master').length;
-  if (shape !== 'cluster' && masters !== 1)
-    throw new Failure(text('{0} nodes claim to be master, but there must be exactly one master', masters), {
-      next: text('Use {0} to see what is wrong.', userAction('showStatus')),
-    });
+  const masterCount = nodes.filter((node) => observedRole(node) === 'master').length;
+  if (shape !== 'cluster' && masterCount !== 1)
+    throw new Failure(
+      text('{0} nodes claim to be master, but there must be exactly one master', masterCount),
+      {
+        next: text('Use {0} to see what is wrong.', userAction('showStatus')),
+      },
+    );
 }
 
 /** The directives that a request is about. All others stay as they are, also if they were set by hand. */
 export function concernedDirectives(
   topology: TopologySnapshot,
-  { current, wanted, concerns }: Goal,
+  { current, wanted, coversField }: ApplyGoal,
 ): string[] {
-  const ofFields = [...FIELD_OF_DIRECTIVE]
-    .filter(([, field]) => concerns(field) && (field !== 'nodeTimeoutMs' || wanted.shape === 'cluster'))
+  const fieldDirectives = [...FIELD_OF_DIRECTIVE]
+    .filter(([, field]) => coversField(field) && (field !== 'nodeTimeoutMs' || wanted.shape === 'cluster'))
     .map(([directive]) => directive);
-  const extra = concerns('extraConfig') ? [...current.extraConfig, ...wanted.extraConfig] : [];
-  return namesIn([...ofFields, ...extra, ...(topology.unfinishedChange?.directives ?? [])]);
+  const extra = coversField('extraConfig') ? [...current.extraConfig, ...wanted.extraConfig] : [];
+  return directiveNamesIn([...fieldDirectives, ...extra, ...(topology.unfinishedChange?.directives ?? [])]);
 }
 
 /**
  * Plans the way from what is running to what is wanted.
- * @param tried the wanted state of the {@link concernedDirectives}
+ * @param testedSettings the wanted state of the {@link concernedDirectives}
  */
-export function planApply(running: Running, goal: Goal, tried: readonly WantedSetting[]): ApplyPlan {
-  const settings = tried.filter(({ isIgnored }) => !isIgnored);
+export function planApply(
+  running: RunningSettings,
+  goal: ApplyGoal,
+  testedSettings: readonly WantedSetting[],
+): ApplyPlan {
+  const settings = testedSettings.filter(({ isIgnored }) => !isIgnored);
   const { topology } = running;
-  const known = differencesFrom(topology, goal);
+  const specDifferences = findSpecDifferences(topology, goal);
   // A node may have the wanted value without having saved it.
   const edited = editedDirectives(topology, goal);
-  const isKnown = ({ name }: WantedSetting): boolean =>
-    edited.includes(name) || known.some(({ field }) => field === FIELD_OF_DIRECTIVE.get(name));
-  const differing = settings.filter((setting) => differs(running.data, setting.name, wantedValue(setting)));
-  const live: Values = new Map(
+  const isInSpecDifferences = ({ name }: WantedSetting): boolean =>
+    edited.includes(name) || specDifferences.some(({ field }) => field === FIELD_OF_DIRECTIVE.get(name));
+  const differing = settings.filter((setting) =>
+    differsOnAnyNode(running.data, setting.name, wantedValue(setting)),
+  );
+  const liveValues: SettingValues = new Map(
     settings
-      .filter((setting) => setting.isLive && (isKnown(setting) || differing.includes(setting)))
+      .filter((setting) => setting.isLive && (isInSpecDifferences(setting) || differing.includes(setting)))
       .map((setting) => [setting.name, wantedValue(setting)]),
   );
   const isResumed = topology.unfinishedChange?.restarting;
-  const atStart = settings.filter(
-    (setting) => !setting.isLive && (differing.includes(setting) || (isResumed && isKnown(setting))),
+  const restartSettings = settings.filter(
+    (setting) =>
+      !setting.isLive && (differing.includes(setting) || (isResumed && isInSpecDifferences(setting))),
   );
 
   const remaining = withoutReleased(topology);
-  const size = planSize(remaining, goal);
-  const late = lateSettings(running, live, size);
-  const configure = (isLate: boolean): ApplyStep[] => {
-    const values = new Map([...live].filter(([name]) => late.includes(name) === isLate));
+  const sizeSteps = planSize(remaining, goal);
+  const lateNames = lateSettings(running, liveValues, sizeSteps);
+  const configureSteps = (isLate: boolean): ApplyStep[] => {
+    const values = new Map([...liveValues].filter(([name]) => lateNames.includes(name) === isLate));
     return values.size > 0 ? [{ kind: 'configure', values }] : [];
   };
-  const options = sentinelOptions(running, goal);
-  const sentinelValues: Values = new Map(options.map(({ option, to }) => [option, to]));
+  const optionChanges = sentinelOptionChanges(running, goal);
+  const sentinelValues: SettingValues = new Map(optionChanges.map(({ option, to }) => [option, to]));
   const steps: ApplyStep[] = [
     ...leftoverSteps(topology),
-    ...restartSteps(remaining, goal, atStart),
-    ...configure(false),
-    ...(options.length > 0 ? [{ kind: 'configureSentinels' as const, values: sentinelValues }] : []),
-    ...announceSteps(topology, goal, known),
-    ...(size.length > 0 ? [{ kind: 'resize' as const, steps: size }] : []),
-    ...configure(true),
+    ...restartSteps(remaining, goal, restartSettings),
+    ...configureSteps(false),
+    ...(optionChanges.length > 0 ? [{ kind: 'configureSentinels' as const, values: sentinelValues }] : []),
+    ...announceSteps(topology, goal, specDifferences),
+    ...(sizeSteps.length > 0 ? [{ kind: 'resize' as const, steps: sizeSteps }] : []),
+    ...configureSteps(true),
   ];
   const drifted = [
-    ...differing.filter((setting) => !isKnown(setting)).map((setting) => driftOf(running, setting)),
-    ...options
-      .filter(({ field }) => !known.some((difference) => difference.field === field))
+    ...differing
+      .filter((setting) => !isInSpecDifferences(setting))
+      .map((setting) => driftOf(running, setting)),
+    ...optionChanges
+      .filter(({ field }) => !specDifferences.some((difference) => difference.field === field))
       .map(({ field, option, to }) => ({
         field,
-        from: valuesOf(running.sentinels, option),
+        from: describeValues(running.sentinels, option),
         to,
         inPlace: true,
       })),
@@ -161,36 +173,40 @@ export function planApply(running: Running, goal: Goal, tried: readonly WantedSe
   return {
     topology,
     goal,
-    settings: tried,
-    differences: [...known, ...drifted],
+    settings: testedSettings,
+    differences: [...specDifferences, ...drifted],
     steps,
-    losses: lossesOf(running, size, live),
+    losses: lossesOf(running, sizeSteps, liveValues),
   };
 }
 
 /** The settings that would stop writes or evict keys until the new nodes are there. */
-function lateSettings({ data }: Running, wanted: Values, size: readonly SizeStep[]): string[] {
+function lateSettings(
+  { data }: RunningSettings,
+  wanted: SettingValues,
+  sizeSteps: readonly SizeStep[],
+): string[] {
   const ifStricter = (name: string, isStricter: (to: number, from: number) => boolean): string[] =>
     data.some((values) => isStricter(Number(wanted.get(name)), Number(values.get(name)))) ? [name] : [];
-  const spreads = size.some((step) => step.kind === 'moveSlots' && step.drained.length === 0);
-  const gainsReplicas = size.some(({ kind }) => kind === 'addReplica' || kind === 'addShard');
-  const quorums = gainsReplicas ? ['min-replicas-to-write', 'min-slaves-to-write'] : [];
+  const spreadsSlots = sizeSteps.some((step) => step.kind === 'moveSlots' && step.drained.length === 0);
+  const gainsReplicas = sizeSteps.some(({ kind }) => kind === 'addReplica' || kind === 'addShard');
+  const minReplicaSettings = gainsReplicas ? ['min-replicas-to-write', 'min-slaves-to-write'] : [];
   return [
-    ...(spreads ? ifStricter('maxmemory', isTighter) : []),
-    ...quorums.flatMap((name) => ifStricter(name, (to, from) => to > from)),
+    ...(spreadsSlots ? ifStricter('maxmemory', isLowerMemoryLimit) : []),
+    ...minReplicaSettings.flatMap((name) => ifStricter(name, (to, from) => to > from)),
   ];
 }
 
-export const differs = (nodes: readonly Values[], name: string, value: string): boolean =>
+export const differsOnAnyNode = (nodes: readonly SettingValues[], name: string, value: string): boolean =>
   nodes.some((values) => values.get(name) !== value);
 
-const valuesOf = (nodes: readonly Values[], name: string): string =>
+const describeValues = (nodes: readonly SettingValues[], name: string): string =>
   [...new Set(nodes.map((values) => values.get(name) || '""'))].join(', ');
 
 /** A setting that was changed on the servers, and not in the spec. */
-const driftOf = ({ data }: Running, setting: WantedSetting): Difference => ({
+const driftOf = ({ data }: RunningSettings, setting: WantedSetting): SpecDifference => ({
   field: FIELD_OF_DIRECTIVE.get(setting.name) ?? 'extraConfig',
-  from: `${setting.name} ${valuesOf(data, setting.name)}`,
+  from: `${setting.name} ${describeValues(data, setting.name)}`,
   to: `${setting.name} ${wantedValue(setting) || '""'}`,
   inPlace: true,
 });
@@ -208,56 +224,60 @@ function leftoverSteps(topology: TopologySnapshot): ApplyStep[] {
 
 function restartSteps(
   topology: TopologySnapshot,
-  { current, wanted }: Goal,
+  { current, wanted }: ApplyGoal,
   settings: readonly WantedSetting[],
 ): ApplyStep[] {
   // The containers alone do not tell: once a tag has moved on, the engine lists them with an image id.
   const isNewImage = wanted.image !== current.image || topology.unfinishedChange?.image !== undefined;
-  const change: NodeChange = {
+  const change: RestartChange = {
     ...(isNewImage && { image: wanted.image }),
     ...(settings.length > 0 && {
       config: { remove: settings.map(({ name }) => name), add: settings.flatMap(({ lines }) => lines) },
     }),
   };
-  const isDue = topology.unfinishedChange?.restarting || pendingNodes(topology, change).length > 0;
+  const isDue = topology.unfinishedChange?.restarting || nodesToRestart(topology, change).length > 0;
   return isDue ? [{ kind: 'restart', change }] : [];
 }
 
-function sentinelOptions(
-  { sentinels }: Running,
-  { wanted, concerns }: Goal,
+function sentinelOptionChanges(
+  { sentinels }: RunningSettings,
+  { wanted, coversField }: ApplyGoal,
 ): { field: string; option: string; to: string }[] {
   if (wanted.shape !== 'sentinel') return [];
   // A higher quorum could not be reached until the new sentinels are there, so their addition sets it.
   const grows = wanted.sentinels > sentinels.length;
-  return SENTINEL_OPTIONS.filter(([field]) => concerns(field) && !(grows && field === 'quorum'))
+  return SENTINEL_OPTIONS.filter(([field]) => coversField(field) && !(grows && field === 'quorum'))
     .map(([field, option]) => ({ field, option, to: String(wanted[field]) }))
-    .filter(({ option, to }) => differs(sentinels, option, to));
+    .filter(({ option, to }) => differsOnAnyNode(sentinels, option, to));
 }
 
 function announceSteps(
   topology: TopologySnapshot,
-  { wanted }: Goal,
-  differences: readonly Difference[],
+  { wanted }: ApplyGoal,
+  differences: readonly SpecDifference[],
 ): ApplyStep[] {
   if (wanted.shape !== 'cluster' || !differences.some(({ field }) => field === 'clients')) return [];
   const { clients = 'containers' } = wanted;
-  return announcedFor(topology) === clients ? [] : [{ kind: 'announce', clients }];
+  return announcedClientLocation(topology) === clients ? [] : [{ kind: 'announce', clients }];
 }
 
 /** Assumes that the data ends up evenly spread if slots move. Each step checks again with the real figures. */
-function lossesOf({ memory }: Running, size: readonly SizeStep[], values: Values): Text[] {
-  const move = size.find((step) => step.kind === 'moveSlots');
+function lossesOf(
+  { memory }: RunningSettings,
+  sizeSteps: readonly SizeStep[],
+  values: SettingValues,
+): Text[] {
+  const move = sizeSteps.find((step) => step.kind === 'moveSlots');
   const total = [...memory.values()].reduce((sum, { data }) => sum + data, 0);
-  const incoming = (now: Memory): number =>
-    move && !isFullCache(now, [...memory.values()]) ? total / move.masters - now.data : 0;
+  const incomingBytes = (usage: ServerMemory): number =>
+    move && !isFullCache(usage, [...memory.values()]) ? total / move.masters - usage.data : 0;
   return [...memory]
     .filter(([name]) => !move?.drained.some((node) => node.name === name))
-    .flatMap(([name, now]) => memoryLoss(name, now, values, incoming(now)) ?? []);
+    .flatMap(([name, usage]) => describeMemoryLoss(name, usage, values, incomingBytes(usage)) ?? []);
 }
 
 /** The directives that the user has changed, now or in a change that did not finish. */
-export const editedDirectives = ({ unfinishedChange }: TopologySnapshot, goal: Goal): string[] => [
-  ...changedDirectives(goal.current, goal.wanted),
+export const editedDirectives = ({ unfinishedChange }: TopologySnapshot, goal: ApplyGoal): string[] => [
+  ...changedExtraDirectives(goal.current, goal.wanted),
   ...(unfinishedChange?.directives ?? []),
 ];

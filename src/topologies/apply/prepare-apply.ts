@@ -1,4 +1,4 @@
-import { refusedWith } from '../../core/model/failure';
+import { nothingChangedFailure } from '../../core/model/failure';
 import { LossRefused } from '../../core/model/operation-context';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -6,48 +6,53 @@ import { text } from '../../core/model/text';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { remainingNodes, type Work } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { assertAddressesFor } from '../scaling/allocate-addresses';
-import { COPY_DATA_MS } from '../scaling/join-cluster';
+import { assertRoomForAdditions } from '../scaling/allocate-addresses';
+import { FULL_SYNC_TIMEOUT_MS } from '../scaling/join-cluster';
 import type { AdditionRequest } from '../scaling/plan-addition';
 import { isMigratingAtomically } from '../slots/atomic';
-import { planForMoves } from '../slots/carry-beside-keys';
-import { checkInheritance, checkMoves } from '../slots/check-moves';
-import { countMoves } from '../slots/count-keys';
-import { checkOnNodes } from '../slots/migration-node';
-import { chooseMethod } from '../slots/plans/migration-method';
-import { movingObstacle, slotsByMaster } from '../slots/plans/moves';
-import { AVOID_CARRYING_LOSS } from '../slots/plans/plan-carrying';
-import { AVOID_RULE_LOSS, lostCompactionRules } from '../slots/time-series-rules';
-import { type ApplyPlan, type ApplyStep, allSteps, removedBy, type SizeStep } from './apply-plan';
-import { concernedDirectives, planApply, reachableGoal } from './plan-apply';
-import { planShares } from './plan-size';
-import { readRunning, trySettings } from './read-settings';
+import { planNonKeyDataCopy } from '../slots/carry-beside-keys';
+import { checkMoves, checkNonKeyDataPreserved } from '../slots/check-moves';
+import { countKeysOfMoves } from '../slots/count-keys';
+import { checkWithMigrationNodes } from '../slots/migration-node';
+import { chooseMoveMethod } from '../slots/plans/migration-method';
+import { slotMoveObstacle, slotsByMaster } from '../slots/plans/moves';
+import { NON_KEY_DATA_LOSS_ADVICE } from '../slots/plans/plan-carrying';
+import { describeCompactionRuleLoss, RULE_LOSS_ADVICE } from '../slots/time-series-rules';
+import { type ApplyPlan, type ApplyStep, allApplySteps, nodesRemovedBy, type SizeStep } from './apply-plan';
+import { concernedDirectives, planApply, resolveGoal } from './plan-apply';
+import { planEqualShares } from './plan-size';
+import { readRunningSettings, trySettings } from './read-settings';
 import type { ApplyRequest } from './wanted-spec';
 
 /**
  * Asks the servers what they have, and plans a request. Changes nothing.
- * @param earlier a plan whose settings need not be tried again if they are the same
+ * @param earlierPlan a plan whose settings need not be tried again if they are the same
  * @throws CannotChangeInPlace, Failure, Cancelled
  */
 export async function prepareApply(
   work: Work,
   topologyId: string,
   request: ApplyRequest,
-  earlier?: ApplyPlan,
+  earlierPlan?: ApplyPlan,
 ): Promise<ApplyPlan> {
   const { monitor, operation } = work;
   await monitor.relist();
-  const asked = await monitor.query(topologyId, { retry: true });
-  const topology = asked.unfinishedChange?.rebalance ? await onceSlotsRest(work, topologyId) : asked;
-  const goal = reachableGoal(topology, request);
+  const queried = await monitor.query(topologyId, { retry: true });
+  const topology = queried.unfinishedChange?.rebalance
+    ? await waitForSlotsToSettle(work, topologyId)
+    : queried;
+  const goal = resolveGoal(topology, request);
   const directives = concernedDirectives(topology, goal);
-  const isTried =
-    earlier &&
-    deepEqual([earlier.goal.wanted, earlier.settings.map(({ name }) => name)], [goal.wanted, directives]);
-  const settings = isTried
-    ? earlier.settings
+  const canReuseSettings =
+    earlierPlan &&
+    deepEqual(
+      [earlierPlan.goal.wanted, earlierPlan.settings.map(({ name }) => name)],
+      [goal.wanted, directives],
+    );
+  const settings = canReuseSettings
+    ? earlierPlan.settings
     : await trySettings(monitor, topology, goal.wanted, directives, operation);
-  const plan = planApply(await readRunning(monitor, topology, settings), goal, settings);
+  const plan = planApply(await readRunningSettings(monitor, topology, settings), goal, settings);
   const losses = await checkSize(work, plan);
   return {
     ...plan,
@@ -57,25 +62,25 @@ export async function prepareApply(
 }
 
 /** Waits for atomic migrations that an interrupted change has started, and until all nodes know their result. */
-export function onceSlotsRest(work: Work, topologyId: string): Promise<TopologySnapshot> {
+export function waitForSlotsToSettle(work: Work, topologyId: string): Promise<TopologySnapshot> {
   const { monitor } = work;
   const { signal, step } = work.operation;
   const what = text('Waiting for the servers to finish moving slots');
-  const notYet = (because: string): NotYet => {
+  const notYet = (reason: string): NotYet => {
     step(what);
-    return new NotYet(because);
+    return new NotYet(reason);
   };
-  const look = async (): Promise<TopologySnapshot | NotYet> => {
+  const poll = async (): Promise<TopologySnapshot | NotYet> => {
     const nodes = await remainingNodes(monitor, await monitor.query(topologyId, { retry: true }));
     for (const { name, role, connection } of nodes)
       if (role === 'master' && (await isMigratingAtomically(connection)))
         return notYet(`${name} is migrating slots`);
     const topology = await monitor.query(topologyId, { retry: true });
     // Open slots do not settle by themselves.
-    const isSpreading = slotOwners(topology).disputed.length > 0 && openSlots(topology).length === 0;
-    return isSpreading ? notYet('the nodes disagree about the owners of slots') : topology;
+    const isStillPropagating = slotOwners(topology).disputed.length > 0 && openSlots(topology).length === 0;
+    return isStillPropagating ? notYet('the nodes disagree about the owners of slots') : topology;
   };
-  return waitUntil(what, look, { signal, timeoutMs: COPY_DATA_MS, everyMs: 250 });
+  return waitUntil(what, poll, { signal, timeoutMs: FULL_SYNC_TIMEOUT_MS, everyMs: 250 });
 }
 
 type SizeLoss = Pick<LossRefused, 'what' | 'next'>;
@@ -84,7 +89,7 @@ type AdditionStep = Extract<SizeStep, { kind: `add${string}` }>;
 
 const isAddition = (step: ApplyStep | SizeStep): step is AdditionStep => step.kind.startsWith('add');
 
-export function additionOf(step: AdditionStep): AdditionRequest {
+export function additionRequestOf(step: AdditionStep): AdditionRequest {
   if (step.kind === 'addReplica') return { kind: 'replica', of: step.master.id };
   if (step.kind === 'addShard') return { kind: 'shard', replicas: step.replicas };
   return { kind: 'sentinels', count: step.count, quorum: step.quorum };
@@ -97,16 +102,18 @@ export function additionOf(step: AdditionStep): AdditionRequest {
  */
 async function checkSize({ monitor, operation }: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
   const { topology } = plan;
-  const additions = allSteps(plan).filter(isAddition).map(additionOf);
-  await assertAddressesFor(await monitor.connect(), topology, additions);
-  const unaccepted = { ...operation, acceptLoss: false };
+  const additions = allApplySteps(plan).filter(isAddition).map(additionRequestOf);
+  await assertRoomForAdditions(await monitor.connect(), topology, additions);
+  const refusingLoss = { ...operation, acceptLoss: false };
   return [
-    ...(await refusedBy(checkInheritance({ monitor, topology, operation: unaccepted }, removedBy(plan)))),
-    ...(await lossesOfMoves({ monitor, operation: unaccepted }, plan)),
+    ...(await lossesRefusedBy(
+      checkNonKeyDataPreserved({ monitor, topology, operation: refusingLoss }, nodesRemovedBy(plan)),
+    )),
+    ...(await lossesOfMoves({ monitor, operation: refusingLoss }, plan)),
   ];
 }
 
-const refusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
+const lossesRefusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
   check.then(
     () => [],
     (error: unknown) => {
@@ -118,33 +125,34 @@ const refusedBy = (check: Promise<void>): Promise<SizeLoss[]> =>
 async function lossesOfMoves(work: Work, plan: ApplyPlan): Promise<SizeLoss[]> {
   const { monitor, operation } = work;
   const { topology } = plan;
-  const steps = allSteps(plan);
+  const steps = allApplySteps(plan);
   const move = steps.find((step) => step.kind === 'moveSlots');
   // What an interrupted change has left open is closed first.
   if (!move || topology.unfinishedChange) return [];
-  const obstacle = movingObstacle(topology);
-  if (obstacle) throw refusedWith(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle));
+  const obstacle = slotMoveObstacle(topology);
+  if (obstacle)
+    throw nothingChangedFailure(text('Slots of {0} cannot be moved: {1}', topology.name, obstacle));
   // Say the plan also upgrades Redis or changes maxmemory.
   // The present servers then do not show how the slots will move, or whether their keys will fit.
   const changesServers = steps.some(
     (step) => step.kind === 'restart' || (step.kind === 'configure' && step.values.has('maxmemory')),
   );
-  const added = steps
+  const newMasters = steps
     .filter(({ kind }) => kind === 'addShard')
     .map((_, i) => ({ id: `new-${i}`, name: '', slots: [] }));
-  const shares = planShares([...slotsByMaster(topology), ...added], move.drained);
+  const shares = planEqualShares([...slotsByMaster(topology), ...newMasters], move.drained);
   if (shares.kind !== 'move') return [];
-  if (added.length === 0 && !changesServers)
-    return refusedBy(checkMoves({ ...work, topology }, shares.moves));
-  return checkOnNodes(monitor, topology, async (nodes) => {
-    const counted = await countMoves(shares.moves, async (id) => nodes.of(id));
-    const { method } = chooseMethod(topology, shares.moves);
-    const newIds = added.map(({ id }) => id);
-    const rules = await lostCompactionRules(nodes, counted, operation.signal);
-    const { losses } = await planForMoves(nodes, shares.moves, method, newIds);
+  if (newMasters.length === 0 && !changesServers)
+    return lossesRefusedBy(checkMoves({ ...work, topology }, shares.moves));
+  return checkWithMigrationNodes(monitor, topology, async (nodes) => {
+    const countedMoves = await countKeysOfMoves(shares.moves, async (id) => nodes.of(id));
+    const { method } = chooseMoveMethod(topology, shares.moves);
+    const newIds = newMasters.map(({ id }) => id);
+    const rules = await describeCompactionRuleLoss(nodes, countedMoves, operation.signal);
+    const { losses } = await planNonKeyDataCopy(nodes, shares.moves, method, newIds);
     return [
-      ...rules.map((what) => ({ what, next: AVOID_RULE_LOSS })),
-      ...losses.map((what) => ({ what, next: AVOID_CARRYING_LOSS })),
+      ...rules.map((what) => ({ what, next: RULE_LOSS_ADVICE })),
+      ...losses.map((what) => ({ what, next: NON_KEY_DATA_LOSS_ADVICE })),
     ];
   });
 }

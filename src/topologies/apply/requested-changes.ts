@@ -5,7 +5,7 @@ import { joinTexts, render, type Text, type Translate, text } from '../../core/m
 import { queryTopology } from '../find-topologies';
 import type { TopologyFields } from '../topology-file/topology-fields';
 import { readDifferences } from './apply';
-import { type Applied, type Difference, describeDifference } from './apply-plan';
+import { type ApplyResult, describeDifference, type SpecDifference } from './apply-plan';
 import type { ApplyRequest } from './wanted-spec';
 
 // What the editor, the command line, the library, the API and the tools share when they apply changes.
@@ -21,10 +21,10 @@ export const fileRequest = (fields: TopologyFields): ApplyRequest => ({ fields, 
  * @throws Failure for a field that would have no effect
  */
 export function changeRequest(fields: TopologyFields, { forCopy = false } = {}): ApplyRequest {
-  const refused = CREATION_FIELDS.filter((field) => !(forCopy && field.endsWith('Port')));
+  const creationOnlyFields = CREATION_FIELDS.filter((field) => !(forCopy && field.endsWith('Port')));
   // Callers without types may pass anything, which the planner reports.
-  const fixed = refused.find((field) => fields?.[field] !== undefined);
-  if (fixed) throw new Failure(text('“{0}” can only be set when a topology is created', fixed));
+  const refusedField = creationOnlyFields.find((field) => fields?.[field] !== undefined);
+  if (refusedField) throw new Failure(text('“{0}” can only be set when a topology is created', refusedField));
   return { fields, omitted: 'keep' };
 }
 
@@ -32,7 +32,7 @@ export function changeRequest(fields: TopologyFields, { forCopy = false } = {}):
  * Says how a topology that was brought up differs from its file; undefined if it does not. The topology is ready either
  * way, so a comparison that fails is reported in the same way.
  */
-export async function differsFromFile(
+export async function describeFileDifferences(
   app: Application,
   id: string,
   fields: TopologyFields,
@@ -52,27 +52,27 @@ export async function differsFromFile(
 }
 
 /** Warns that a topology may only share its name with the one that a file means. @param mark identifies the file */
-export const fromOtherFile = ({ name, file }: TopologySnapshot, mark: string): Text | undefined =>
+export const otherFileWarning = ({ name, file }: TopologySnapshot, mark: string): Text | undefined =>
   file === undefined || file === mark
     ? undefined
     : text('{0} was created from another topology file, or this file has been moved since then.', name);
 
-export interface PlainApplied {
+export interface PlainApplyResult {
   readonly changed: boolean;
-  readonly differences: readonly Omit<Difference, 'inPlace'>[];
+  readonly differences: readonly Omit<SpecDifference, 'inPlace'>[];
   readonly summary: string;
   readonly notes: readonly string[];
   readonly backup: string | undefined;
 }
 
 /** What other programs get. */
-export const plainApplied = (applied: Applied, translate?: Translate): PlainApplied => ({
-  changed: applied.changed,
-  differences: plainDifferences(applied.differences),
-  summary: render(applied.summary, translate),
-  notes: applied.remarks.map((remark) => render(remark, translate)),
-  backup: applied.backup,
+export const toPlainApplyResult = (result: ApplyResult, translate?: Translate): PlainApplyResult => ({
+  changed: result.changed,
+  differences: toPlainDifferences(result.differences),
+  summary: render(result.summary, translate),
+  notes: result.remarks.map((remark) => render(remark, translate)),
+  backup: result.backup,
 });
 
-export const plainDifferences = (differences: readonly Difference[]): PlainApplied['differences'] =>
+export const toPlainDifferences = (differences: readonly SpecDifference[]): PlainApplyResult['differences'] =>
   differences.map(({ field, from, to }) => ({ field, from, to }));

@@ -1,13 +1,19 @@
-import { directivesIn, linesOf, namesIn, sets, valueIn } from '../../core/model/config/directives';
+import {
+  directiveLines,
+  directiveNamesIn,
+  directiveValue,
+  parseDirectives,
+  setsDirective,
+} from '../../core/model/config/directives';
 import { formatBytes } from '../../core/model/format';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import type { Memory } from '../../core/model/memory-limits';
+import type { ServerMemory } from '../../core/model/memory-limits';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { redisConf, SENTINEL_TIMINGS } from '../create/server-config';
+import { dataNodeConf, SENTINEL_TIMINGS } from '../create/server-config';
 
 /** Values by the name of their setting, as servers report them. */
-export type Values = ReadonlyMap<string, string>;
+export type SettingValues = ReadonlyMap<string, string>;
 
 /** What a directive would be on a new node. */
 export interface WantedSetting {
@@ -36,47 +42,54 @@ export const SENTINEL_OPTIONS = [['quorum', 'quorum'], ...SENTINEL_TIMINGS] as c
 /** The lines that a new data node would have for some directives. */
 export function settingLines(spec: Spec, server: ServerVersion, directives: readonly string[]): string[] {
   const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
-  const conf = redisConf(spec, spec.firstPort, { password: undefined }, server, timeout);
-  return conf.split('\n').filter((line) => sets(line, directives));
+  const conf = dataNodeConf(spec, spec.firstPort, { password: undefined }, server, timeout);
+  return conf.split('\n').filter((line) => setsDirective(line, directives));
 }
 
 /** A guess at what a server reports for a directive, which is right for the usual spellings. */
-export function literalSetting(name: string, all: readonly string[]): WantedSetting {
-  const lines = linesOf(name, all);
-  const words = directivesIn(lines.join('\n'))
+export function guessSetting(name: string, allLines: readonly string[]): WantedSetting {
+  const lines = directiveLines(name, allLines);
+  const rawValue = parseDirectives(lines.join('\n'))
     .flatMap(([, ...values]) => values)
     .join(' ')
     .trim();
-  const value = words.replace(/^(\d+)mb$/i, (_, mb: string) => String(Number(mb) * 2 ** 20));
+  const value = rawValue.replace(/^(\d+)mb$/i, (_, mb: string) => String(Number(mb) * 2 ** 20));
   return { name, lines, value: name === 'maxmemory' ? value || '0' : value, isLive: true };
 }
 
-export const wantedValue = ({ name, value, lines }: WantedSetting): string => value ?? valueIn(name, lines);
+export const wantedValue = ({ name, value, lines }: WantedSetting): string =>
+  value ?? directiveValue(name, lines);
 
 /** The directives whose extra lines were added, changed or removed. */
-export const changedDirectives = ({ extraConfig: from }: Spec, { extraConfig: to }: Spec): string[] =>
-  namesIn([...from, ...to]).filter((name) => valueIn(name, from) !== valueIn(name, to));
+export const changedExtraDirectives = ({ extraConfig: from }: Spec, { extraConfig: to }: Spec): string[] =>
+  directiveNamesIn([...from, ...to]).filter(
+    (name) => directiveValue(name, from) !== directiveValue(name, to),
+  );
 
 /** Whether one `maxmemory` leaves less room than another; 0 is no limit. */
-export const isTighter = (limit: number, than: number): boolean => limit > 0 && (than === 0 || limit < than);
+export const isLowerMemoryLimit = (limit: number, otherLimit: number): boolean =>
+  limit > 0 && (otherLimit === 0 || limit < otherLimit);
 
 /** Buffers of clients and replicas come and go, so a server that is this full counts as full. */
-const FULL = 0.95;
+const FULL_RATIO = 0.95;
 
 /** What a master loses or refuses under new settings; undefined if its data fits, or if it is no worse off. */
-export function memoryLoss(
+export function describeMemoryLoss(
   node: string,
-  memory: Memory,
-  wanted: Values,
+  memory: ServerMemory,
+  wanted: SettingValues,
   incomingBytes = 0,
 ): Text | undefined {
   const limit = Number(wanted.get('maxmemory') ?? memory.limit);
   const policy = wanted.get('maxmemory-policy') ?? memory.policy;
-  const reach = (name: string): number =>
+  const evictionRank = (name: string): number =>
     ['noeviction', 'volatile', 'allkeys'].findIndex((kind) => name.startsWith(kind));
   const used = memory.used + incomingBytes;
-  const isWorse = incomingBytes > 0 || isTighter(limit, memory.limit) || reach(policy) > reach(memory.policy);
-  if (!isWorse || limit === 0 || used <= limit * FULL) return undefined;
+  const isWorse =
+    incomingBytes > 0 ||
+    isLowerMemoryLimit(limit, memory.limit) ||
+    evictionRank(policy) > evictionRank(memory.policy);
+  if (!isWorse || limit === 0 || used <= limit * FULL_RATIO) return undefined;
   const sizes = [node, formatBytes(used), formatBytes(limit)];
   return policy === 'noeviction'
     ? text('{0} needs about {1} of memory. With a limit of {2}, it would reject writes.', ...sizes)

@@ -5,17 +5,17 @@ import { PORT_FIELDS, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import { impliedByOlderFile } from '../../core/stored/topology-file';
 import { normalizeFields, specFromFields, type TopologyFields } from '../topology-file/topology-fields';
-import type { ParsedFile } from '../topology-file/topology-file';
-import { SHAPE_SCHEMAS, SHAPES, SIZE_FIELDS, topologySchema } from '../topology-file/topology-schema';
+import type { ParsedTopologyFile } from '../topology-file/topology-file';
+import { SHAPE_NAMES, SHAPE_SCHEMAS, SIZE_FIELDS, topologySchema } from '../topology-file/topology-schema';
 
 export type { ApplyRequest };
 
 /** A request, resolved against a topology. */
-export interface Goal {
+export interface ApplyGoal {
   readonly current: Spec;
   readonly wanted: Spec;
   /** Whether the request is about a field. Others stay as they are, even if the nodes disagree about them. */
-  readonly concerns: (field: string) => boolean;
+  readonly coversField: (field: string) => boolean;
 }
 
 /**
@@ -31,31 +31,32 @@ export const NEVER_COMPARED = ['name', ...PORT_FIELDS, 'seeded'];
 export function wantedSpec(current: Spec, { fields, omitted }: ApplyRequest): Spec {
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
     throw new Failure(text('The changes must be an object, such as {0}.', '{ "replicas": 3 }'));
-  const given = normalizeFields(fields);
-  const shape = SHAPES.find((one) => one === given.shape) ?? current.shape;
+  const requested = normalizeFields(fields);
+  const shape = SHAPE_NAMES.find((one) => one === requested.shape) ?? current.shape;
   const pick = (isKept: (field: string) => boolean): Record<string, unknown> =>
     Object.fromEntries(
       Object.entries(current).filter(([field]) => field in SHAPE_SCHEMAS[shape].shape && isKept(field)),
     );
-  const kept = pick(
+  const keptFields = pick(
     (field) => DECIDED_AT_CREATION.includes(field) || (omitted === 'keep' && fields[field] !== null),
   );
-  if (shape === 'cluster' && ('replicas' in given || 'replicasPerMaster' in given)) {
-    delete kept.replicas;
-    delete kept.replicasPerMaster;
+  if (shape === 'cluster' && ('replicas' in requested || 'replicasPerMaster' in requested)) {
+    delete keptFields.replicas;
+    delete keptFields.replicasPerMaster;
   }
-  if ((given.auth ?? kept.auth) !== 'users') delete kept.appRights;
-  if (omitted === 'keep' && shape === 'sentinel' && typeof given.sentinels === 'number')
-    kept.quorum = quorumFor(current, given.sentinels);
-  if (omitted === 'default' && shape === 'sentinel') Object.assign(kept, impliedByOlderFile(current, given));
-  const fixed = pick((field) => NEVER_COMPARED.includes(field));
-  const { seed: _loaded, ...changes } = given;
+  if ((requested.auth ?? keptFields.auth) !== 'users') delete keptFields.appRights;
+  if (omitted === 'keep' && shape === 'sentinel' && typeof requested.sentinels === 'number')
+    keptFields.quorum = quorumFor(current, requested.sentinels);
+  if (omitted === 'default' && shape === 'sentinel')
+    Object.assign(keptFields, impliedByOlderFile(current, requested));
+  const fixedFields = pick((field) => NEVER_COMPARED.includes(field));
+  const { seed: _loaded, ...changes } = requested;
   // A misspelled field has to be refused even if its value is null.
-  const unknown = Object.keys(fields).filter(
+  const unknownFields = Object.keys(fields).filter(
     (field) => fields[field] === null && !(field in topologySchema.shape),
   );
-  for (const field of unknown) changes[field] = '';
-  const wanted = specFromFields({ shape, ...kept, ...changes, ...fixed }, current.name);
+  for (const field of unknownFields) changes[field] = '';
+  const wanted = specFromFields({ shape, ...keptFields, ...changes, ...fixedFields }, current.name);
   return { ...wanted, ...(current.seeded && { seeded: true }) };
 }
 
@@ -67,7 +68,10 @@ export function specOfClone(current: Spec, request: ApplyRequest): Spec {
 }
 
 /** The fields of a file as options change them. Its quorum follows another number of sentinels. */
-export function changedFields({ spec, fields }: ParsedFile, changes: TopologyFields): TopologyFields {
+export function withChangedFields(
+  { spec, fields }: ParsedTopologyFile,
+  changes: TopologyFields,
+): TopologyFields {
   const { sentinels } = changes;
   const quorum = 'quorum' in fields &&
     typeof sentinels === 'number' && { quorum: quorumFor(spec, sentinels) };
@@ -76,15 +80,15 @@ export function changedFields({ spec, fields }: ParsedFile, changes: TopologyFie
 
 /** A quorum that was a majority stays one. Any other stays the same, up to the number of sentinels. */
 function quorumFor(current: Spec, sentinels: number): number {
-  const isOwn = current.shape === 'sentinel' && current.quorum !== majorityOf(current.sentinels);
-  return Math.max(1, isOwn ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
+  const isCustom = current.shape === 'sentinel' && current.quorum !== majorityOf(current.sentinels);
+  return Math.max(1, isCustom ? Math.min(current.quorum, sentinels) : majorityOf(sentinels));
 }
 
-const LAYOUT = [...SIZE_FIELDS, ...NEVER_COMPARED];
+const LAYOUT_FIELDS = [...SIZE_FIELDS, ...NEVER_COMPARED];
 
 /** A spec on the way to the wanted one: its own shape, sizes and ports, but the wanted settings. */
 export function withSettingsOf(wanted: Spec, spec: Spec): Spec {
   const settings = Object.entries(wanted).filter(([field]) => field in SHAPE_SCHEMAS[spec.shape].shape);
-  const layout = Object.entries(spec).filter(([field]) => LAYOUT.includes(field));
+  const layout = Object.entries(spec).filter(([field]) => LAYOUT_FIELDS.includes(field));
   return Object.fromEntries([...settings, ...layout]) as Spec;
 }

@@ -1,50 +1,50 @@
-import type { Severity } from '../../core/activity/entry';
+import type { ActivitySeverity } from '../../core/activity/entry';
 import type { Backup, BackupShard } from '../../core/model/backup';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { freeName } from '../../core/model/validate-spec';
+import { findFreeName } from '../../core/model/validate-spec';
 
 const MAX_NAME_LENGTH = 100;
 
 /** Why a backup cannot have this name; undefined if it can. Names appear only in labels and lists. */
-export function backupNameProblem(name: string, taken: readonly string[]): Text | undefined {
+export function backupNameProblem(name: string, takenNames: readonly string[]): Text | undefined {
   if (name.trim() === '') return text('Enter a name for the backup.');
   if (name.length > MAX_NAME_LENGTH) return text('At most {0} characters.', MAX_NAME_LENGTH);
   if (/\p{C}/u.test(name)) return text('Use visible characters only.');
-  if (taken.includes(name.trim())) return text('There is already a backup named {0}.', name.trim());
+  if (takenNames.includes(name.trim())) return text('There is already a backup named {0}.', name.trim());
   return undefined;
 }
 
 /** How the name of a safety backup begins. @param source the name of a topology or node */
-export const namePrefixBefore = (source: string): string => `${source.slice(0, 60)} before `;
+export const safetyBackupPrefix = (source: string): string => `${source.slice(0, 60)} before `;
 
 /** The name of the backup that keeps data which is about to be replaced. @param now ms since 1970 */
-export function nameBeforeRestore(topology: string, now: number, backups: readonly Backup[]): string {
+export function safetyBackupName(topology: string, now: number, backups: readonly Backup[]): string {
   const time = new Date(now).toISOString().slice(0, 19).replace('T', ' ');
-  return suggestedBackupName(namePrefixBefore(topology) + time, backups);
+  return suggestedBackupName(safetyBackupPrefix(topology) + time, backups);
 }
 
-export const keptAs = (safetyBackup: string): Text =>
+export const describeSafetyBackup = (safetyBackup: string): Text =>
   text('The previous data is kept as "{0}".', safetyBackup);
 
 /** Ends a result with the name of its safety backup. Only a warning has remarks, and so ends with a full stop. */
 export function withSafetyBackup(
-  { severity, what }: { readonly severity: Severity; readonly what: Text },
+  { severity, what }: { readonly severity: ActivitySeverity; readonly what: Text },
   name: string | undefined,
 ): Text {
   if (name === undefined) return what;
-  return joinTexts([what, keptAs(name)], severity === 'warning' ? ' ' : '. ') ?? what;
+  return joinTexts([what, describeSafetyBackup(name)], severity === 'warning' ? ' ' : '. ') ?? what;
 }
 
 /** An unused backup name: the topology's own, with a number appended if taken. */
 export function suggestedBackupName(topology: string, backups: readonly Backup[]): string {
-  return freeName(
+  return findFreeName(
     topology,
     backups.map(({ name }) => name),
   );
 }
 
 /** Snapshot files in a volume: those of a backup, or imported ones. */
-export interface Snapshots extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
+export interface SnapshotFiles extends Pick<Backup, 'id' | 'name' | 'topology' | 'shards'> {
   /** Set for imported files: whether the user named each of them, or they were found in a folder. */
   readonly imported?: 'named' | 'found';
 }
@@ -63,21 +63,21 @@ export const exportFolderName = ({ name }: Pick<Backup, 'name'>): string =>
   `${name.slice(0, 60).replace(/[^\p{L}\p{N}_]+/gu, '-')}-backup`;
 
 /** Where the backup's volume is mounted in helper containers. */
-export const SAVED_DIR = '/saved';
+export const BACKUP_MOUNT_DIR = '/saved';
 
 export const shardFolder = (index: number) => `shard-${index}`;
 
 /** A shard's file in a helper container. */
 export const shardPath = ({ file }: Pick<BackupShard, 'file'>, index: number): string =>
-  `${SAVED_DIR}/${shardFolder(index)}/${file}`;
+  `${BACKUP_MOUNT_DIR}/${shardFolder(index)}/${file}`;
 
 /**
  * The volume with the data files. A second volume holds the record that describes them. The record is created last: a
  * backup without it is unfinished.
  */
-export const backupVolume = ({ id, topology }: Pick<Backup, 'id' | 'topology'>) =>
+export const backupVolumeName = ({ id, topology }: Pick<Backup, 'id' | 'topology'>) =>
   `${topology.name.replace(/[^a-zA-Z0-9_.-]/g, '-')}-saved-${id.slice(0, 8)}`;
 
-export const totalKeys = ({ shards }: Snapshots) => shards.reduce((sum, shard) => sum + shard.keys, 0);
+export const totalKeys = ({ shards }: SnapshotFiles) => shards.reduce((sum, shard) => sum + shard.keys, 0);
 
 export const totalBytes = ({ shards }: Backup) => shards.reduce((sum, shard) => sum + shard.bytes, 0);

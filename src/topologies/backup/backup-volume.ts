@@ -1,15 +1,15 @@
-import { attachContainer } from '../../core/docker/containers/helper-container';
+import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
 import { hasVolume } from '../../core/docker/volumes/volumes';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { backupVolume, SAVED_DIR, type Snapshots, shardFolder } from './backup-layout';
+import { BACKUP_MOUNT_DIR, backupVolumeName, type SnapshotFiles, shardFolder } from './backup-layout';
 
 /** Does nothing until its input closes. */
 export const IDLE_SCRIPT = 'exec cat > /dev/null';
 
-interface Mount {
+interface BackupMount {
   /** Any image with a shell. */
   readonly image: string;
   readonly volume: string;
@@ -18,11 +18,11 @@ interface Mount {
 }
 
 /** Runs a container that mounts a backup's volume while `act` runs. @throws Failure, Cancelled */
-export async function withVolume<T>(
+export async function withBackupVolume<T>(
   engine: Engine,
-  { image, volume, newShards = 0 }: Mount,
+  { image, volume, newShards = 0 }: BackupMount,
   signal: AbortSignal,
-  act: (containerId: string) => Promise<T>,
+  action: (containerId: string) => Promise<T>,
 ): Promise<T> {
   const readOnly = newShards === 0;
   const folders = Array.from({ length: newShards }, (_, i) => ({
@@ -31,21 +31,21 @@ export async function withVolume<T>(
     uid: 0,
     gid: 0,
   }));
-  const helper = await attachContainer(
+  const helper = await startHelperContainer(
     engine,
-    { image, script: IDLE_SCRIPT, volume: { name: volume, target: SAVED_DIR, readOnly } },
-    readOnly ? undefined : (id) => putFiles(engine, id, SAVED_DIR, [], { folders, signal }),
+    { image, script: IDLE_SCRIPT, volume: { name: volume, target: BACKUP_MOUNT_DIR, readOnly } },
+    readOnly ? undefined : (id) => putFiles(engine, id, BACKUP_MOUNT_DIR, [], { folders, signal }),
     signal,
   );
   try {
-    return await act(helper.id);
+    return await action(helper.id);
   } finally {
     await helper.release();
   }
 }
 
 /** Mounting a volume that is gone would create an empty one. @throws Failure */
-export async function assertVolume(engine: Engine, backup: Snapshots): Promise<void> {
-  if (!(await hasVolume(engine, backupVolume(backup))))
+export async function assertBackupVolumeExists(engine: Engine, backup: SnapshotFiles): Promise<void> {
+  if (!(await hasVolume(engine, backupVolumeName(backup))))
     throw new Failure(text('This backup no longer exists.'));
 }

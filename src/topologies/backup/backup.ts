@@ -1,25 +1,25 @@
 import type { Application } from '../../core/application';
 import type { Backup } from '../../core/model/backup';
-import { assertPossible } from '../../core/model/conditions';
-import { existing } from '../../core/model/failure';
+import { assertActionPossible } from '../../core/model/conditions';
+import { requireExisting } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
-import { loading } from '../../core/model/health/effects';
-import { namesOf } from '../../core/model/node-names';
+import { loadDataEffects } from '../../core/model/health/effects';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { settlePorts } from '../create/published-ports';
-import { loadedTopology } from '../loaded-topology';
-import { endedWith, runOperation } from '../run-operation';
+import { waitForPortsOrNotify } from '../create/published-ports';
+import { waitForLoadedTopology } from '../loaded-topology';
+import { outcomeWithRemarks, runOperation } from '../run-operation';
 import { totalBytes, totalKeys, withSafetyBackup } from './backup-layout';
 import { createBackup, deleteBackup } from './create-backup';
-import { keyHolders } from './data-masters';
-import { findData } from './data-sources';
+import { findKeyHolders } from './data-masters';
+import { findImportData } from './data-sources';
 import { importData } from './import-data';
 import { oneShardRemarks, refuseOneShard } from './one-shard';
 import { loadSeed } from './restore/load-seed';
-import { type Restored, restoreAnew, restoreBackup } from './restore/restore-backup';
+import { createAndRestore, type RestoreOutcome, restoreBackup } from './restore/restore-backup';
 
 /** Saves a topology's current data under a name. @returns what was saved, in a sentence. @throws Failure, Cancelled */
 export async function backUpTopology(
@@ -28,19 +28,24 @@ export async function backUpTopology(
   name: string,
   operation: OperationContext,
 ): Promise<Text> {
-  assertPossible(
-    await loadedTopology(app, await app.at(topology.id).monitor.query(topology.id), 'backUp', operation),
+  assertActionPossible(
+    await waitForLoadedTopology(
+      app,
+      await app.forId(topology.id).monitor.query(topology.id),
+      'backUp',
+      operation,
+    ),
     'backUp',
   );
   const doing = text('Backing up the data of {0}', topology.name);
-  const shown = { doing, effects: {}, leavesNothing: true };
-  const made = await runOperation(app, topology, shown, operation, async (own) =>
-    createBackup(app.monitor, topology.id, name, own, await keyHolders(app.monitor, topology.id)),
+  const operationOptions = { doing, effects: {}, leavesNothing: true };
+  const backup = await runOperation(app, topology, operationOptions, operation, async (context) =>
+    createBackup(app.monitor, topology.id, name, context, await findKeyHolders(app.monitor, topology.id)),
   );
-  const keys = formatCount(totalKeys(made));
-  const bytes = formatBytes(totalBytes(made));
-  const what = text('Backed up as "{0}": {1} keys, {2}', made.name, keys, bytes);
-  app.timeline.note(topology.id, { severity: 'info', topic: 'data', what, nodes: [] });
+  const keys = formatCount(totalKeys(backup));
+  const bytes = formatBytes(totalBytes(backup));
+  const what = text('Backed up as "{0}": {1} keys, {2}', backup.name, keys, bytes);
+  app.activity.addEvent(topology.id, { severity: 'info', topic: 'data', what, nodes: [] });
   return what;
 }
 
@@ -60,7 +65,7 @@ export async function restoreTopology(
   operation: OperationContext,
 ): Promise<RestoreResult> {
   const restored = await restoreInto(app, backup, topology, operation, false);
-  return { what: tell(app, topology.id, backup, restored), safetyBackup: restored.safetyBackup };
+  return { what: reportRestore(app, topology.id, backup, restored), safetyBackup: restored.safetyBackup };
 }
 
 const restoreInto = (
@@ -69,16 +74,16 @@ const restoreInto = (
   topology: TopologySnapshot,
   operation: OperationContext,
   isNew: boolean,
-): Promise<Restored> =>
+): Promise<RestoreOutcome> =>
   runOperation(
     app,
     topology,
-    { doing: text('Restoring data into {0}', topology.name), effects: loading(topology) },
+    { doing: text('Restoring data into {0}', topology.name), effects: loadDataEffects(topology) },
     operation,
-    async (own) => {
+    async (context) => {
       refuseOneShard(backup, await app.monitor.query(topology.id));
       const keepsSafetyBackup = !isNew && outlivesRuns(app, topology.id);
-      return restoreBackup(app.monitor, backup, topology.id, { ...own, keepsSafetyBackup });
+      return restoreBackup(app.monitor, backup, topology.id, { ...context, keepsSafetyBackup });
     },
   );
 
@@ -97,14 +102,14 @@ export async function restoreAsNewTopology(
   operation: OperationContext,
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
-  const { id, restored } = await restoreAnew(monitor, backup, name, operation, (made) =>
-    restoreInto(app, backup, existing(monitor.store.get(made)), operation, true),
+  const { id, restored } = await createAndRestore(monitor, backup, name, operation, (createdId) =>
+    restoreInto(app, backup, requireExisting(monitor.store.get(createdId)), operation, true),
   );
-  await settlePorts(app, id, operation);
-  return { id, what: tell(app, id, backup, restored) };
+  await waitForPortsOrNotify(app, id, operation);
+  return { id, what: reportRestore(app, id, backup, restored) };
 }
 
-function tell(app: Application, id: string, backup: Backup, restored: Restored): Text {
+function reportRestore(app: Application, id: string, backup: Backup, restored: RestoreOutcome): Text {
   const keys = formatCount(restored.keys);
   const what =
     restored.expired === 0
@@ -115,22 +120,22 @@ function tell(app: Application, id: string, backup: Backup, restored: Restored):
           keys,
           formatCount(restored.expired),
         );
-  return report(app, id, what, {
+  return reportResult(app, id, what, {
     ...restored,
     remarks: [...oneShardRemarks(backup), ...(restored.remarks ?? [])],
   });
 }
 
 /** Adds the remarks to a summary, and notes both in the timeline. */
-function report(
-  { timeline }: Application,
+function reportResult(
+  { activity }: Application,
   id: string,
   summary: Text,
-  { remarks = [], safetyBackup }: Restored,
+  { remarks = [], safetyBackup }: RestoreOutcome,
 ): Text {
-  const ending = endedWith(summary)(remarks);
-  const what = withSafetyBackup(ending, safetyBackup);
-  timeline.note(id, { severity: ending.severity, topic: 'data', what, nodes: [] });
+  const outcome = outcomeWithRemarks(summary)(remarks);
+  const what = withSafetyBackup(outcome, safetyBackup);
+  activity.addEvent(id, { severity: outcome.severity, topic: 'data', what, nodes: [] });
   return what;
 }
 
@@ -147,43 +152,43 @@ export async function importIntoTopology(
   operation: OperationContext,
   seed?: { readonly isExpendable: boolean },
 ): Promise<RestoreResult> {
-  const data = await findData(paths);
+  const data = await findImportData(paths);
   const doing = text('Importing data into {0}', topology.name);
   const imported = await runOperation(
     app,
     topology,
-    { doing, effects: loading(topology) },
+    { doing, effects: loadDataEffects(topology) },
     operation,
-    async (own) =>
-      (seed?.isExpendable && (await loadSeed(app.monitor, data, topology.id, own))) ||
+    async (context) =>
+      (seed?.isExpendable && (await loadSeed(app.monitor, data, topology.id, context))) ||
       importData(app.monitor, data, topology.id, {
-        ...own,
+        ...context,
         keepsSafetyBackup: !seed && outlivesRuns(app, topology.id),
       }),
   );
-  const names = namesOf(data.sources);
+  const names = joinNames(data.sources);
   const keys = formatCount(imported.keys);
   const what =
     imported.expired === 0
       ? text('Imported {0}: {1} keys', names, keys)
       : text('Imported {0}: {1} keys; {2} more had expired', names, keys, formatCount(imported.expired));
-  return { what: report(app, topology.id, what, imported), safetyBackup: imported.safetyBackup };
+  return { what: reportResult(app, topology.id, what, imported), safetyBackup: imported.safetyBackup };
 }
 
 /** Deletes backups, and the remains of interrupted ones. @throws Failure */
 export async function deleteBackups(
   monitor: EngineMonitor,
-  chosen: readonly Pick<Backup, 'id' | 'name'>[],
+  backups: readonly Pick<Backup, 'id' | 'name'>[],
   operation: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
   try {
-    for (const { id, name } of chosen) {
+    for (const { id, name } of backups) {
       operation.step(text('Deleting the backup {0}', name));
       await deleteBackup(engine, id);
     }
   } finally {
     // The engine sends no events for volumes.
-    await monitor.relistAfterwards();
+    await monitor.relistAfterOperation();
   }
 }

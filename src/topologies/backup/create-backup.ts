@@ -1,8 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { removeNeverStarted } from '../../core/docker/containers/helper-container';
+import { removeUnstartedHelpersOfVolume } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { exec } from '../../core/docker/exec/exec';
-import { copyFile, fileSize, putFiles, readBeginning } from '../../core/docker/files/files';
+import { execInContainer } from '../../core/docker/exec/exec';
+import {
+  copyBetweenContainers,
+  putFiles,
+  readFileBeginning,
+  readFileSize,
+} from '../../core/docker/files/files';
 import { LABEL } from '../../core/docker/labels';
 import {
   createVolume,
@@ -15,56 +20,56 @@ import { peersOf, slotsOfShard } from '../../core/model/cluster-facts';
 import {
   causedBy,
   errorMessage,
-  existing,
   Failure,
+  requireExisting,
   throwIfCancelled,
-  warnOf,
+  warnOnError,
 } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
-import { type OwnWrites, summarize } from '../../core/model/losses/own-writes';
+import { summarizeUnreplicatedWrites, type UnreplicatedWrites } from '../../core/model/losses/own-writes';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
-import { filesLabels, recordLabels } from '../../core/stored/backup-record';
-import { writeListFile } from '../../core/stored/write-list-file';
+import { backupFilesLabels, backupRecordLabels } from '../../core/stored/backup-record';
+import { createWriteListFile } from '../../core/stored/write-list-file';
 import { intendedSpec } from '../export/current-spec';
-import { readOwnWrites } from '../lost-writes/read-own-writes';
-import { explained, ownConnection } from '../nodes/node-handle';
+import { readUnreplicatedWrites } from '../lost-writes/read-own-writes';
+import { openDedicatedConnection, wrapServerError } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { LOADED_MS, type TemporaryServer } from '../servers/temporary-server';
+import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../servers/temporary-server';
 import {
+  BACKUP_MOUNT_DIR,
   backupNameProblem,
-  backupVolume,
+  backupVolumeName,
   DUMP_FILE,
-  nameBeforeRestore,
-  SAVED_DIR,
+  safetyBackupName,
   shardFolder,
   shardPath,
 } from './backup-layout';
-import { withVolume } from './backup-volume';
-import { type DataMasters, dataMasters, imageOf } from './data-masters';
-import { withLoaded } from './restore/loaded-server';
-import { loadedModules } from './restore/modules';
-import { foreignSlotsOf } from './restore/overlap';
+import { withBackupVolume } from './backup-volume';
+import { type DataMasters, findDataMasters, mastersImage } from './data-masters';
+import { withLoadedServers } from './restore/loaded-server';
+import { readLoadedModules } from './restore/modules';
+import { findForeignSlots } from './restore/overlap';
 import {
+  assertNoNewerSnapshot,
   type DumpFile,
-  dumpFileOf,
-  idle,
-  refuseNewer,
+  readDumpFileLocation,
+  removeUnwantedSnapshot,
+  retryFailedSave,
   type SavingMaster,
-  saveAgain,
   saveConsistently,
-  tidy,
-  written,
+  waitForSnapshot,
+  waitUntilNotSaving,
 } from './snapshots/consistent-save';
 
 /**
  * Saves the data of a topology at a single moment into a volume on its engine. Writes only wait while the masters fork.
  * The copies are read back. On failure or cancellation nothing is left behind.
- * @param only the nodes to save, whatever their roles, instead of the masters that serve the data
+ * @param sources the nodes to save, whatever their roles, instead of the masters that serve the data
  * @throws Failure, Cancelled
  */
 export async function createBackup(
@@ -72,36 +77,36 @@ export async function createBackup(
   topologyId: string,
   name: string,
   operation: OperationContext,
-  only?: Sources,
+  sources?: BackupSources,
 ): Promise<Backup> {
   const engine = await monitor.connect();
-  const taken = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
-  const problem = backupNameProblem(name, taken);
+  const takenNames = (await listBackups(engine, operation.signal)).saved.map((backup) => backup.name);
+  const problem = backupNameProblem(name, takenNames);
   if (problem) throw new Failure(text('The backup was not created'), { next: problem });
-  const masters = only ?? (await dataMasters(monitor, topologyId));
+  const masters = sources ?? (await findDataMasters(monitor, topologyId));
   const id = randomUUID();
   try {
     const shards = await copyDumpFiles(monitor, engine, masters, { id, name: name.trim() }, operation);
-    const ownWrites = only?.ownWrites && summarize(only.ownWrites);
-    const created = describe(masters, { id, name: name.trim(), at: monitor.now(), shards, ownWrites });
+    const ownWrites = sources?.ownWrites && summarizeUnreplicatedWrites(sources.ownWrites);
+    const backup = toBackupRecord(masters, { id, name: name.trim(), at: monitor.now(), shards, ownWrites });
     // Created last: a backup without its record is unfinished.
     await createVolume(
       engine,
-      { name: `${backupVolume(created)}-record`, labels: recordLabels(created) },
+      { name: `${backupVolumeName(backup)}-record`, labels: backupRecordLabels(backup) },
       operation.signal,
     );
-    return created;
+    return backup;
   } catch (error) {
     operation.step(text('Removing the incomplete backup'));
     await discardBackup(monitor, engine, { id, name });
-    for (const master of only?.standIn ? [] : masters.masters)
-      if (await refusesWrites(monitor, master))
+    for (const master of sources?.standIn ? [] : masters.masters)
+      if (await stillRefusesWrites(monitor, master))
         throw new Failure(text('{0} refuses writes until it can save its data', master.name), {
           ...causedBy(error),
           next: text('A full disk is the usual cause. The node’s log has the exact error.'),
           remedies: ['showLog'],
         });
-    throw explained(text('The backup was not created'), error);
+    throw wrapServerError(text('The backup was not created'), error);
   }
 }
 
@@ -115,11 +120,13 @@ export async function backUpNode(
   topology: TopologySnapshot,
   node: NodeSnapshot,
   operation: OperationContext,
-  { standIn, isPaused, ownWrites }: Pick<Sources, 'standIn' | 'isPaused' | 'ownWrites'> = {},
+  { standIn, isPaused, ownWrites }: Pick<BackupSources, 'standIn' | 'isPaused' | 'ownWrites'> = {},
 ): Promise<Backup> {
   const { saved } = await listBackups(await monitor.connect(), operation.signal);
-  const name = nameBeforeRestore(node.name, monitor.now(), saved);
-  const source = standIn ? { ...node, container: { ...containerOf(node), id: standIn.containerId } } : node;
+  const name = safetyBackupName(node.name, monitor.now(), saved);
+  const source = standIn
+    ? { ...node, container: { ...requireContainer(node), id: standIn.containerId } }
+    : node;
   return createBackup(monitor, topology.id, name, operation, {
     topology,
     masters: [source],
@@ -128,18 +135,18 @@ export async function backUpNode(
     ownWrites:
       ownWrites ??
       (isPaused && !standIn
-        ? await readOwnWrites({ monitor, topology, operation }, node, { isPaused })
+        ? await readUnreplicatedWrites({ monitor, topology, operation }, node, { isPaused })
         : undefined),
   });
 }
 
-interface Sources extends DataMasters {
+interface BackupSources extends DataMasters {
   /** Answers for the only node. */
   readonly standIn?: TemporaryServer | undefined;
   /** The caller has paused their writes, which must stay so. */
   readonly isPaused?: boolean | undefined;
   /** The writes of the only node that other nodes lack. */
-  readonly ownWrites?: OwnWrites | undefined;
+  readonly ownWrites?: UnreplicatedWrites | undefined;
   /** Opens a connection that can read the data, while the usual login cannot. */
   readonly connect?: (node: NodeSnapshot) => NodeConnection;
 }
@@ -149,11 +156,11 @@ interface Sources extends DataMasters {
  * writes.
  * @returns whether it still does
  */
-async function refusesWrites(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<boolean> {
+async function stillRefusesWrites(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<boolean> {
   try {
     const master = { name, connection: await monitor.connectionTo(id) };
-    const { itsOwn } = await dumpFileOf(master);
-    if (itsOwn) await saveAgain(master);
+    const { hasSavePoints } = await readDumpFileLocation(master);
+    if (hasSavePoints) await retryFailedSave(master);
     return false;
   } catch (error) {
     monitor.log.warn(`${name} after a failed backup: ${errorMessage(error)}`);
@@ -161,16 +168,16 @@ async function refusesWrites(monitor: ServerAccess, { id, name }: NodeSnapshot):
   }
 }
 
-function describe(
+function toBackupRecord(
   { topology, masters }: DataMasters,
-  about: Pick<Backup, 'id' | 'name' | 'at' | 'shards' | 'ownWrites'>,
+  fields: Pick<Backup, 'id' | 'name' | 'at' | 'shards' | 'ownWrites'>,
 ): Backup {
   const answer = masters[0]?.answer;
   const server = answer?.kind === 'data' ? `${answer.server.product} ${answer.server.version}` : '';
   const { id, name, shape } = topology;
   const spec = topology.spec && intendedSpec(topology);
   const clusterShards = Math.max(0, ...topology.nodes.map(countSlotOwners)) || undefined;
-  return { ...about, topology: { id, name }, shape, spec, server, clusterShards };
+  return { ...fields, topology: { id, name }, shape, spec, server, clusterShards };
 }
 
 /** A node's own view also counts the masters that are down, and counts a replaced master and its successor once. */
@@ -184,62 +191,66 @@ const countSlotOwners = (node: NodeSnapshot): number =>
 async function copyDumpFiles(
   monitor: ServerAccess,
   engine: Engine,
-  { topology, masters, standIn, isPaused, ownWrites, connect }: Sources,
+  { topology, masters, standIn, isPaused, ownWrites, connect }: BackupSources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
   operation: OperationContext,
 ): Promise<BackupShard[]> {
   const { signal } = operation;
-  const savers = masters.map(
+  const savingMasters = masters.map(
     (node): SavingMaster => ({
       name: node.name,
-      connection: standIn?.connection ?? connect?.(node) ?? ownConnection(monitor, node),
+      connection: standIn?.connection ?? connect?.(node) ?? openDedicatedConnection(monitor, node),
       needsNoPause: isPaused || observedRole(node) === 'replica',
     }),
   );
   let files: DumpFile[] = [];
   // The user may need the files of discovered servers. Those that we created only have them from synchronizing replicas.
-  let kept = masters.map(() => topology.origin === 'discovered');
+  let keepsDumpFile = masters.map(() => topology.origin === 'discovered');
   try {
-    files = await Promise.all(savers.map(dumpFileOf));
+    files = await Promise.all(savingMasters.map(readDumpFileLocation));
     operation.step(text('Taking a consistent snapshot on {0} masters', masters.length));
     if (topology.origin === 'discovered') {
       // The user may be saving one right now.
-      await Promise.all(savers.map((saving) => idle(saving, signal)));
-      kept = await Promise.all(
+      await Promise.all(savingMasters.map((savingMaster) => waitUntilNotSaving(savingMaster, signal)));
+      keepsDumpFile = await Promise.all(
         masters.map(async (master, i) => {
           const path = `${files[i]?.folder}/${files[i]?.file}`;
-          return (await readBeginning(engine, containerOf(master).id, path, signal)) !== undefined;
+          return (await readFileBeginning(engine, requireContainer(master).id, path, signal)) !== undefined;
         }),
       );
     }
     // A single file has no key twice.
-    const foreign = await Promise.all(
-      masters.map((node) => (masters.length > 1 ? foreignSlotsOf(monitor, node) : [])),
+    const foreignSlotsByMaster = await Promise.all(
+      masters.map((node) => (masters.length > 1 ? findForeignSlots(monitor, node) : [])),
     );
-    const { begun, heldMs } = await saveConsistently(savers, monitor.log, signal);
-    monitor.log.info(`${topology.name}: writes were paused for ${Math.round(heldMs)} ms`);
+    const { savedKeyCounts, pausedMs } = await saveConsistently(savingMasters, monitor.log, signal);
+    monitor.log.info(`${topology.name}: writes were paused for ${Math.round(pausedMs)} ms`);
     operation.step(text('Waiting for the snapshots to be written'));
-    const times = savers.map((saving) => written(saving, signal));
-    const copy = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
-      const writtenAt = await existing(times[i]);
-      const file = existing(files[i]);
-      const from = containerOf(master).id;
+    const writeTimes = savingMasters.map((savingMaster) => waitForSnapshot(savingMaster, signal));
+    const copyShard = async (helperId: string, master: NodeSnapshot, i: number): Promise<BackupShard> => {
+      const writtenAt = await requireExisting(writeTimes[i]);
+      const file = requireExisting(files[i]);
+      const sourceContainerId = requireContainer(master).id;
       const path = `${file.folder}/${file.file}`;
-      const bytes = await fileSize(engine, from, path, signal);
+      const bytes = await readFileSize(engine, sourceContainerId, path, signal);
       operation.step(text('Copying the data of {0}: {1}', master.name, formatBytes(bytes)));
-      const to = { container: helperId, folder: `${SAVED_DIR}/${shardFolder(i)}` };
-      await copyFile(engine, { container: from, path }, to, signal);
-      await refuseNewer(existing(savers[i]), writtenAt);
+      const destination = { container: helperId, folder: `${BACKUP_MOUNT_DIR}/${shardFolder(i)}` };
+      await copyBetweenContainers(engine, { container: sourceContainerId, path }, destination, signal);
+      await assertNoNewerSnapshot(requireExisting(savingMasters[i]), writtenAt);
       // A server's own name for the file may have characters that a backup's record does not allow.
       if (file.file !== DUMP_FILE)
-        await exec(engine, helperId, ['mv', shardPath(file, i), shardPath({ file: DUMP_FILE }, i)]);
+        await execInContainer(engine, helperId, [
+          'mv',
+          shardPath(file, i),
+          shardPath({ file: DUMP_FILE }, i),
+        ]);
       const limit = master.answer.kind === 'data' ? master.answer.server.maxMemory : undefined;
-      const foreignSlots = foreign[i] ?? [];
+      const foreignSlots = foreignSlotsByMaster[i] ?? [];
       const slots = masters.length === 1 ? slotsOfShard(master) : [];
       return {
         node: master.name,
         file: DUMP_FILE,
-        keys: begun[i] ?? 0,
+        keys: savedKeyCounts[i] ?? 0,
         bytes,
         limit,
         ...(slots.length > 0 && { slots }),
@@ -247,41 +258,63 @@ async function copyDumpFiles(
       };
     };
     /** Checks that the copies are intact. */
-    const readBack = async (helperId: string, image: string, shards: BackupShard[]): Promise<void> => {
+    const verifyCopies = async (helperId: string, image: string, shards: BackupShard[]): Promise<void> => {
       operation.step(text('Reading back {0}', name));
       const passed = await settleAll(
-        shards.map((shard, i) => passesChecker(engine, helperId, shard, i, signal)),
+        shards.map((shard, i) => passesRdbCheck(engine, helperId, shard, i, signal)),
       );
       if (passed.every(Boolean)) return;
-      const modules = savers[0] ? await loadedModules(savers[0]) : [];
-      await withLoaded(engine, { image, modules }, { id, name, topology, shards }, signal, async () => {});
+      const modules = savingMasters[0] ? await readLoadedModules(savingMasters[0]) : [];
+      await withLoadedServers(
+        engine,
+        { image, modules },
+        { id, name, topology, shards },
+        signal,
+        async () => {},
+      );
     };
-    const store = async (): Promise<BackupShard[]> => {
-      const volume = backupVolume({ id, topology });
-      await createVolume(engine, { name: volume, labels: filesLabels(id, name, topology.name) }, signal);
-      const image = await imageOf(engine, masters, 'newest');
-      return withVolume(engine, { image, volume, newShards: masters.length }, signal, async (helperId) => {
-        const shards = await settleAll(masters.map((master, i) => copy(helperId, master, i)));
-        if (ownWrites)
-          await putFiles(engine, helperId, SAVED_DIR, [await writeListFile(ownWrites.writes)], { signal });
-        await readBack(helperId, image, shards);
-        return shards;
-      });
+    const storeInVolume = async (): Promise<BackupShard[]> => {
+      const volume = backupVolumeName({ id, topology });
+      await createVolume(
+        engine,
+        { name: volume, labels: backupFilesLabels(id, name, topology.name) },
+        signal,
+      );
+      const image = await mastersImage(engine, masters, 'newest');
+      return withBackupVolume(
+        engine,
+        { image, volume, newShards: masters.length },
+        signal,
+        async (helperId) => {
+          const shards = await settleAll(masters.map((master, i) => copyShard(helperId, master, i)));
+          if (ownWrites)
+            await putFiles(
+              engine,
+              helperId,
+              BACKUP_MOUNT_DIR,
+              [await createWriteListFile(ownWrites.writes)],
+              { signal },
+            );
+          await verifyCopies(helperId, image, shards);
+          return shards;
+        },
+      );
     };
     // The volume is prepared while the servers write. If both fail, the server's failure is the one to report.
-    const stored = store();
-    await settleAll<unknown>([...times, stored]);
+    const storing = storeInVolume();
+    await settleAll<unknown>([...writeTimes, storing]);
     throwIfCancelled(signal);
-    return await stored;
+    return await storing;
   } finally {
     await Promise.all(
       masters.map(async (master, i) => {
-        const saving = savers[i];
+        const savingMaster = savingMasters[i];
         const file = files[i];
-        if (saving && file && !kept[i]) await tidy(engine, containerOf(master).id, saving, file, monitor.log);
+        if (savingMaster && file && !keepsDumpFile[i])
+          await removeUnwantedSnapshot(engine, requireContainer(master).id, savingMaster, file, monitor.log);
       }),
     );
-    for (const { connection } of savers) connection.close();
+    for (const { connection } of savingMasters) connection.close();
   }
 }
 
@@ -292,7 +325,7 @@ async function copyDumpFiles(
  */
 export async function deleteBackup(engine: Engine, id: string): Promise<void> {
   const volumes = (await listBackupVolumes(engine)).filter(({ labels }) => labels[LABEL.saved] === id);
-  for (const { name } of volumes) await removeNeverStarted(engine, name);
+  for (const { name } of volumes) await removeUnstartedHelpersOfVolume(engine, name);
   const isRecord = ({ labels }: (typeof volumes)[number]) => labels[LABEL.savedRecord] !== undefined;
   for (const { name } of [...volumes.filter(isRecord), ...volumes.filter((v) => !isRecord(v))])
     await removeVolume(engine, name);
@@ -304,34 +337,37 @@ export async function discardBackup(
   engine: Engine,
   { id, name }: Pick<Backup, 'id' | 'name'>,
 ): Promise<void> {
-  await deleteBackup(engine, id).catch(warnOf(log, `"${name}" was not deleted`));
+  await deleteBackup(engine, id).catch(warnOnError(log, `"${name}" was not deleted`));
 }
 
 /** The server's own checker reads every value and the checksum, without the memory that loading them would take. */
-const CHECK = 'exec "$(command -v valkey-check-rdb || echo redis-check-rdb)" "$0"';
+const CHECK_RDB_SCRIPT = 'exec "$(command -v valkey-check-rdb || echo redis-check-rdb)" "$0"';
 
 /**
  * @returns false if the image has no checker, or the checker objects: then only loading the file can tell
  * @throws Failure if the file is intact but lacks keys; Cancelled
  */
-async function passesChecker(
+async function passesRdbCheck(
   engine: Engine,
   containerId: string,
   shard: BackupShard,
   index: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const command = ['sh', '-c', CHECK, shardPath(shard, index)];
-  const { exitCode, stdout } = await exec(engine, containerId, command, { signal, timeoutMs: LOADED_MS });
-  const read = /(\d+) keys read/.exec(stdout)?.[1];
-  if (exitCode !== 0 || read === undefined) return false;
+  const command = ['sh', '-c', CHECK_RDB_SCRIPT, shardPath(shard, index)];
+  const { exitCode, stdout } = await execInContainer(engine, containerId, command, {
+    signal,
+    timeoutMs: DATA_LOAD_TIMEOUT_MS,
+  });
+  const keysRead = /(\d+) keys read/.exec(stdout)?.[1];
+  if (exitCode !== 0 || keysRead === undefined) return false;
   // Some modules add keys of their own to a snapshot.
-  if (Number(read) >= shard.keys) return true;
+  if (Number(keysRead) >= shard.keys) return true;
   throw new Failure(
     text(
       'The snapshot of {0} has only {1} of its {2} keys',
       shard.node,
-      formatCount(Number(read)),
+      formatCount(Number(keysRead)),
       formatCount(shard.keys),
     ),
     { next: text('No backup was created. Try again.'), remedies: ['retry'] },

@@ -3,17 +3,21 @@ import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
-import { type Frame, frameOf, hasEnvelope } from '../../core/model/rdb/compressed-snapshot';
+import {
+  type CompressionFrame,
+  hasEnvelope,
+  parseCompressionFrame,
+} from '../../core/model/rdb/compressed-snapshot';
 import { text } from '../../core/model/text';
 
 /**
  * What a file begins with, once it is uncompressed. An append-only file may begin with a `snapshot` too, so only its end
  * tells them apart.
  */
-export type Content = 'snapshot' | 'commands' | 'manifest' | 'archive' | 'empty' | 'other';
+export type DataFileKind = 'snapshot' | 'commands' | 'manifest' | 'archive' | 'empty' | 'other';
 
 /** A file on this machine. */
-export interface DataFile {
+export interface LocalDataFile {
   readonly path: string;
   /** Its size on disk. */
   readonly bytes: number;
@@ -21,15 +25,15 @@ export interface DataFile {
   readonly isCompressed: boolean;
   /** It begins with a snapshot that Valkey has compressed as a whole. That stays so, and the server verifies it. */
   readonly hasEnvelope: boolean;
-  readonly content: Content;
+  readonly content: DataFileKind;
 }
 
 /** The version is the first field of a snapshot. */
-export const VERSION_WITHIN_BYTES = 64;
+export const VERSION_HEADER_BYTES = 64;
 /** Enough for the header of a tar archive. */
-const BEGINNING_BYTES = 512;
+const HEADER_BYTES = 512;
 
-const CONTENTS: readonly (readonly [RegExp, Content])[] = [
+const KIND_BY_HEADER: readonly (readonly [RegExp, DataFileKind])[] = [
   [/^$/, 'empty'],
   [/^(REDIS|VALKEY)\d/, 'snapshot'],
   [/^(#TS:\d+\r\n)?\*\d+\r\n\$/, 'commands'],
@@ -38,26 +42,25 @@ const CONTENTS: readonly (readonly [RegExp, Content])[] = [
 ];
 
 /** @throws the errors of the file system, and of a damaged compression */
-export async function inspectFile(path: string): Promise<DataFile> {
+export async function inspectDataFile(path: string): Promise<LocalDataFile> {
   const stats = await stat(path);
-  const plain: DataFile = {
+  const uncompressedFile: LocalDataFile = {
     path,
     bytes: stats.size,
     isCompressed: false,
     hasEnvelope: false,
     content: 'other',
   };
-  if (!stats.isFile()) return plain;
-  const raw = await readText(plain, BEGINNING_BYTES);
-  const file = { ...plain, isCompressed: raw.startsWith('\x1f\x8b') };
-  const beginning = file.isCompressed ? await readText(file, BEGINNING_BYTES) : raw;
-  if (hasEnvelope(Buffer.from(beginning, 'latin1')))
-    return { ...file, hasEnvelope: true, content: 'snapshot' };
-  return { ...file, content: CONTENTS.find(([pattern]) => pattern.test(beginning))?.[1] ?? 'other' };
+  if (!stats.isFile()) return uncompressedFile;
+  const rawHeader = await readFileStart(uncompressedFile, HEADER_BYTES);
+  const file = { ...uncompressedFile, isCompressed: rawHeader.startsWith('\x1f\x8b') };
+  const header = file.isCompressed ? await readFileStart(file, HEADER_BYTES) : rawHeader;
+  if (hasEnvelope(Buffer.from(header, 'latin1'))) return { ...file, hasEnvelope: true, content: 'snapshot' };
+  return { ...file, content: KIND_BY_HEADER.find(([pattern]) => pattern.test(header))?.[1] ?? 'other' };
 }
 
 /** A file's uncompressed content. What is appended after it was inspected is left out. */
-export async function* chunksOf({ path, bytes, isCompressed }: DataFile): AsyncGenerator<Buffer> {
+export async function* readDataChunks({ path, bytes, isCompressed }: LocalDataFile): AsyncGenerator<Buffer> {
   if (bytes === 0) return;
   const file = createReadStream(path, { end: bytes - 1 });
   // An error ends both streams, and is thrown by the last.
@@ -66,13 +69,13 @@ export async function* chunksOf({ path, bytes, isCompressed }: DataFile): AsyncG
 }
 
 /** The beginning of a file, with one character for each byte. */
-export async function readText(file: DataFile, most: number): Promise<string> {
-  let read = '';
-  for await (const chunk of chunksOf(file)) {
-    read += chunk.toString('latin1', 0, most - read.length);
-    if (read.length >= most) break;
+export async function readFileStart(file: LocalDataFile, maxBytes: number): Promise<string> {
+  let content = '';
+  for await (const chunk of readDataChunks(file)) {
+    content += chunk.toString('latin1', 0, maxBytes - content.length);
+    if (content.length >= maxBytes) break;
   }
-  return read;
+  return content;
 }
 
 /** A snapshot's end mark and checksum, and the mark that follows them in the output of `redis-cli --rdb -`. */
@@ -84,60 +87,68 @@ const END_BYTES = 49;
  * A file's uncompressed size, whether it is a snapshot with nothing after it, and whether that has a checksum.
  * @throws Failure if its compression is damaged; Cancelled
  */
-export async function measure(
-  file: DataFile,
+export async function measureDataFile(
+  file: LocalDataFile,
   signal: AbortSignal,
 ): Promise<{ bytes: number; isSnapshot: boolean; hasChecksum: boolean }> {
-  const { bytes, end } = await (file.isCompressed ? unpack(file, signal) : readEnd(file));
+  const { bytes, end } = await (file.isCompressed ? readCompressedEnd(file, signal) : readEnd(file));
   if (file.hasEnvelope) {
-    const frame = frameOf(Buffer.from(await readText(file, BEGINNING_BYTES), 'latin1'));
+    const frame = parseCompressionFrame(Buffer.from(await readFileStart(file, HEADER_BYTES), 'latin1'));
     // Loaded as a snapshot, a file would silently lose the commands after its frame. In doubt, it is an append-only file.
-    const after = frame && bytes - (await frameEnd(file, frame, signal));
-    const isSnapshot = after === 0 || (after === 40 && /[0-9a-f]{40}$/.test(end.toString('latin1')));
+    const trailingBytes = frame && bytes - (await findFrameEnd(file, frame, signal));
+    const isSnapshot =
+      trailingBytes === 0 || (trailingBytes === 40 && /[0-9a-f]{40}$/.test(end.toString('latin1')));
     return { bytes, isSnapshot, hasChecksum: frame?.hasChecksum ?? false };
   }
-  const last = end.toString('latin1');
+  const tail = end.toString('latin1');
   // A snapshot's checksum may happen to end in \r\n, as a command does.
   // The file is then taken for an append-only file, which does no harm: a snapshot is valid as one.
   return {
     bytes,
-    isSnapshot: file.content === 'snapshot' && SNAPSHOT_END.test(last) && !last.endsWith('\r\n'),
-    hasChecksum: /[^\0]/.test(SNAPSHOT_END.exec(last)?.[1] ?? ''),
+    isSnapshot: file.content === 'snapshot' && SNAPSHOT_END.test(tail) && !tail.endsWith('\r\n'),
+    hasChecksum: /[^\0]/.test(SNAPSHOT_END.exec(tail)?.[1] ?? ''),
   };
 }
 
 /** The position after a frame, found by the headers of its blocks. Infinite if the file ends before its last block. */
-async function frameEnd(file: DataFile, frame: Frame, signal: AbortSignal): Promise<number> {
-  let next = frame.blocksAt;
-  let read = 0;
-  let unread: Buffer = Buffer.alloc(0);
-  for await (const chunk of chunksOf(file)) {
+async function findFrameEnd(
+  file: LocalDataFile,
+  frame: CompressionFrame,
+  signal: AbortSignal,
+): Promise<number> {
+  let nextBlockAt = frame.firstBlockOffset;
+  let bytesRead = 0;
+  let buffered: Buffer = Buffer.alloc(0);
+  for await (const chunk of readDataChunks(file)) {
     throwIfCancelled(signal);
-    read += chunk.length;
+    bytesRead += chunk.length;
     // A header may begin in one chunk and end in the next.
-    unread = Buffer.concat([unread.subarray(-frame.blockHeaderBytes), chunk]);
-    while (next + frame.blockHeaderBytes <= read) {
-      const header = unread.readUIntLE(unread.length - (read - next), frame.blockHeaderBytes);
-      const { bytes, isLast } = frame.block(header);
-      next += frame.blockHeaderBytes + bytes;
-      if (isLast) return next;
+    buffered = Buffer.concat([buffered.subarray(-frame.blockHeaderBytes), chunk]);
+    while (nextBlockAt + frame.blockHeaderBytes <= bytesRead) {
+      const header = buffered.readUIntLE(buffered.length - (bytesRead - nextBlockAt), frame.blockHeaderBytes);
+      const { bytes, isLast } = frame.parseBlockHeader(header);
+      nextBlockAt += frame.blockHeaderBytes + bytes;
+      if (isLast) return nextBlockAt;
     }
   }
   return Number.POSITIVE_INFINITY;
 }
 
-async function readEnd({ path, bytes }: DataFile): Promise<{ bytes: number; end: Buffer }> {
+async function readEnd({ path, bytes }: LocalDataFile): Promise<{ bytes: number; end: Buffer }> {
   const end = Buffer.alloc(Math.min(bytes, END_BYTES));
   const handle = await open(path);
   await handle.read(end, 0, end.length, bytes - end.length).finally(() => handle.close());
   return { bytes, end };
 }
 
-async function unpack(file: DataFile, signal: AbortSignal): Promise<{ bytes: number; end: Buffer }> {
+async function readCompressedEnd(
+  file: LocalDataFile,
+  signal: AbortSignal,
+): Promise<{ bytes: number; end: Buffer }> {
   let bytes = 0;
   let end = Buffer.alloc(0);
   try {
-    for await (const chunk of chunksOf(file)) {
+    for await (const chunk of readDataChunks(file)) {
       throwIfCancelled(signal);
       bytes += chunk.length;
       end = Buffer.concat([end, chunk.subarray(-END_BYTES)]).subarray(-END_BYTES);

@@ -1,11 +1,11 @@
 import type { Engine } from '../../core/docker/engine';
-import { clusterOf, ownSlots } from '../../core/model/cluster-facts';
-import { existing, Failure } from '../../core/model/failure';
+import { clusterViewOf, ownSlots } from '../../core/model/cluster-facts';
+import { Failure, requireExisting } from '../../core/model/failure';
 import { describeMissing } from '../../core/model/health/describe-missing';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, topologyStructure } from '../../core/model/topology';
+import { keyCountOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { runningImage } from '../servers/running-image';
@@ -16,14 +16,14 @@ export interface DataMasters {
   readonly masters: readonly NodeSnapshot[];
 }
 
-const ATTEMPTS = 3;
+const MAX_QUERY_ATTEMPTS = 3;
 
 /**
  * Finds the masters that serve all data of a topology, for work that sends each key to the owner of its slot.
  * @throws Failure when a shard has no responding master, or slots are open
  */
-export async function dataMasters(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
-  const { topology, masters } = await keyHolders(monitor, topologyId);
+export async function findDataMasters(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
+  const { topology, masters } = await findKeyHolders(monitor, topologyId);
   if (openSlots(topology).length > 0)
     throw new Failure(text('Slots of {0} are being migrated', topology.name), {
       next: text('If the migration was interrupted, finish it with {0}.', userAction('repair')),
@@ -36,27 +36,29 @@ export async function dataMasters(monitor: TopologyReader, topologyId: string): 
 
 /** A master without slots has keys only while it imports its first ones, or if that has failed. */
 function mayHoldKeys(master: NodeSnapshot): boolean {
-  const { open = [], peers = [] } = clusterOf(master) ?? {};
-  return ownSlots(master).length > 0 || open.length > 0 || (keysOf(master) > 0 && peers.length > 1);
+  const { open = [], peers = [] } = clusterViewOf(master) ?? {};
+  return ownSlots(master).length > 0 || open.length > 0 || (keyCountOf(master) > 0 && peers.length > 1);
 }
 
 /**
  * Finds the masters that together hold all keys of a topology, including those of slots that are partly migrated.
  * @throws Failure when a shard has no responding master
  */
-export async function keyHolders(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
-  const topology = await answering(monitor, topologyId);
+export async function findKeyHolders(monitor: TopologyReader, topologyId: string): Promise<DataMasters> {
+  const topology = await queryUntilMastersAnswer(monitor, topologyId);
   const { shards } = topologyStructure(topology);
-  const lacking = (what: Text): Failure =>
+  const missingMasterFailure = (what: Text): Failure =>
     new Failure(what, {
       next: text('Backups need every master to respond. Start or repair the topology first.'),
       remedies: ['openDashboard'],
     });
-  const headless = shards.find(({ master }) => master === undefined);
-  if (shards.length === 0 || headless)
-    throw lacking(text('{0} has no responding master', headless?.replicas[0]?.name ?? topology.name));
+  const masterlessShard = shards.find(({ master }) => master === undefined);
+  if (shards.length === 0 || masterlessShard)
+    throw missingMasterFailure(
+      text('{0} has no responding master', masterlessShard?.replicas[0]?.name ?? topology.name),
+    );
   if (topology.missing && topology.shape === 'cluster' && slotOwners(topology).unservedCount > 0)
-    throw lacking(describeMissing(topology.name, topology.missing));
+    throw missingMasterFailure(describeMissing(topology.name, topology.missing));
   const masters = shards.flatMap(({ master }) => master ?? []);
   const holders = topology.shape === 'cluster' ? masters.filter(mayHoldKeys) : masters;
   if (topology.shape !== 'cluster' && holders.length > 1)
@@ -71,12 +73,15 @@ export async function keyHolders(monitor: TopologyReader, topologyId: string): P
 }
 
 /** Asks up to three times: on a busy machine a server may respond too late once. */
-async function answering(monitor: TopologyReader, topologyId: string): Promise<TopologySnapshot> {
+async function queryUntilMastersAnswer(
+  monitor: TopologyReader,
+  topologyId: string,
+): Promise<TopologySnapshot> {
   await monitor.relist();
   for (let attempt = 1; ; attempt++) {
-    const topology = existing(await monitor.askAll(topologyId));
+    const topology = requireExisting(await monitor.queryNodes(topologyId));
     const allAnswer = topologyStructure(topology).shards.every(({ master }) => master !== undefined);
-    if (allAnswer || attempt === ATTEMPTS) return topology;
+    if (allAnswer || attempt === MAX_QUERY_ATTEMPTS) return topology;
   }
 }
 
@@ -84,14 +89,14 @@ const releaseOf = ({ answer }: NodeSnapshot): string =>
   answer.kind === 'data' ? `${answer.server.version.split('.', 2).join('.')} ${answer.server.product}` : '';
 
 /** Whether masters run different releases, as after an interrupted upgrade. */
-export const areMixed = (masters: readonly NodeSnapshot[]): boolean =>
+export const haveMixedReleases = (masters: readonly NodeSnapshot[]): boolean =>
   new Set(masters.map(releaseOf)).size > 1;
 
 /**
  * The image that one of the masters runs. The newest reads what all of them write; all read what the oldest writes.
  * @throws Failure
  */
-export function imageOf(
+export function mastersImage(
   engine: Engine,
   masters: readonly NodeSnapshot[],
   which: 'oldest' | 'newest',

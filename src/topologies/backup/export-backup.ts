@@ -12,9 +12,9 @@ import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { EngineAccess } from '../../core/monitor/roles';
-import { fetchImage } from '../servers/inspect-image';
-import { backupVolume, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
-import { assertVolume, withVolume } from './backup-volume';
+import { ensureImage } from '../servers/inspect-image';
+import { backupVolumeName, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
+import { assertBackupVolumeExists, withBackupVolume } from './backup-volume';
 import { oneShardRemarks } from './one-shard';
 import { copyProgress } from './restore/restore-target';
 
@@ -33,17 +33,17 @@ export async function exportBackup(
   const engine = await monitor.connect();
   let staging: string | undefined;
   try {
-    await assertVolume(engine, backup);
+    await assertBackupVolumeExists(engine, backup);
     await mkdir(folder, { recursive: true });
     await refuseOtherFiles(folder);
     staging = await mkdtemp(join(folder, '.exporting-'));
-    const written = await copyOut(engine, backup, staging, operation);
+    const stagedPaths = await downloadShards(engine, backup, staging, operation);
     await refuseOtherFiles(folder);
-    const final = (path: string): string => resolve(folder, basename(path));
-    for (const path of written) await rename(path, final(path));
+    const finalPath = (path: string): string => resolve(folder, basename(path));
+    for (const path of stagedPaths) await rename(path, finalPath(path));
     const summary = text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup)));
     return {
-      files: written.map(final),
+      files: stagedPaths.map(finalPath),
       what: joinTexts([summary, ...oneShardRemarks(backup)], '. ') ?? summary,
     };
   } catch (error) {
@@ -67,22 +67,22 @@ async function refuseOtherFiles(folder: string): Promise<void> {
     });
 }
 
-async function copyOut(
+async function downloadShards(
   engine: Engine,
   backup: Backup,
   folder: string,
   operation: OperationContext,
 ): Promise<string[]> {
   const { signal } = operation;
-  const counted = copyProgress(operation, backup.name, totalBytes(backup));
-  const mount = { image: await helperImage(engine, backup, operation), volume: backupVolume(backup) };
-  return withVolume(engine, mount, signal, async (id) => {
+  const withProgress = copyProgress(operation, backup.name, totalBytes(backup));
+  const mount = { image: await findHelperImage(engine, backup, operation), volume: backupVolumeName(backup) };
+  return withBackupVolume(engine, mount, signal, async (id) => {
     const paths: string[] = [];
     for (const [i, shard] of backup.shards.entries()) {
       const name = backup.shards.length === 1 ? DUMP_FILE : `shard-${i + 1}.rdb`;
       const source = shardPath(shard, i);
       const path = join(folder, name);
-      await downloadFile(engine, id, source, signal, (content) => writeFile(path, counted(content)));
+      await downloadFile(engine, id, source, signal, (content) => writeFile(path, withProgress(content)));
       operation.step(text('Reading back {0}', name));
       const hash = createHash('sha256');
       const file = createReadStream(path, { signal });
@@ -99,17 +99,17 @@ async function copyOut(
 }
 
 /** Volumes can only be read through a container. The original topology and its image may be gone. */
-export async function helperImage(
+export async function findHelperImage(
   engine: Engine,
   { spec }: Backup,
   operation: OperationContext,
 ): Promise<string> {
   const images = await listLocalImages(engine, operation.signal);
   const official = /^(docker\.io\/)?((library\/)?redis|valkey\/valkey):/;
-  const present =
+  const localImage =
     images.find((image) => image === spec?.image) ?? images.find((image) => official.test(image));
-  if (present) return present;
+  if (localImage) return localImage;
   const image = spec?.image ?? DEFAULT_IMAGE;
-  await fetchImage(engine, image, operation);
+  await ensureImage(engine, image, operation);
   return image;
 }

@@ -5,43 +5,49 @@ import { uploadFile } from '../../core/docker/files/file-streams';
 import { putFiles } from '../../core/docker/files/files';
 import { LABEL } from '../../core/docker/labels';
 import { createVolume } from '../../core/docker/volumes/volumes';
-import { beginWork } from '../../core/locks/work-lease';
+import { takeWorkLease } from '../../core/locks/work-lease';
 import type { BackupShard } from '../../core/model/backup';
 import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
-import { atLeast, versionOf } from '../../core/model/images/server-version';
-import { namesOf } from '../../core/model/node-names';
+import { isVersionAtLeast, serverVersionOf } from '../../core/model/images/server-version';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
-import { loadFailure, rejectsWhatItRead } from '../../core/model/rdb/load-failure';
-import { snapshotField } from '../../core/model/rdb/snapshot-fields';
+import { hasRejectedSnapshot, snapshotLoadFailure } from '../../core/model/rdb/load-failure';
+import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
-import { filesLabels } from '../../core/stored/backup-record';
+import { backupFilesLabels } from '../../core/stored/backup-record';
 import { sum } from '../compare-data/keyspace';
 import { generatePassword } from '../create/new-secrets';
-import { serverVersionOf } from '../servers/inspect-image';
+import { readServerVersion } from '../servers/inspect-image';
 import { startTemporaryServer } from '../servers/temporary-server';
-import { APPEND_ONLY_FILE, backupVolume, DUMP_FILE, type Snapshots, shardPath } from './backup-layout';
-import { withVolume } from './backup-volume';
+import {
+  APPEND_ONLY_FILE,
+  backupVolumeName,
+  DUMP_FILE,
+  type SnapshotFiles,
+  shardPath,
+} from './backup-layout';
+import { withBackupVolume } from './backup-volume';
 import { discardBackup } from './create-backup';
-import { chunksOf, measure, readText, VERSION_WITHIN_BYTES } from './data-file';
-import { dataMasters, imageOf } from './data-masters';
+import { measureDataFile, readDataChunks, readFileStart, VERSION_HEADER_BYTES } from './data-file';
+import { findDataMasters, mastersImage } from './data-masters';
 import type { DataSource, FoundData } from './data-sources';
-import { type RestoreContext, type Restored, restoreBackup } from './restore/restore-backup';
+import { type RestoreContext, type RestoreOutcome, restoreBackup } from './restore/restore-backup';
 import { copyProgress } from './restore/restore-target';
 
 /** How much of a file the server gets. A shorter file is simply loaded. */
-const BEGINNING_BYTES = 1024 * 1024;
+const TRIAL_HEAD_BYTES = 1024 * 1024;
 
 /** Beside the import of a file of this size, one more server costs next to nothing. */
-const LARGE_BYTES = 100 * 1024 * 1024;
+const LARGE_FILE_BYTES = 100 * 1024 * 1024;
 
 /**
  * Refuses a snapshot before it is copied, if its beginning shows that it cannot load. A server of the target's image
  * judges that: only it knows which versions, types and opcodes it can read.
  * @throws Failure, Cancelled
  */
-export async function checkBeginnings(
+export async function checkSnapshotHeads(
   engine: Engine,
   masters: readonly NodeSnapshot[],
   sources: readonly DataSource[],
@@ -52,34 +58,34 @@ export async function checkBeginnings(
     // A frame that is cut off does not decode to a beginning of its content.
     if (file?.content !== 'snapshot' || file.hasEnvelope) continue;
     // The file is read again as a whole, and that says why it cannot be.
-    const beginning = Buffer.from(await readText(file, BEGINNING_BYTES).catch(() => ''), 'latin1');
-    if (beginning.length < BEGINNING_BYTES) continue;
-    const mayBeLarge = file.isCompressed || bytes >= LARGE_BYTES;
-    if (mayBeLarge || !masters.every((master) => knowsWriter(master, beginning)))
-      await tryBeginning(engine, await imageOf(engine, masters, 'oldest'), name, beginning, signal);
+    const head = Buffer.from(await readFileStart(file, TRIAL_HEAD_BYTES).catch(() => ''), 'latin1');
+    if (head.length < TRIAL_HEAD_BYTES) continue;
+    const mayBeLarge = file.isCompressed || bytes >= LARGE_FILE_BYTES;
+    if (mayBeLarge || !masters.every((master) => supportsWriterVersion(master, head)))
+      await tryLoadingHead(engine, await mastersImage(engine, masters, 'oldest'), name, head, signal);
   }
 }
 
 /** Whether a snapshot says that a server's own product wrote it, in the same or an older version. */
-function knowsWriter({ answer }: NodeSnapshot, beginning: Buffer): boolean {
-  const server = answer.kind === 'data' ? versionOf(answer.server) : undefined;
+function supportsWriterVersion({ answer }: NodeSnapshot, head: Buffer): boolean {
+  const server = answer.kind === 'data' ? serverVersionOf(answer.server) : undefined;
   if (!server) return false;
-  const version = snapshotField(beginning.subarray(0, VERSION_WITHIN_BYTES), `${server.product}-ver`);
-  const writer = version === undefined ? undefined : versionOf({ product: server.product, version });
-  return writer !== undefined && atLeast(server, writer.major, writer.minor);
+  const version = readRdbAuxField(head.subarray(0, VERSION_HEADER_BYTES), `${server.product}-ver`);
+  const writer = version === undefined ? undefined : serverVersionOf({ product: server.product, version });
+  return writer !== undefined && isVersionAtLeast(server, writer.major, writer.minor);
 }
 
-async function tryBeginning(
+async function tryLoadingHead(
   engine: Engine,
   image: string,
   name: string,
-  beginning: Buffer,
+  head: Buffer,
   signal: AbortSignal,
 ): Promise<void> {
-  const { product } = await serverVersionOf(engine, image, signal);
+  const { product } = await readServerVersion(engine, image, signal);
   const password = generatePassword();
   const owner = { mode: 0o600, uid: 0, gid: 0 };
-  let ranOut: unknown;
+  let truncationFailure: unknown;
   const options = {
     name,
     image,
@@ -90,22 +96,22 @@ async function tryBeginning(
       const conf = `port ${port}\nrequirepass ${password}\ndatabases 1024\nsave ""\n`;
       const files = [
         { ...owner, path: 'beginning.conf', content: conf },
-        { ...owner, path: DUMP_FILE, content: beginning },
+        { ...owner, path: DUMP_FILE, content: head },
       ];
       return putFiles(engine, id, '/', files, { signal });
     },
     login: async () => ({ password }),
     failure: (output: string) => {
-      const failure = loadFailure(name, image, output);
+      const failure = snapshotLoadFailure(name, image, output);
       // Any other complaint may be about the cut, or about a module that this server was not given.
-      if (!rejectsWhatItRead(output)) ranOut = failure;
+      if (!hasRejectedSnapshot(output)) truncationFailure = failure;
       return failure;
     },
   };
   try {
     await (await startTemporaryServer(engine, options, signal)).end();
   } catch (error) {
-    if (error !== ranOut) throw error;
+    if (error !== truncationFailure) throw error;
   }
 }
 
@@ -119,7 +125,7 @@ export async function importData(
   data: FoundData,
   topologyId: string,
   operation: RestoreContext,
-): Promise<Restored> {
+): Promise<RestoreOutcome> {
   const restored = await withUpload(monitor, data, topologyId, operation, (upload) =>
     restoreBackup(monitor, upload, topologyId, operation),
   );
@@ -134,34 +140,37 @@ export async function withUpload<T>(
   { sources, isGuess }: FoundData,
   topologyId: string,
   operation: OperationContext,
-  act: (upload: Snapshots) => Promise<T>,
+  action: (upload: SnapshotFiles) => Promise<T>,
 ): Promise<T> {
   const engine = await monitor.connect();
-  const { topology, masters } = await dataMasters(monitor, topologyId);
+  const { topology, masters } = await findDataMasters(monitor, topologyId);
   assertCanDecompress(masters, sources);
-  await checkBeginnings(engine, masters, sources, operation.signal);
+  await checkSnapshotHeads(engine, masters, sources, operation.signal);
   const shards: BackupShard[] = [];
   for (const source of sources) shards.push(await shardFor(source, operation));
   const imported = isGuess ? 'found' : 'named';
-  const upload: Snapshots = { id: randomUUID(), name: namesOf(sources), topology, shards, imported };
-  const volume = backupVolume(upload);
+  const upload: SnapshotFiles = { id: randomUUID(), name: joinNames(sources), topology, shards, imported };
+  const volume = backupVolumeName(upload);
   const { signal } = operation;
-  const work = await beginWork(engine, topologyId, monitor.log);
+  const workLease = await takeWorkLease(engine, topologyId, monitor.log);
   try {
-    const labels = { ...filesLabels(upload.id, upload.name, topology.name), [LABEL.creator]: work.creator };
+    const labels = {
+      ...backupFilesLabels(upload.id, upload.name, topology.name),
+      [LABEL.creator]: workLease.creator,
+    };
     await createVolume(engine, { name: volume, labels }, signal);
-    const mount = { image: await imageOf(engine, masters, 'oldest'), volume, newShards: sources.length };
-    await withVolume(engine, mount, signal, async (containerId) => {
+    const mount = { image: await mastersImage(engine, masters, 'oldest'), volume, newShards: sources.length };
+    await withBackupVolume(engine, mount, signal, async (containerId) => {
       for (const [i, shard] of shards.entries()) {
         const source = sources[i];
         if (source)
-          await copyIn(engine, containerId, source, { ...shard, path: shardPath(shard, i) }, operation);
+          await uploadSource(engine, containerId, source, { ...shard, path: shardPath(shard, i) }, operation);
       }
     });
-    return await act(upload);
+    return await action(upload);
   } finally {
     await discardBackup(monitor, engine, upload);
-    await work.release();
+    await workLease.release();
   }
 }
 
@@ -174,8 +183,8 @@ export function assertCanDecompress(masters: readonly NodeSnapshot[], sources: r
   for (const { name, answer } of masters) {
     if (!compressed || answer.kind !== 'data') continue;
     const { product, version } = answer.server;
-    const server = versionOf(answer.server);
-    if (server?.product === 'valkey' && atLeast(server, 9, 2)) continue;
+    const server = serverVersionOf(answer.server);
+    if (server?.product === 'valkey' && isVersionAtLeast(server, 9, 2)) continue;
     throw new Failure(
       text('{0} is compressed in a way that only Valkey 9.2 or later can load', compressed.name),
       {
@@ -192,25 +201,30 @@ async function shardFor(
   { signal, step }: OperationContext,
 ): Promise<BackupShard> {
   if (parts.some(({ isCompressed }) => isCompressed)) step(text('Unpacking {0}', name));
-  const sizes = await Promise.all(parts.map((part) => measure(part, signal)));
+  const sizes = await Promise.all(parts.map((part) => measureDataFile(part, signal)));
   const file = sizes.length === 1 && sizes[0]?.isSnapshot ? DUMP_FILE : APPEND_ONLY_FILE;
   return { node: name, file, bytes: sum(sizes.map(({ bytes }) => bytes)), keys: 0 };
 }
 
 /** Streams a source into one file of a running container. @throws Failure, Cancelled */
-export async function copyIn(
+export async function uploadSource(
   engine: Engine,
   containerId: string,
   { path, name, parts }: DataSource,
-  to: { readonly path: string; readonly bytes: number },
+  destination: { readonly path: string; readonly bytes: number },
   operation: OperationContext,
 ): Promise<void> {
-  const counted = copyProgress(operation, name, to.bytes);
+  const withProgress = copyProgress(operation, name, destination.bytes);
   async function* chunks(): AsyncGenerator<Buffer> {
-    for (const part of parts) yield* counted(chunksOf(part));
+    for (const part of parts) yield* withProgress(readDataChunks(part));
   }
   try {
-    await uploadFile(engine, containerId, { ...to, content: Readable.from(chunks()) }, operation.signal);
+    await uploadFile(
+      engine,
+      containerId,
+      { ...destination, content: Readable.from(chunks()) },
+      operation.signal,
+    );
   } catch (error) {
     throwIfCancelled(operation.signal);
     throw new Failure(text('{0} could not be copied to the engine', path), {

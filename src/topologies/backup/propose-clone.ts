@@ -2,23 +2,23 @@ import type { Application } from '../../core/application';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { loading } from '../../core/model/health/effects';
+import { loadDataEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { nameProblem } from '../../core/model/validate-spec';
-import { copyHandMade, readHandMade } from '../apply/copy-hand-made';
+import { topologyNameProblem } from '../../core/model/validate-spec';
+import { copyManualSettings, readManualSettings } from '../apply/copy-hand-made';
 import { setUpTopology, withFreePorts } from '../create/create';
 import { proposeCreation } from '../create/propose-creation';
 import { queryTopology } from '../find-topologies';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { movedTag } from '../servers/running-image';
+import { movedTagRemarks } from '../servers/running-image';
 import { suggestedBackupName } from './backup-layout';
 import { createBackup, discardBackup } from './create-backup';
-import { dataMasters } from './data-masters';
-import { type Restored, restoreBackup } from './restore/restore-backup';
+import { findDataMasters } from './data-masters';
+import { type RestoreOutcome, restoreBackup } from './restore/restore-backup';
 
 export interface CloneRequest {
   /** What the source could not become. Still has the source's name. */
@@ -30,7 +30,7 @@ export interface CloneRequest {
   readonly mark?: string | undefined;
 }
 
-export interface Copied {
+export interface CloneResult {
   /** Of the new topology. */
   readonly id: string;
   readonly keys: number;
@@ -46,61 +46,72 @@ export interface Copied {
 export async function proposeClone(
   app: Application,
   source: TopologySnapshot,
-  { wanted, name, password: chosen, mark }: CloneRequest,
-): Promise<Proposal<Copied>> {
-  const { monitor, timeline } = app;
+  { wanted, name, password: requestedPassword, mark }: CloneRequest,
+): Promise<Proposal<CloneResult>> {
+  const { monitor, activity } = app;
   if (source.origin === 'discovered')
     throw new Failure(text('{0} was not created by this extension, so it cannot be recreated', source.name), {
       next: text('Back up its data, create a topology, and restore the backup into it.'),
     });
-  const taken = monitor.store.topologies.map((topology) => topology.name);
-  const problem = nameProblem(name, taken);
+  const takenNames = monitor.store.topologies.map((topology) => topology.name);
+  const problem = topologyNameProblem(name, takenNames);
   if (problem) throw new Failure(text('{0} cannot be created', name), { next: problem });
-  await dataMasters(monitor, source.id);
+  await findDataMasters(monitor, source.id);
   // With the same master name and password, programs only need the new ports.
   const masterName = wanted.shape === 'sentinel' && source.shape === 'sentinel' && masterNameOf(wanted);
   const spec = await withFreePorts(app, { ...wanted, name, ...(masterName && { masterName }) });
-  const password = chosen ?? (await monitor.credentials.loginOf(source.id, 'app'))?.password;
+  const password = requestedPassword ?? (await monitor.credentials.loginOf(source.id, 'app'))?.password;
   const { remarks, lines } = await proposeCreation(app, spec, password);
-  const otherImage = await movedTag(monitor, source, wanted.image);
-  const staysBehind = text(
+  const imageRemarks = await movedTagRemarks(monitor, source, wanted.image);
+  const sourceKeepsRunning = text(
     '{0} keeps running. Data that programs write to it after the snapshot is not copied.',
     source.name,
   );
   return {
     title: text('Create {0} with a copy of the data of {1}?', name, source.name),
-    remarks: [...remarks, ...otherImage, staysBehind],
+    remarks: [...remarks, ...imageRemarks, sourceKeepsRunning],
     lines,
     async run(operation) {
-      let restored: Restored = { keys: 0, expired: 0 };
-      let carried: Text[] = [];
-      const handMade = await readHandMade(monitor, source.id, wanted, operation.signal);
+      let restored: RestoreOutcome = { keys: 0, expired: 0 };
+      let settingsRemarks: Text[] = [];
+      const manualSettings = await readManualSettings(monitor, source.id, wanted, operation.signal);
       const id = await setUpTopology(app, spec, password, operation, undefined, {
         file: mark,
         async loadData(targetId) {
           await monitor.relist();
           const target = await queryTopology(app, targetId);
           restored = await copyData(app, source, target, operation);
-          carried = await copyHandMade(monitor, source, target, handMade, operation);
+          settingsRemarks = await copyManualSettings(monitor, source, target, manualSettings, operation);
         },
       });
-      const { keys, remarks: found = [] } = restored;
+      const { keys, remarks: restoreRemarks = [] } = restored;
       const summary = text(
         '{0} is ready, with the data of {1} (keys: {2})',
         name,
         source.name,
         formatCount(keys),
       );
-      timeline.note(id, {
-        severity: found.length > 0 ? 'warning' : 'good',
+      activity.addEvent(id, {
+        severity: restoreRemarks.length > 0 ? 'warning' : 'good',
         topic: 'data',
         what: summary,
         nodes: [],
       });
-      const rename = mark
+      const renameRemarks = mark
         ? [text('To use the topology file with the copy, set “name” in the file to “{0}”.', name)]
         : [];
-      return { id, keys, summary, remarks: [...found, ...carried, ...otherImage, staysBehind, ...rename] };
+      return {
+        id,
+        keys,
+        summary,
+        remarks: [
+          ...restoreRemarks,
+          ...settingsRemarks,
+          ...imageRemarks,
+          sourceKeepsRunning,
+          ...renameRemarks,
+        ],
+      };
     },
   };
 }
@@ -111,17 +122,25 @@ async function copyData(
   source: TopologySnapshot,
   target: TopologySnapshot,
   operation: OperationContext,
-): Promise<Restored> {
+): Promise<RestoreOutcome> {
   const { monitor } = app;
   const engine = await monitor.connect();
   const { saved } = await listBackups(engine, operation.signal);
-  const shown = { doing: text('Copying the data of {0} to {1}', source.name, target.name) };
-  const backup = await runOperation(app, source, { ...shown, leavesNothing: true }, operation, (own) =>
-    createBackup(monitor, source.id, suggestedBackupName(source.name, saved), own),
+  const operationOptions = { doing: text('Copying the data of {0} to {1}', source.name, target.name) };
+  const backup = await runOperation(
+    app,
+    source,
+    { ...operationOptions, leavesNothing: true },
+    operation,
+    (context) => createBackup(monitor, source.id, suggestedBackupName(source.name, saved), context),
   );
   try {
-    return await runOperation(app, target, { ...shown, effects: loading(target) }, operation, (own) =>
-      restoreBackup(monitor, backup, target.id, own),
+    return await runOperation(
+      app,
+      target,
+      { ...operationOptions, effects: loadDataEffects(target) },
+      operation,
+      (context) => restoreBackup(monitor, backup, target.id, context),
     );
   } finally {
     await discardBackup(monitor, engine, backup);

@@ -1,18 +1,18 @@
 import type { Application } from '../../core/application';
 import type { Backup } from '../../core/model/backup';
-import { assertPossible } from '../../core/model/conditions';
+import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { keysOf, mastersOf } from '../../core/model/topology';
+import { keyCountOf, mastersOf } from '../../core/model/topology';
 import { sum } from '../compare-data/keyspace';
 import { proposeCreation } from '../create/propose-creation';
 import { queryTopology } from '../find-topologies';
-import type { Proposal, Question } from '../proposal';
+import type { Confirmation, Proposal } from '../proposal';
 import { importIntoTopology, type RestoreResult, restoreAsNewTopology, restoreTopology } from './backup';
 import { totalKeys } from './backup-layout';
-import { findData } from './data-sources';
+import { findImportData } from './data-sources';
 import { withUpload } from './import-data';
 import { oneShardRemarks, refuseOneShard } from './one-shard';
 import { checkRestore } from './restore/restore-backup';
@@ -20,16 +20,16 @@ import { checkRestore } from './restore/restore-backup';
 /** Finds a backup by name or id. @throws Failure that lists the existing ones */
 export function selectBackup<T extends Pick<Backup, 'id' | 'name'>>(
   backups: readonly T[],
-  wanted: string,
+  nameOrId: string,
 ): T {
-  const [found, ...others] = backups.filter(({ id, name }) => id === wanted || name === wanted);
-  if (!found)
-    throw new Failure(text('There is no backup {0}', wanted), {
+  const [match, ...others] = backups.filter(({ id, name }) => id === nameOrId || name === nameOrId);
+  if (!match)
+    throw new Failure(text('There is no backup {0}', nameOrId), {
       why: `known: ${backups.map(({ name }) => name).join(', ') || 'none'}`,
     });
-  if (others.length === 0) return found;
-  const ids = [found, ...others].map(({ id }) => id).join(', ');
-  throw new Failure(text('Several backups are named {0}. Use one of their ids: {1}', wanted, ids));
+  if (others.length === 0) return match;
+  const ids = [match, ...others].map(({ id }) => id).join(', ');
+  throw new Failure(text('Several backups are named {0}. Use one of their ids: {1}', nameOrId, ids));
 }
 
 /** Plans to replace a topology's data with a backup. @throws Failure */
@@ -39,18 +39,18 @@ export async function proposeRestore(
   backup: Backup,
 ): Promise<Proposal<RestoreResult>> {
   const current = await queryTopology(app, topology.id);
-  assertPossible(current, 'restore');
+  assertActionPossible(current, 'restore');
   refuseOneShard(backup, current);
-  const source = text(
+  const sourceDescription = text(
     'The data is replaced by the backup "{0}" (keys: {1}), except for keys that have expired since the backup was made.',
     backup.name,
     formatCount(totalKeys(backup)),
   );
   return {
-    ...(await replacementQuestion(
+    ...(await replacementConfirmation(
       app,
       topology,
-      joinTexts([source, ...oneShardRemarks(backup)], ' ') ?? source,
+      joinTexts([sourceDescription, ...oneShardRemarks(backup)], ' ') ?? sourceDescription,
     )),
     check: (operation) => checkRestore(app.monitor, backup, topology.id, operation),
     run: (operation) => restoreTopology(app, backup, topology, operation),
@@ -63,11 +63,15 @@ export async function proposeImport(
   topology: TopologySnapshot,
   paths: readonly string[],
 ): Promise<Proposal<RestoreResult>> {
-  assertPossible(await queryTopology(app, topology.id), 'restore');
-  const data = await findData(paths);
-  const source = text('The current data is replaced by the data in {0}.', paths.join(', '));
+  assertActionPossible(await queryTopology(app, topology.id), 'restore');
+  const data = await findImportData(paths);
+  const sourceDescription = text('The current data is replaced by the data in {0}.', paths.join(', '));
   return {
-    ...(await replacementQuestion(app, topology, joinTexts([source, ...data.remarks], ' ') ?? source)),
+    ...(await replacementConfirmation(
+      app,
+      topology,
+      joinTexts([sourceDescription, ...data.remarks], ' ') ?? sourceDescription,
+    )),
     lines: data.sources.map(({ name, bytes }) => text('{0} ({1})', name, formatBytes(bytes))),
     check: (operation) =>
       withUpload(app.monitor, data, topology.id, operation, (upload) =>
@@ -95,35 +99,35 @@ export async function proposeRestoreAsNew(
   };
 }
 
-/** What to confirm before a topology's data is replaced. @param source says what replaces it */
-async function replacementQuestion(
+/** What to confirm before a topology's data is replaced. @param sourceDescription says what replaces it */
+async function replacementConfirmation(
   { monitor, features }: Application,
   topology: TopologySnapshot,
-  source: Text,
-): Promise<Question> {
+  sourceDescription: Text,
+): Promise<Confirmation> {
   const { name, nodes } = topology;
-  const keys = sum(mastersOf(topology).map(keysOf));
+  const keys = sum(mastersOf(topology).map(keyCountOf));
   const programs = await features.programNames(
     monitor,
     nodes.filter(({ answer }) => answer.kind === 'data'),
   );
   const names = joinTexts(programs, ', ');
-  const deleted = text(
+  const deletionRemark = text(
     'This deletes its current data: all keys ({0}), functions and search indexes.',
     formatCount(keys),
   );
   const advice = text(
     'Clients can neither read nor write meanwhile. If the restore fails or is canceled, the current data is put back.',
   );
-  const kept =
+  const backupRemarks =
     keys > 0 && topology.temporary !== 'inUse' ? [text('The current data is kept as a new backup.')] : [];
-  const writers = names
+  const programRemarks = names
     ? [text('Connected now: {0}. These programs get errors until the restore has ended.', names)]
     : [];
   return {
     title: text('Replace the data of {0}?', name),
-    remarks: [deleted, source, ...kept, advice, ...writers],
-    brief: [deleted, source, ...kept, ...writers],
+    remarks: [deletionRemark, sourceDescription, ...backupRemarks, advice, ...programRemarks],
+    brief: [deletionRemark, sourceDescription, ...backupRemarks, ...programRemarks],
     lines: [],
   };
 }

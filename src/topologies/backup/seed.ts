@@ -4,7 +4,7 @@ import { Failure } from '../../core/model/failure';
 import { LossRefused } from '../../core/model/operation-context';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { type LoadData, StartOver } from '../create/create-topology';
+import { CreationRestartNeeded, type LoadData } from '../create/create-topology';
 import { queryTopology } from '../find-topologies';
 import { normalizeFields } from '../topology-file/topology-fields';
 
@@ -40,8 +40,8 @@ export function seedOf(fields: object, file?: string): Seed | undefined {
  */
 export async function withImageForSeed(spec: Spec, seed: Seed | undefined): Promise<Spec> {
   if (!seed?.choosesImage) return spec;
-  const { findData, imageForSources } = await import('../on-demand');
-  return { ...spec, image: await imageForSources((await findData(seed.paths)).sources) };
+  const { findImportData, imageForSources } = await import('../on-demand');
+  return { ...spec, image: await imageForSources((await findImportData(seed.paths)).sources) };
 }
 
 /**
@@ -51,8 +51,8 @@ export async function withImageForSeed(spec: Spec, seed: Seed | undefined): Prom
  */
 export async function prepareSeed(app: Application, seed: Seed | undefined): Promise<LoadData | undefined> {
   if (!seed) return undefined;
-  const { findData, importIntoTopology } = await import('../on-demand');
-  await findData(seed.paths);
+  const { findImportData, importIntoTopology } = await import('../on-demand');
+  await findImportData(seed.paths);
   let isExpendable = true;
   return async (id, operation) => {
     await app.monitor.relist();
@@ -68,7 +68,7 @@ export async function prepareSeed(app: Application, seed: Seed | undefined): Pro
       operation.step(summary);
       seed.onLoaded?.(summary);
     } catch (error) {
-      if (error instanceof StartOver) isExpendable = false;
+      if (error instanceof CreationRestartNeeded) isExpendable = false;
       // Tests rely on all of their data, so there is no way to accept a loss here.
       if (error instanceof LossRefused)
         throw new Failure(error.what, {

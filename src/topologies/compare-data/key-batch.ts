@@ -2,12 +2,12 @@
  * A key as scripts pack it: name, size of its DUMP, expiry, content. Name and content are preceded by their lengths. The
  * content is the DUMP, or else its first byte and the name under which it is parked on the server.
  */
-export const RECORD = `'>I4c0I4dI4c0'`;
+export const KEY_RECORD_FORMAT = `'>I4c0I4dI4c0'`;
 
 /** Positions after the name, in bytes. */
-const EXPIRY = 4;
-const CONTENT_LENGTH = 12;
-const CONTENT = 16;
+const EXPIRY_OFFSET = 4;
+const CONTENT_LENGTH_OFFSET = 12;
+const CONTENT_OFFSET = 16;
 
 /**
  * Keys of one database, left in the buffer in which they arrived. With objects for each key, a large restore made V8
@@ -23,7 +23,7 @@ export class KeyBatch {
   static of(db: number, records: Buffer): KeyBatch {
     const starts: number[] = [];
     const batch = new KeyBatch(db, records, starts);
-    for (let at = 0; at < records.length; at = batch.#end(at)) starts.push(at);
+    for (let offset = 0; offset < records.length; offset = batch.#recordEnd(offset)) starts.push(offset);
     return batch;
   }
 
@@ -32,11 +32,11 @@ export class KeyBatch {
   }
 
   keys(): Buffer[] {
-    return this.starts.map((at) => this.#key(at));
+    return this.starts.map((offset) => this.#keyAt(offset));
   }
 
   groupBy<T>(groupOf: (key: Buffer) => T): [T, KeyBatch][] {
-    const groups = Map.groupBy(this.starts, (at) => groupOf(this.#key(at)));
+    const groups = Map.groupBy(this.starts, (offset) => groupOf(this.#keyAt(offset)));
     return [...groups].map(([group, starts]) => [group, new KeyBatch(this.db, this.records, starts)]);
   }
 
@@ -47,64 +47,66 @@ export class KeyBatch {
 
   /** The records of its keys, for a script. */
   packed(): Buffer {
-    return Buffer.concat(this.starts.map((at) => this.records.subarray(at, this.#end(at))));
+    return Buffer.concat(this.starts.map((offset) => this.records.subarray(offset, this.#recordEnd(offset))));
   }
 
   /** A DUMP begins with its format, which is 6 or 7 for the values of modules (rdb.h). */
   hasModuleValues(): boolean {
-    return this.starts.some((at) => [6, 7].includes(this.records[this.#afterKey(at) + CONTENT] ?? 0));
+    return this.starts.some((offset) =>
+      [6, 7].includes(this.records[this.#keyEnd(offset) + CONTENT_OFFSET] ?? 0),
+    );
   }
 
-  /** An encoded SELECT, and a RESTORE for each key. @param unpark reads a parked DUMP */
+  /** An encoded SELECT, and a RESTORE for each key. @param readParkedDump reads a parked DUMP */
   async *restoreCommands(
-    unpark: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,
+    readParkedDump: (name: Buffer, bytes: number) => AsyncIterable<Buffer>,
   ): AsyncGenerator<Buffer> {
     const { records } = this;
-    const commands = Buffer.alloc(this.#bytes() + (this.count + 1) * FRAMING_BYTES);
-    let length = commands.write(`*2\r\n${bulk('SELECT')}${bulk(String(this.db))}`);
-    let sent = 0;
-    for (const at of this.starts) {
-      const afterKey = this.#afterKey(at);
-      const content = afterKey + CONTENT;
-      const end = this.#end(at);
-      const bytes = records.readUInt32BE(afterKey);
-      const expiry = bulk(String(records.readDoubleBE(afterKey + EXPIRY)));
-      length += commands.write(`${BEFORE_KEY}$${afterKey - at - 4}\r\n`, length);
-      length += records.copy(commands, length, at + 4, afterKey);
+    const commands = Buffer.alloc(this.#totalBytes() + (this.count + 1) * FRAMING_BYTES);
+    let length = commands.write(`*2\r\n${bulkString('SELECT')}${bulkString(String(this.db))}`);
+    let yieldedUntil = 0;
+    for (const offset of this.starts) {
+      const keyEnd = this.#keyEnd(offset);
+      const contentStart = keyEnd + CONTENT_OFFSET;
+      const end = this.#recordEnd(offset);
+      const bytes = records.readUInt32BE(keyEnd);
+      const expiry = bulkString(String(records.readDoubleBE(keyEnd + EXPIRY_OFFSET)));
+      length += commands.write(`${RESTORE_PREFIX}$${keyEnd - offset - 4}\r\n`, length);
+      length += records.copy(commands, length, offset + 4, keyEnd);
       length += commands.write(`\r\n${expiry}$${bytes}\r\n`, length);
-      if (bytes === end - content) length += records.copy(commands, length, content, end);
+      if (bytes === end - contentStart) length += records.copy(commands, length, contentStart, end);
       else {
-        yield commands.subarray(sent, length);
-        sent = length;
-        yield* unpark(records.subarray(content + 1, end), bytes);
+        yield commands.subarray(yieldedUntil, length);
+        yieldedUntil = length;
+        yield* readParkedDump(records.subarray(contentStart + 1, end), bytes);
       }
-      length += commands.write(AFTER_VALUE, length);
+      length += commands.write(RESTORE_SUFFIX, length);
     }
-    yield commands.subarray(sent, length);
+    yield commands.subarray(yieldedUntil, length);
   }
 
-  #key(at: number): Buffer {
-    return this.records.subarray(at + 4, this.#afterKey(at));
+  #keyAt(offset: number): Buffer {
+    return this.records.subarray(offset + 4, this.#keyEnd(offset));
   }
 
-  #afterKey(at: number): number {
-    return at + 4 + this.records.readUInt32BE(at);
+  #keyEnd(offset: number): number {
+    return offset + 4 + this.records.readUInt32BE(offset);
   }
 
-  #end(at: number): number {
-    const afterKey = this.#afterKey(at);
-    return afterKey + CONTENT + this.records.readUInt32BE(afterKey + CONTENT_LENGTH);
+  #recordEnd(offset: number): number {
+    const keyEnd = this.#keyEnd(offset);
+    return keyEnd + CONTENT_OFFSET + this.records.readUInt32BE(keyEnd + CONTENT_LENGTH_OFFSET);
   }
 
-  #bytes(): number {
-    return this.starts.reduce((sum, at) => sum + this.#end(at) - at, 0);
+  #totalBytes(): number {
+    return this.starts.reduce((sum, offset) => sum + this.#recordEnd(offset) - offset, 0);
   }
 }
 
-const bulk = (word: string): string => `$${word.length}\r\n${word}\r\n`;
+const bulkString = (word: string): string => `$${word.length}\r\n${word}\r\n`;
 
-const BEFORE_KEY = `*6\r\n${bulk('RESTORE')}`;
-const AFTER_VALUE = `\r\n${bulk('REPLACE')}${bulk('ABSTTL')}`;
+const RESTORE_PREFIX = `*6\r\n${bulkString('RESTORE')}`;
+const RESTORE_SUFFIX = `\r\n${bulkString('REPLACE')}${bulkString('ABSTTL')}`;
 
 /** More than a command needs besides its key and value. */
 const FRAMING_BYTES = 100;

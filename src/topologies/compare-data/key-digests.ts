@@ -3,13 +3,13 @@
 import { throwIfCancelled } from '../../core/model/failure';
 import { type KeyPage, packStrings } from './key-pages';
 import {
+  type ConnectedServer,
   LAST_ARRAY_INDEX,
   LATEST_EXPIRY,
-  listOf,
-  runIn,
+  replyItems,
+  runInDatabase,
   type ScriptCommand,
   type ScriptServer,
-  type Server,
 } from './keyspace';
 
 /** Unlike a DUMP, a digest depends neither on the server's version nor on its encodings. */
@@ -24,13 +24,13 @@ export interface KeyDigest {
   readonly expires: number;
 }
 
-export const NO_KEY: KeyDigest = { kind: 'none', value: '', isOpaque: false, expires: 0 };
+export const NO_KEY_DIGEST: KeyDigest = { kind: 'none', value: '', isOpaque: false, expires: 0 };
 
 /** What is read at once, so that clients do not wait long. In bytes, of which each element counts some more. */
-export const PAGE_BYTES = 2 ** 19;
+export const DIGEST_PAGE_BYTES = 2 ** 19;
 
 /** It has a cached count, which each server updates by itself. In bytes. */
-export const HYPERLOGLOG_HEADER = 16;
+export const HYPERLOGLOG_HEADER_BYTES = 16;
 
 /**
  * Lua that defines `digestOf(key, state, content)`. That returns the key's line, or else false and the state with which to go on,
@@ -73,9 +73,9 @@ local pages = {
   hash = unordered('HSCAN', 2, 'HPEXPIRETIME', 'FIELDS'),
   set = unordered('SSCAN', 1, 'SPEXPIRETIME', 'MEMBERS'),
   string = function(key, at)
-    local bytes = call('GETRANGE', key, at, at + ${PAGE_BYTES - 1})
+    local bytes = call('GETRANGE', key, at, at + ${DIGEST_PAGE_BYTES - 1})
     add(at .. bytes, 0)
-    return #bytes == ${PAGE_BYTES} and format('%.0f', at + #bytes)
+    return #bytes == ${DIGEST_PAGE_BYTES} and format('%.0f', at + #bytes)
   end,
   list = function(key, at, count)
     local items = call('LRANGE', key, at, at + count - 1)
@@ -124,11 +124,11 @@ local function expiryOf(key)
 end
 local function digestOf(key, state, content)
   local kind = content and 'string' or try('TYPE', key).ok or 'refused'
-  local start = content or kind == 'string' and not state and call('GETRANGE', key, '0', '${PAGE_BYTES - 1}')
+  local start = content or kind == 'string' and not state and call('GETRANGE', key, '0', '${DIGEST_PAGE_BYTES - 1}')
   local value
-  if start and byte(start) == 72 and sub(start, 1, 4) == 'HYLL' and #start < ${PAGE_BYTES} then
-    kind, value = 'hyperloglog', (start:byte(5) == 0 and '' or '?') .. sha(sub(start, ${HYPERLOGLOG_HEADER + 1}))
-  elseif start and #start < ${PAGE_BYTES} then
+  if start and byte(start) == 72 and sub(start, 1, 4) == 'HYLL' and #start < ${DIGEST_PAGE_BYTES} then
+    kind, value = 'hyperloglog', (start:byte(5) == 0 and '' or '?') .. sha(sub(start, ${HYPERLOGLOG_HEADER_BYTES + 1}))
+  elseif start and #start < ${DIGEST_PAGE_BYTES} then
     value, read = sha(start), read + #start
   elseif pages[kind] then
     local at, count = '0', 128
@@ -138,8 +138,8 @@ local function digestOf(key, state, content)
       local before = read
       at = pages[kind](key, at, count)
       high, low = high % 2 ^ 32, low % 2 ^ 32
-      count = math.max(2, math.min(5000, math.floor(count * ${PAGE_BYTES} / (read - before + 1))))
-      if at and read > ${PAGE_BYTES} then return false, {kind, at, count, high, low} end
+      count = math.max(2, math.min(5000, math.floor(count * ${DIGEST_PAGE_BYTES} / (read - before + 1))))
+      if at and read > ${DIGEST_PAGE_BYTES} then return false, {kind, at, count, high, low} end
     until not at
     value = format('%.0f:%.0f', high, low)
     if value == '0:0' then kind = 'none' end
@@ -150,29 +150,29 @@ local function digestOf(key, state, content)
   return (kind == 'none' or kind == 'refused') and kind .. '  0' or kind .. ' ' .. value .. ' ' .. expiryOf(key)
 end`;
 
-const MGET_KEYS = 100;
+const KEYS_PER_MGET = 100;
 
 /**
  * ARGV[2] is where the last call stopped in the first key, ARGV[3] has the keys, and ARGV[4] is `mget` if strings are read that way.
  * Returns a line for each key that it has finished, where it has stopped in the next one, and the number of lines.
  */
-const DIGESTS = `${DIGEST_FUNCTIONS}
+const DIGESTS_SCRIPT = `${DIGEST_FUNCTIONS}
 local lines, resumed = {}, ARGV[2] ~= '' and cmsgpack.unpack(ARGV[2])
 local keys, usesMget, strings = cmsgpack.unpack(ARGV[3]), ARGV[4] == 'mget' and not resumed, {}
 for i = 1, #keys do
-  local at = (i - 1) % ${MGET_KEYS} + 1
-  if usesMget and at == 1 then strings = call('MGET', unpack(keys, i, math.min(i + ${MGET_KEYS - 1}, #keys))) end
+  local at = (i - 1) % ${KEYS_PER_MGET} + 1
+  if usesMget and at == 1 then strings = call('MGET', unpack(keys, i, math.min(i + ${KEYS_PER_MGET - 1}, #keys))) end
   local line, state = digestOf(keys[i], resumed, strings[at])
   if not line then return {table.concat(lines, '\\n'), cmsgpack.pack(state), #lines} end
   lines[i] = line
-  if read > ${PAGE_BYTES} or resumed then break end
+  if read > ${DIGEST_PAGE_BYTES} or resumed then break end
 end
 return {table.concat(lines, '\\n'), '', #lines}`;
 
 /** One of two servers that are compared. */
-export interface Side extends ScriptServer {
+export interface ComparisonSide extends ScriptServer {
   /** Whether it tells the time of expiry, and not only the time that is left. */
-  readonly isExact: boolean;
+  readonly hasExactExpiry: boolean;
 }
 
 export interface DigestRequest {
@@ -189,11 +189,11 @@ export type DigestLine = string;
 export const digestLine = ({ kind, value, expires }: KeyDigest): DigestLine => `${kind} ${value} ${expires}`;
 
 export function parseDigest(line: DigestLine): KeyDigest {
-  const first = line.indexOf(' ');
-  const last = line.lastIndexOf(' ');
-  const value = line.slice(first + 1, last);
-  const expires = Number(line.slice(last + 1));
-  return { kind: line.slice(0, first), value, isOpaque: value.startsWith('?'), expires };
+  const firstSpace = line.indexOf(' ');
+  const lastSpace = line.lastIndexOf(' ');
+  const value = line.slice(firstSpace + 1, lastSpace);
+  const expires = Number(line.slice(lastSpace + 1));
+  return { kind: line.slice(0, firstSpace), value, isOpaque: value.startsWith('?'), expires };
 }
 
 interface LinesRequest extends Pick<DigestRequest, 'horizon' | 'signal'> {
@@ -207,24 +207,32 @@ const LINE_BREAK = Buffer.from('\n');
  * The lines of all keys in one buffer, which V8 need not copy in each garbage collection while we wait for another server.
  * @throws Failure if the server rejects the script; Cancelled, NoRoute, NoReply
  */
-export async function digestBufferOf(
-  server: Server,
+export async function readDigestBuffer(
+  server: ConnectedServer,
   command: ScriptCommand,
   { db, keys }: KeyPage,
   { horizon, signal, usesMget }: LinesRequest,
 ): Promise<Buffer> {
   const parts: Buffer[] = [];
   let stoppedAt: Buffer = Buffer.alloc(0);
-  for (let done = 0; done < keys.length;) {
+  for (let doneCount = 0; doneCount < keys.length;) {
     throwIfCancelled(signal);
-    const rest = packStrings(keys.slice(done, stoppedAt.length > 0 ? done + 1 : undefined));
-    const script = [command, DIGESTS, '0', String(horizon), stoppedAt, rest, usesMget ? 'mget' : ''];
-    const [lines, state, count] = listOf((await runIn(server, db, [script]))[0]);
+    const packedKeys = packStrings(keys.slice(doneCount, stoppedAt.length > 0 ? doneCount + 1 : undefined));
+    const script = [
+      command,
+      DIGESTS_SCRIPT,
+      '0',
+      String(horizon),
+      stoppedAt,
+      packedKeys,
+      usesMget ? 'mget' : '',
+    ];
+    const [lines, state, count] = replyItems((await runInDatabase(server, db, [script]))[0]);
     if (!Buffer.isBuffer(lines) || !Buffer.isBuffer(state) || lines.length + state.length === 0)
       throw new Error('the script returned no digest');
     stoppedAt = state;
     if (lines.length > 0) parts.push(LINE_BREAK, lines);
-    done += Number(count);
+    doneCount += Number(count);
   }
   return Buffer.concat(parts.slice(1));
 }
@@ -232,14 +240,14 @@ export async function digestBufferOf(
 export const digestLinesIn = (buffer: Buffer): DigestLine[] =>
   buffer.length > 0 ? buffer.toString('latin1').split('\n') : [];
 
-/** @throws as {@link digestBufferOf} */
-export async function digestsOf(
-  server: Server,
+/** @throws as {@link readDigestBuffer} */
+export async function readScriptDigests(
+  server: ConnectedServer,
   command: ScriptCommand,
   request: DigestRequest,
 ): Promise<KeyDigest[]> {
   const keys = request.keys.map((key) => key.toString('latin1'));
-  return digestLinesIn(await digestBufferOf(server, command, { db: request.db, keys }, request)).map(
+  return digestLinesIn(await readDigestBuffer(server, command, { db: request.db, keys }, request)).map(
     parseDigest,
   );
 }

@@ -4,16 +4,16 @@
  */
 
 import { throwIfCancelled } from '../../core/model/failure';
-import type { Bytes } from '../../core/model/slots/key-names';
-import { listOf, runIn, type ScriptServer } from './keyspace';
+import type { ByteString } from '../../core/model/slots/key-names';
+import { replyItems, runInDatabase, type ScriptServer } from './keyspace';
 
 /** Keys of one database. */
 export interface KeyPage {
   readonly db: number;
-  readonly keys: readonly Bytes[];
+  readonly keys: readonly ByteString[];
 }
 
-export const keyBuffer = (key: Bytes): Buffer => Buffer.from(key, 'latin1');
+export const keyBuffer = (key: ByteString): Buffer => Buffer.from(key, 'latin1');
 
 /** The first bytes of MessagePack's formats. In the `fix` formats, the low bits are the length. */
 const FIX_ARRAY = 0x90;
@@ -36,35 +36,35 @@ const LENGTH_BYTES: Readonly<Record<number, number>> = {
 const HEADER_BYTES = 5;
 
 /** What `cmsgpack.unpack` turns into a table. */
-export function packStrings(strings: readonly Bytes[]): Buffer {
+export function packStrings(strings: readonly ByteString[]): Buffer {
   // One write for all strings, with gaps for their headers, takes a fraction of the time of one write for each.
   const gap = ' '.repeat(HEADER_BYTES);
   const packed = Buffer.from([gap].concat(strings).join(gap), 'latin1');
   packed[0] = ARRAY_32;
-  let at = packed.writeUInt32BE(strings.length, 1);
+  let offset = packed.writeUInt32BE(strings.length, 1);
   for (const { length } of strings) {
-    packed[at] = STRING_32;
-    at = packed.writeUInt32BE(length, at + 1) + length;
+    packed[offset] = STRING_32;
+    offset = packed.writeUInt32BE(length, offset + 1) + length;
   }
   return packed;
 }
 
 /** Reads what `cmsgpack.pack` makes of a table of strings. */
-export function unpackStrings(packed: Buffer): Bytes[] {
+export function unpackStrings(packed: Buffer): ByteString[] {
   const content = packed.toString('latin1');
-  let at = 0;
+  let offset = 0;
   const readLength = (): number => {
-    const format = packed[at++] ?? 0;
+    const format = packed[offset++] ?? 0;
     if (format < STRING_8) return format - (format < FIX_STRING ? FIX_ARRAY : FIX_STRING);
     const bytes = LENGTH_BYTES[format] ?? 0;
-    at += bytes;
-    return packed.readUIntBE(at - bytes, bytes);
+    offset += bytes;
+    return packed.readUIntBE(offset - bytes, bytes);
   };
-  const strings: Bytes[] = [];
-  for (let left = readLength(); left > 0; left--) {
+  const strings: ByteString[] = [];
+  for (let remaining = readLength(); remaining > 0; remaining--) {
     const length = readLength();
-    at += length;
-    strings.push(content.slice(at - length, at));
+    offset += length;
+    strings.push(content.slice(offset - length, offset));
   }
   return strings;
 }
@@ -72,7 +72,7 @@ export function unpackStrings(packed: Buffer): Bytes[] {
 /** A round trip to a temporary server goes through the engine, and takes as long as digesting hundreds of keys. */
 const SCAN_COUNT = '2500';
 
-const SCAN = `local page = redis.call('SCAN', unpack(ARGV)) return {page[1], cmsgpack.pack(page[2])}`;
+const SCAN_SCRIPT = `local page = redis.call('SCAN', unpack(ARGV)) return {page[1], cmsgpack.pack(page[2])}`;
 
 /** The keys of some databases, a page at a time. @param pattern a glob, as in SCAN. @throws Failure, Cancelled */
 export async function* scanPages(
@@ -81,38 +81,40 @@ export async function* scanPages(
   signal: AbortSignal,
   pattern?: string,
 ): AsyncGenerator<KeyPage> {
-  const scan = server.command ? [server.command, SCAN, '0'] : ['SCAN'];
+  const scan = server.command ? [server.command, SCAN_SCRIPT, '0'] : ['SCAN'];
   const options = ['COUNT', SCAN_COUNT, ...(pattern === undefined ? [] : ['MATCH', pattern])];
   for (const db of databases) {
     let cursor = '0';
     do {
       throwIfCancelled(signal);
-      const [next, found] = listOf((await runIn(server, db, [[...scan, cursor, ...options]]))[0]);
-      cursor = String(next);
-      const keys = Buffer.isBuffer(found)
-        ? unpackStrings(found)
-        : listOf(found).flatMap((key) => (Buffer.isBuffer(key) ? [key.toString('latin1')] : []));
+      const [nextCursor, keysReply] = replyItems(
+        (await runInDatabase(server, db, [[...scan, cursor, ...options]]))[0],
+      );
+      cursor = String(nextCursor);
+      const keys = Buffer.isBuffer(keysReply)
+        ? unpackStrings(keysReply)
+        : replyItems(keysReply).flatMap((key) => (Buffer.isBuffer(key) ? [key.toString('latin1')] : []));
       if (keys.length > 0) yield { db, keys };
     } while (cursor !== '0');
   }
 }
 
 /** One command for all keys is quicker, but a cluster node refuses it for keys of several slots. */
-const EXIST = `local keys, found = cmsgpack.unpack(ARGV[1]), {}
+const EXISTS_SCRIPT = `local keys, found = cmsgpack.unpack(ARGV[1]), {}
 local all = ARGV[2] == 'together' and #keys < 5000 and redis.call('EXISTS', unpack(keys))
 if all == #keys then return ('1'):rep(#keys) elseif all == 0 then return ('0'):rep(#keys) end
 for i, key in ipairs(keys) do found[i] = redis.call('EXISTS', key) == 1 and '1' or '0' end
 return table.concat(found)`;
 
-/** Whether each key exists. @param how `together` is not for cluster nodes. @throws Failure */
-export async function existingKeys(
+/** Whether each key exists. @param mode `together` is not for cluster nodes. @throws Failure */
+export async function checkKeysExist(
   server: ScriptServer,
   { db, keys }: KeyPage,
-  how: 'together' | 'singly',
+  mode: 'together' | 'singly',
 ): Promise<boolean[]> {
   if (keys.length === 0) return [];
   const commands = server.command
-    ? [[server.command, EXIST, '0', packStrings(keys), how]]
+    ? [[server.command, EXISTS_SCRIPT, '0', packStrings(keys), mode]]
     : keys.map((key) => ['EXISTS', keyBuffer(key)]);
-  return Array.from((await runIn(server, db, commands)).join(''), (digit) => digit === '1');
+  return Array.from((await runInDatabase(server, db, commands)).join(''), (digit) => digit === '1');
 }

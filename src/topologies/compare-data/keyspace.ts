@@ -2,11 +2,11 @@ import { Failure, throwIfCancelled } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type BytesReply, type Command, type Reply, ServerError } from '../../core/redis/reply';
+import { type BytesReply, type RedisCommand, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 
 /** A server, over a connection that is not shared, because SELECT is used on it. */
-export interface Server {
+export interface ConnectedServer {
   readonly name: string;
   readonly connection: NodeConnection;
 }
@@ -14,13 +14,13 @@ export interface Server {
 /** From 7.0 on, EVAL_RO also runs while writes are paused. */
 export type ScriptCommand = 'EVAL' | 'EVAL_RO';
 
-export interface ScriptServer extends Server {
+export interface ScriptServer extends ConnectedServer {
   /** Undefined if it runs no script. */
   readonly command: ScriptCommand | undefined;
 }
 
 /** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
-export const BULK_MS = 120_000;
+export const BULK_TIMEOUT_MS = 120_000;
 
 /** The highest index that an array can have (Redis 8.8). */
 export const LAST_ARRAY_INDEX = 2n ** 64n - 2n;
@@ -34,11 +34,11 @@ export const SCAN_COUNT = '1000';
  * Selects the database with every batch: a connection stays in the last one selected, and reconnects to database 0.
  * A command that the server rejects yields a ServerError in its place.
  */
-export async function tryIn(
-  { connection }: Server,
+export async function tryInDatabase(
+  { connection }: ConnectedServer,
   db: number,
-  commands: readonly Command[],
-  timeoutMs = BULK_MS,
+  commands: readonly RedisCommand[],
+  timeoutMs = BULK_TIMEOUT_MS,
 ): Promise<(BytesReply | ServerError)[]> {
   const [selected, ...replies] = await connection.batchBytes(
     [['SELECT', String(db)], ...commands],
@@ -48,14 +48,14 @@ export async function tryIn(
   return replies;
 }
 
-/** Like {@link tryIn}. @throws Failure naming the server if it rejects a command */
-export async function runIn(
-  server: Server,
+/** Like {@link tryInDatabase}. @throws Failure naming the server if it rejects a command */
+export async function runInDatabase(
+  server: ConnectedServer,
   db: number,
-  commands: readonly Command[],
-  timeoutMs = BULK_MS,
+  commands: readonly RedisCommand[],
+  timeoutMs = BULK_TIMEOUT_MS,
 ): Promise<BytesReply[]> {
-  return (await tryIn(server, db, commands, timeoutMs)).map((reply, i) => {
+  return (await tryInDatabase(server, db, commands, timeoutMs)).map((reply, i) => {
     if (!(reply instanceof ServerError)) return reply;
     throw new Failure(text('{0} rejected {1}', server.name, String(commands[i]?.[0])), {
       why: reply.message,
@@ -64,46 +64,51 @@ export async function runIn(
   });
 }
 
-/** Like {@link runIn}, with one command for each key. */
-export function runOnEach(
-  server: Server,
+/** Like {@link runInDatabase}, with one command for each key. */
+export function runOnEachKey(
+  server: ConnectedServer,
   db: number,
   command: string,
   keys: readonly (string | Buffer)[],
 ): Promise<BytesReply[]> {
   const commands = keys.map((key) => [command, key]);
-  return runIn(server, db, commands);
+  return runInDatabase(server, db, commands);
 }
 
 /** Runs a command that not every server has. @returns null if this one lacks it. @throws ServerError */
-export async function runIfKnown(server: Server, command: Command): Promise<BytesReply> {
-  const [reply = null] = await tryIn(server, 0, [command]);
+export async function runIfKnown(server: ConnectedServer, command: RedisCommand): Promise<BytesReply> {
+  const [reply = null] = await tryInDatabase(server, 0, [command]);
   if (!(reply instanceof ServerError)) return reply;
   if (/unknown command/i.test(reply.message)) return null;
   throw reply;
 }
 
 /** Sends commands that must all succeed, to a server that may stall. @throws the first ServerError; NoRoute, NoReply */
-export const sendAll = ({ connection }: Server, commands: readonly (readonly string[])[]): Promise<Reply[]> =>
-  connection.runAll(commands, timeLimits.stalledReply);
+export const sendAll = (
+  { connection }: ConnectedServer,
+  commands: readonly (readonly string[])[],
+): Promise<RedisReply[]> => connection.runAll(commands, timeLimits.stalledReply);
 
-export const listOf = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
+export const replyItems = (reply: BytesReply | ServerError | undefined): BytesReply[] =>
   Array.isArray(reply) ? reply : [];
 
 /** A value in a reply that alternates between names and values. */
-export function fieldOf(reply: BytesReply | undefined, name: string): BytesReply | undefined {
-  const fields = listOf(reply);
+export function replyField(reply: BytesReply | undefined, name: string): BytesReply | undefined {
+  const fields = replyItems(reply);
   return fields.find((_, i) => i % 2 === 1 && String(fields[i - 1]) === name);
 }
 
-export const infoOf = async (
-  { connection }: Server,
+export const queryInfo = async (
+  { connection }: ConnectedServer,
   section = 'default',
 ): Promise<ReadonlyMap<string, string>> =>
-  parseInfo(String(await connection.run(['INFO', section], BULK_MS)));
+  parseInfo(String(await connection.run(['INFO', section], BULK_TIMEOUT_MS)));
 
 /** Undefined if the server does not tell. */
-export async function settingOf({ connection }: Server, name: string): Promise<string | undefined> {
+export async function querySetting(
+  { connection }: ConnectedServer,
+  name: string,
+): Promise<string | undefined> {
   const [reply] = await connection.batch([['CONFIG', 'GET', name]], timeLimits.slowReply);
   return Array.isArray(reply) && typeof reply[1] === 'string' ? reply[1] : undefined;
 }
@@ -120,47 +125,47 @@ export const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a
 
 /** All keys of a server, a page at a time. @param filter options of SCAN. @throws Failure, Cancelled */
 export async function* scanKeys(
-  server: Server,
+  server: ConnectedServer,
   signal: AbortSignal,
   filter: readonly string[] = [],
 ): AsyncGenerator<{ readonly db: number; readonly keys: Buffer[] }> {
-  for (const db of keyCounts(await infoOf(server, 'keyspace')).keys()) {
+  for (const db of keyCounts(await queryInfo(server, 'keyspace')).keys()) {
     let cursor = '0';
     do {
       throwIfCancelled(signal);
-      const [page] = await runIn(server, db, [['SCAN', cursor, 'COUNT', SCAN_COUNT, ...filter]]);
-      const [next, keys] = listOf(page);
-      cursor = String(next);
-      yield { db, keys: listOf(keys).filter(Buffer.isBuffer) };
+      const [page] = await runInDatabase(server, db, [['SCAN', cursor, 'COUNT', SCAN_COUNT, ...filter]]);
+      const [nextCursor, keys] = replyItems(page);
+      cursor = String(nextCursor);
+      yield { db, keys: replyItems(keys).filter(Buffer.isBuffer) };
     } while (cursor !== '0');
   }
 }
 
 /** Deletes all keys, but unlike FLUSHALL not what modules keep outside of keys. @throws Failure, Cancelled */
 export async function deleteKeys(
-  server: Server,
+  server: ConnectedServer,
   signal: AbortSignal,
   beforeEach?: () => Promise<void>,
 ): Promise<void> {
   for await (const { db, keys } of scanKeys(server, signal)) {
     await beforeEach?.();
-    await runOnEach(server, db, 'UNLINK', keys);
+    await runOnEachKey(server, db, 'UNLINK', keys);
   }
 }
 
 /**
  * Handles batches, and reads the next one meanwhile. Nothing continues after an error.
- * @param atOnce how many may be handled at the same time
+ * @param concurrency how many may be handled at the same time
  */
-export async function readingAhead<T>(
+export async function forEachWithReadAhead<T>(
   batches: AsyncIterable<T>,
   handle: (batch: T) => Promise<unknown>,
-  atOnce = 1,
+  concurrency = 1,
 ): Promise<void> {
   const running: Promise<unknown>[] = [];
   try {
     for await (const batch of batches) {
-      if (running.length === atOnce) await running.shift();
+      if (running.length === concurrency) await running.shift();
       const handling = handle(batch);
       // It is awaited in a later iteration; this prevents an unhandled rejection until then.
       handling.catch(() => {});

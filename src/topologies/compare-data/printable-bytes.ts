@@ -1,31 +1,32 @@
 import { isUtf8 } from 'node:buffer';
-import type { Bytes } from '../../core/model/slots/key-names';
+import type { ByteString } from '../../core/model/slots/key-names';
 
 /** A backslash, what may be one character of UTF-8, or any other byte that is no visible ASCII. */
-const SPECIAL = /\\|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
+const SPECIAL_BYTES_PATTERN =
+  /\\|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
 
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /** Text stays as it is. Invisible characters and other bytes are escaped as in redis-cli, so no two keys look the same. */
-export const printableBytes = (bytes: Bytes): string =>
-  bytes.replace(SPECIAL, (special) => {
+export const printableBytes = (bytes: ByteString): string =>
+  bytes.replace(SPECIAL_BYTES_PATTERN, (special) => {
     const buffer = Buffer.from(special, 'latin1');
     const isVisible = isUtf8(buffer) && !/[\p{C}\p{Z}]/u.test(String(buffer));
     return ESCAPES[special] ?? (isVisible ? String(buffer) : buffer.toString('hex').replace(/../g, '\\x$&'));
   });
 
 /** Like {@link printableBytes}, with `…` in place of what follows the first `most` bytes. */
-export function printableStart(bytes: Bytes, most: number): string {
-  if (bytes.length <= most) return printableBytes(bytes);
+export function printableStart(bytes: ByteString, maxBytes: number): string {
+  if (bytes.length <= maxBytes) return printableBytes(bytes);
   // The cut must not fall inside a character, which has at most three continuation bytes.
-  const inside = /[\xc2-\xf4][\x80-\xbf]{1,3}$/.exec(bytes.slice(0, most + 1));
-  return `${printableBytes(bytes.slice(0, inside?.index ?? most))}…`;
+  const splitCharacter = /[\xc2-\xf4][\x80-\xbf]{1,3}$/.exec(bytes.slice(0, maxBytes + 1));
+  return `${printableBytes(bytes.slice(0, splitCharacter?.index ?? maxBytes))}…`;
 }
 
 const MAX_KEY_BYTES = 100;
 
 /** A key for a list. The quotes show spaces at its ends, and an empty name. */
-export function shortKey(key: Bytes): string {
-  const shown = printableStart(key, MAX_KEY_BYTES);
-  return /^$|^[ "]| $/.test(shown) ? `"${shown}"` : shown;
+export function shortKey(key: ByteString): string {
+  const printable = printableStart(key, MAX_KEY_BYTES);
+  return /^$|^[ "]| $/.test(printable) ? `"${printable}"` : printable;
 }

@@ -1,11 +1,11 @@
 /** A script cuts each value on its server, so a huge one never reaches this process. */
 
 import { throwIfCancelled } from '../../core/model/failure';
-import type { Bytes } from '../../core/model/slots/key-names';
+import type { ByteString } from '../../core/model/slots/key-names';
 import type { BytesReply } from '../../core/redis/reply';
-import type { Side } from './key-digests';
+import type { ComparisonSide } from './key-digests';
 import { type KeyPage, keyBuffer, packStrings } from './key-pages';
-import { LATEST_EXPIRY, listOf, runIn } from './keyspace';
+import { LATEST_EXPIRY, replyItems, runInDatabase } from './keyspace';
 import { printableStart } from './printable-bytes';
 
 export interface ValuePreview {
@@ -19,12 +19,12 @@ export interface ValuePreview {
   readonly expiresAt: number | undefined;
 }
 
-const STRING_BYTES = 60;
-const ELEMENT_BYTES = 24;
-const ELEMENTS = 3;
+const MAX_STRING_BYTES = 60;
+const MAX_ELEMENT_BYTES = 24;
+const MAX_ELEMENTS = 3;
 
 /** Clients wait while a script runs, and an element may be large. */
-const KEYS_AT_ONCE = 100;
+const KEYS_PER_SCRIPT = 100;
 
 const SIZE_COMMANDS: Readonly<Record<string, string>> = {
   string: 'STRLEN',
@@ -36,76 +36,86 @@ const SIZE_COMMANDS: Readonly<Record<string, string>> = {
 };
 
 /** Returns type, expiry, size and first items for each key. An item keeps one byte more than is shown, to prove a cut. */
-const PREVIEWS = `local call, found = redis.call, {}
+const PREVIEWS_SCRIPT = `local call, found = redis.call, {}
 local sizes = {${Object.entries(SIZE_COMMANDS).map(([type, command]) => `${type} = '${command}'`)}}
 local starts = {
-  string = function(key) return {call('GETRANGE', key, 0, ${STRING_BYTES})} end,
-  list = function(key) return call('LRANGE', key, 0, ${ELEMENTS - 1}) end,
-  set = function(key) return call('SSCAN', key, 0, 'COUNT', ${ELEMENTS})[2] end,
-  hash = function(key) return call('HSCAN', key, 0, 'COUNT', ${ELEMENTS})[2] end,
-  zset = function(key) return call('ZRANGE', key, 0, ${ELEMENTS - 1}, 'WITHSCORES') end,
+  string = function(key) return {call('GETRANGE', key, 0, ${MAX_STRING_BYTES})} end,
+  list = function(key) return call('LRANGE', key, 0, ${MAX_ELEMENTS - 1}) end,
+  set = function(key) return call('SSCAN', key, 0, 'COUNT', ${MAX_ELEMENTS})[2] end,
+  hash = function(key) return call('HSCAN', key, 0, 'COUNT', ${MAX_ELEMENTS})[2] end,
+  zset = function(key) return call('ZRANGE', key, 0, ${MAX_ELEMENTS - 1}, 'WITHSCORES') end,
   stream = function(key) return (call('XREVRANGE', key, '+', '-', 'COUNT', 1)[1] or {'', {}})[2] end,
 }
 for i, key in ipairs(cmsgpack.unpack(ARGV[1])) do
   local kind, items = call('TYPE', key).ok, {}
   for j, item in ipairs(starts[kind] and starts[kind](key) or {}) do
-    if j > ${2 * ELEMENTS} then break end
-    items[j] = item:sub(1, ${STRING_BYTES + 1})
+    if j > ${2 * MAX_ELEMENTS} then break end
+    items[j] = item:sub(1, ${MAX_STRING_BYTES + 1})
   end
   found[i] = {kind, math.min(call(ARGV[2], key), ${LATEST_EXPIRY}), sizes[kind] and call(sizes[kind], key) or false, items}
 end
 return found`;
 
 /** @returns undefined for a key that does not exist @throws Failure, Cancelled, and connection errors */
-export async function previewsOf(
-  server: Side,
+export async function readValuePreviews(
+  server: ComparisonSide,
   { db, keys }: KeyPage,
   signal: AbortSignal,
 ): Promise<(ValuePreview | undefined)[]> {
-  const expiry = server.isExact ? 'PEXPIRETIME' : 'PTTL';
-  const readPlainly = async (name: Bytes): Promise<BytesReply> => {
+  const expiryCommand = server.hasExactExpiry ? 'PEXPIRETIME' : 'PTTL';
+  const readWithoutScript = async (name: ByteString): Promise<BytesReply> => {
     const key = keyBuffer(name);
-    const [type = null, expires = null] = await runIn(server, db, [
+    const [type = null, expires = null] = await runInDatabase(server, db, [
       ['TYPE', key],
-      [expiry, key],
+      [expiryCommand, key],
     ]);
     const sizeCommand = SIZE_COMMANDS[String(type)];
-    const [size = null, ...items] = await runIn(server, db, [
+    const [size = null, ...items] = await runInDatabase(server, db, [
       ...(sizeCommand ? [[sizeCommand, key]] : []),
-      ...(sizeCommand === 'STRLEN' ? [['GETRANGE', key, '0', String(STRING_BYTES)]] : []),
+      ...(sizeCommand === 'STRLEN' ? [['GETRANGE', key, '0', String(MAX_STRING_BYTES)]] : []),
     ]);
     return [type, expires, size, items];
   };
   const previews: (ValuePreview | undefined)[] = [];
-  for (let i = 0; i < keys.length; i += KEYS_AT_ONCE) {
+  for (let i = 0; i < keys.length; i += KEYS_PER_SCRIPT) {
     throwIfCancelled(signal);
-    const some = keys.slice(i, i + KEYS_AT_ONCE);
+    const page = keys.slice(i, i + KEYS_PER_SCRIPT);
     const replies = server.command
-      ? listOf((await runIn(server, db, [[server.command, PREVIEWS, '0', packStrings(some), expiry]]))[0])
-      : await Promise.all(some.map(readPlainly));
-    previews.push(...replies.map((reply) => parsePreview(reply, server.isExact ? 0 : Date.now())));
+      ? replyItems(
+          (
+            await runInDatabase(server, db, [
+              [server.command, PREVIEWS_SCRIPT, '0', packStrings(page), expiryCommand],
+            ])
+          )[0],
+        )
+      : await Promise.all(page.map(readWithoutScript));
+    previews.push(...replies.map((reply) => parsePreview(reply, server.hasExactExpiry ? 0 : Date.now())));
   }
   return previews;
 }
 
 /** @param since the time from which the expiry counts, in ms since 1970 */
 function parsePreview(reply: BytesReply, since: number): ValuePreview | undefined {
-  const [kind, expires, count, found] = listOf(reply);
+  const [kind, expires, count, itemsReply] = replyItems(reply);
   const type = String(kind);
   if (type === 'none') return undefined;
   const size = typeof count === 'number' ? count : undefined;
-  const items = listOf(found).flatMap((item) => (Buffer.isBuffer(item) ? [item.toString('latin1')] : []));
+  const items = replyItems(itemsReply).flatMap((item) =>
+    Buffer.isBuffer(item) ? [item.toString('latin1')] : [],
+  );
   const expiresAt = Number(expires) < 0 ? undefined : since + Number(expires);
-  return { type, size, start: startOf(type, items, size ?? 0), expiresAt };
+  return { type, size, start: formatValueStart(type, items, size ?? 0), expiresAt };
 }
 
-function startOf(type: string, items: readonly Bytes[], size: number): string {
-  if (type === 'string') return printableStart(items[0] ?? '', STRING_BYTES);
-  const words = items.map((item) => printableStart(item, ELEMENT_BYTES));
+function formatValueStart(type: string, items: readonly ByteString[], size: number): string {
+  if (type === 'string') return printableStart(items[0] ?? '', MAX_STRING_BYTES);
+  const texts = items.map((item) => printableStart(item, MAX_ELEMENT_BYTES));
   const elements =
     type === 'list' || type === 'set'
-      ? words
-      : words.flatMap((word, i) => (i % 2 === 0 ? [`${word}: ${words[i + 1]}`] : []));
-  const shown = elements.slice(0, ELEMENTS);
-  return [...shown, ...(shown.length > 0 && size > shown.length ? ['…'] : [])].join(', ');
+      ? texts
+      : texts.flatMap((word, i) => (i % 2 === 0 ? [`${word}: ${texts[i + 1]}`] : []));
+  const firstElements = elements.slice(0, MAX_ELEMENTS);
+  return [...firstElements, ...(firstElements.length > 0 && size > firstElements.length ? ['…'] : [])].join(
+    ', ',
+  );
 }

@@ -4,7 +4,7 @@ import {
   type ClientLocation,
   type ConnectionInfo,
   connectionInfo,
-  throughEndpoint,
+  connectionThroughEndpoint,
 } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -14,13 +14,13 @@ import { ioredisCode } from './ioredis';
 import { jedisCode } from './jedis';
 import { lettuceCode } from './lettuce';
 import { nodeRedisCode } from './node-redis';
-import { redisCliCode, redisCliPowerShellCode, urls } from './redis-cli';
+import { connectionUrls, redisCliCode, redisCliPowerShellCode } from './redis-cli';
 import { redisPyCode } from './redis-py';
 import { redissonCode } from './redisson';
 import { springBootCode } from './spring-boot';
 import { stackExchangeCode } from './stack-exchange';
 
-export interface Client {
+export interface CodeGenerator {
   readonly name: string;
   /** Language id for the editor. */
   readonly language: string;
@@ -28,7 +28,7 @@ export interface Client {
 }
 
 /** The supported clients, most popular first. */
-export const CLIENTS: readonly Client[] = [
+export const CODE_GENERATORS: readonly CodeGenerator[] = [
   { name: 'ioredis (Node.js)', language: 'javascript', code: ioredisCode },
   { name: 'node-redis (Node.js)', language: 'javascript', code: nodeRedisCode },
   { name: 'redis-py (Python)', language: 'python', code: redisPyCode },
@@ -40,12 +40,12 @@ export const CLIENTS: readonly Client[] = [
   { name: 'StackExchange.Redis (C#)', language: 'csharp', code: stackExchangeCode },
   { name: 'redis-cli', language: 'shellscript', code: redisCliCode },
   { name: 'redis-cli (PowerShell)', language: 'powershell', code: redisCliPowerShellCode },
-  { name: 'URL', language: 'plaintext', code: urls },
+  { name: 'URL', language: 'plaintext', code: connectionUrls },
 ];
 
 /** By their names without the language, such as `ioredis`. */
-export const CLIENTS_BY_ID: ReadonlyMap<string, Client> = new Map(
-  CLIENTS.map((client) => [
+export const CODE_GENERATORS_BY_ID: ReadonlyMap<string, CodeGenerator> = new Map(
+  CODE_GENERATORS.map((client) => [
     client.name.replace(' (PowerShell)', '-powershell').replace(/ .*/, '').toLowerCase(),
     client,
   ]),
@@ -65,13 +65,13 @@ export interface ConnectionCode {
 export async function connectionCode(
   { monitor }: Application,
   topology: TopologySnapshot,
-  client: Client,
+  client: CodeGenerator,
   location: ClientLocation,
   endpoint?: Address,
 ): Promise<ConnectionCode> {
-  const password = (await monitor.credentials.loginOf(topology.id, 'app')) !== undefined;
-  const direct = connectionInfo(topology, location, password);
-  const info = endpoint ? throughEndpoint(direct, endpoint) : direct;
+  const hasPassword = (await monitor.credentials.loginOf(topology.id, 'app')) !== undefined;
+  const directInfo = connectionInfo(topology, location, hasPassword);
+  const info = endpoint ? connectionThroughEndpoint(directInfo, endpoint) : directInfo;
   if ((info.shape === 'sentinel' ? info.sentinels : info.nodes).length > 0)
     return { code: client.code(info), info };
   throw new Failure(text('{0} has no node that clients can reach', topology.name), {

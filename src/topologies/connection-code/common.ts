@@ -1,13 +1,13 @@
 /** What the code for clients has in common, whatever their language. */
 
-import { type Address, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
+import { type Address, type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import type { ClientLibrary } from './libraries/client-library';
 
 /** Indents lines, skipping absent ones. */
 export const indented = (spaces: number, lines: readonly (string | undefined | false)[]): string[] =>
   lines.filter((line): line is string => typeof line === 'string').map((line) => ' '.repeat(spaces) + line);
 
-export const joined = (...lines: readonly (string | undefined | false)[]): string =>
+export const joinCodeLines = (...lines: readonly (string | undefined | false)[]): string =>
   `${lines.filter((line): line is string => typeof line === 'string').join('\n')}\n`;
 
 /** The master, or where a cluster client begins. */
@@ -15,16 +15,16 @@ export const firstNode = ({ nodes }: ConnectionInfo): Address =>
   nodes[0] ?? { host: '127.0.0.1', port: 6379 };
 
 export const urlOf = ({ tls }: ConnectionInfo, address: Address): string =>
-  `${tls ? 'rediss' : 'redis'}://${hostPort(address)}`;
+  `${tls ? 'rediss' : 'redis'}://${formatHostPort(address)}`;
 
 /** The options with which a client follows a failover: the same lines that a drill advises. */
 export function failoverOptions(library: ClientLibrary, { shape, isEndpoint }: ConnectionInfo): string[] {
-  const { leave, timeout, endpoint } = library;
+  const { leaveOldMaster, timeout, endpoint } = library;
   const lines = isEndpoint
     ? [endpoint?.timeout, endpoint?.readOnly]
     : shape === 'replication'
       ? []
-      : [leave[shape], timeout];
+      : [leaveOldMaster[shape], timeout];
   return lines.filter((line) => typeof line === 'string');
 }
 
@@ -38,7 +38,7 @@ export function failoverComments(options: readonly string[], marker = '//'): str
 }
 
 /** These options under their comment, as lines of an argument list. @param marker what begins a comment */
-export function failoverLines(library: ClientLibrary, info: ConnectionInfo, marker = '//'): string[] {
+export function failoverOptionLines(library: ClientLibrary, info: ConnectionInfo, marker = '//'): string[] {
   const options = failoverOptions(library, info);
   return [...failoverComments(options, marker), ...options.map((option) => `${option},`)];
 }

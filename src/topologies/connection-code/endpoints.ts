@@ -3,7 +3,7 @@ import type { ClientLocation } from '../../core/model/connection-info';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { announceCommands, announceFor } from '../nodes/announce-endpoints';
+import { announceCommands, setAnnouncedEndpoints } from '../nodes/announce-endpoints';
 import { runOperation } from '../run-operation';
 
 /**
@@ -11,7 +11,7 @@ import { runOperation } from '../run-operation';
  * location.
  */
 export const endpointCommands = (location: ClientLocation): string[] =>
-  announceCommands(location).map((words) => words.map((word) => word || '""').join(' '));
+  announceCommands(location).map((args) => args.map((word) => word || '""').join(' '));
 
 /**
  * Makes the nodes of a cluster announce addresses reachable from where the clients run. Nothing is restarted.
@@ -24,15 +24,19 @@ export function announceEndpoints(
   location: ClientLocation,
   operation: OperationContext,
 ): Promise<readonly string[]> {
-  const announced =
+  const successMessage =
     location === 'host'
       ? text('Nodes announce addresses for clients on this machine')
       : text('Nodes announce addresses for clients in containers');
-  const shown = {
+  const operationOptions = {
     doing: text('Updating the endpoints of {0}', topology.name),
-    entry: { nodes: [], gathers: [], ended: () => ({ severity: 'info' as const, what: announced }) },
+    entry: {
+      nodes: [],
+      stepActions: [],
+      describeOutcome: () => ({ severity: 'info' as const, what: successMessage }),
+    },
   };
-  return runOperation(app, topology, shown, operation, (own) =>
-    announceFor(app.monitor, topology.id, location, own),
+  return runOperation(app, topology, operationOptions, operation, (context) =>
+    setAnnouncedEndpoints(app.monitor, topology.id, location, context),
   );
 }

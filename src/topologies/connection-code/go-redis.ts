@@ -1,7 +1,7 @@
-import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
-import { allMapped, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
+import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { allAddressMappings, type ConnectionInfo, formatHostPort } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, hasFailover, indented, joined } from './common';
+import { firstNode, hasFailover, indented, joinCodeLines } from './common';
 import { GO_REDIS } from './libraries/go-library';
 
 /**
@@ -11,17 +11,17 @@ import { GO_REDIS } from './libraries/go-library';
  * custom dialer is set.
  */
 export function goRedisCode(info: ConnectionInfo): string {
-  const mapped = info.natMap.length > 0;
-  const failover = hasFailover(info) ? TIMEOUT : [];
-  const common = [
+  const hasNatMap = info.natMap.length > 0;
+  const timeoutLines = hasFailover(info) ? TIMEOUT_LINES : [];
+  const commonOptions = [
     info.user && `Username: ${doubleQuoted(info.user)},`,
     info.password && `Password: os.Getenv("${PASSWORD_VARIABLE}"),`,
-    mapped && 'Dialer:   dial,',
-    info.tls && !mapped && 'TLSConfig: trusted(),',
+    hasNatMap && 'Dialer:   dial,',
+    info.tls && !hasNatMap && 'TLSConfig: trusted(),',
     `${GO_REDIS.name}: ${doubleQuoted(CLIENT_NAME)},`,
-    ...failover,
+    ...timeoutLines,
   ];
-  return joined(
+  return joinCodeLines(
     'package main',
     '',
     'import (',
@@ -30,54 +30,54 @@ export function goRedisCode(info: ConnectionInfo): string {
       info.tls && '"crypto/tls"',
       info.tls && '"crypto/x509"',
       '"fmt"',
-      mapped && '"net"',
+      hasNatMap && '"net"',
       (info.password || info.tls) && '"os"',
-      failover.length > 0 && '"time"',
+      timeoutLines.length > 0 && '"time"',
     ]),
     '',
     '    "github.com/redis/go-redis/v9"',
     ')',
     '',
-    ...(info.tls ? TRUSTED : []),
-    ...(mapped ? dialer(info) : []),
+    ...(info.tls ? TLS_CONFIG_LINES : []),
+    ...(hasNatMap ? dialerLines(info) : []),
     'func main() {',
     '    ctx := context.Background()',
-    ...indented(4, client(info, common)),
+    ...indented(4, clientLines(info, commonOptions)),
     '    defer client.Close()',
-    ...indented(4, info.shape === 'cluster' ? RELOAD : []),
-    ...(info.readOnly ? [] : WRITE),
+    ...indented(4, info.shape === 'cluster' ? RELOAD_LINES : []),
+    ...(info.readOnly ? [] : WRITE_LINES),
     '    fmt.Println(client.Get(ctx, "greeting").Val())',
     '}',
   );
 }
 
-const TIMEOUT = [
+const TIMEOUT_LINES = [
   '// Lets the client leave a master that has failed.',
   '// Blocking commands such as BLPOP ignore it, so give them a short wait time instead of 0.',
   `${GO_REDIS.timeout},`,
 ];
 
-const RELOAD = [
+const RELOAD_LINES = [
   '// Without this, the client can take a minute to find a new master.',
-  ...GO_REDIS.leave.cluster.split('\n'),
+  ...GO_REDIS.leaveOldMaster.cluster.split('\n'),
 ];
 
-const WRITE = [
+const WRITE_LINES = [
   '    if err := client.Set(ctx, "greeting", "hello", 0).Err(); err != nil {',
   '        panic(err)',
   '    }',
 ];
 
-function client(info: ConnectionInfo, common: readonly (string | false | undefined)[]): string[] {
-  const strings = (lines: readonly string[]) => lines.map((line) => `${doubleQuoted(line)},`);
+function clientLines(info: ConnectionInfo, commonOptions: readonly (string | false | undefined)[]): string[] {
+  const quoteEach = (lines: readonly string[]) => lines.map((line) => `${doubleQuoted(line)},`);
   switch (info.shape) {
     case 'cluster':
       return [
         'client := redis.NewClusterClient(&redis.ClusterOptions{',
         '    Addrs: []string{',
-        ...indented(8, strings(info.nodes.map(hostPort))),
+        ...indented(8, quoteEach(info.nodes.map(formatHostPort))),
         '    },',
-        ...indented(4, common),
+        ...indented(4, commonOptions),
         '})',
       ];
     case 'sentinel':
@@ -85,27 +85,27 @@ function client(info: ConnectionInfo, common: readonly (string | false | undefin
         'client := redis.NewFailoverClient(&redis.FailoverOptions{',
         `    MasterName: ${doubleQuoted(info.masterName)},`,
         '    SentinelAddrs: []string{',
-        ...indented(8, strings(info.sentinels.map(hostPort))),
+        ...indented(8, quoteEach(info.sentinels.map(formatHostPort))),
         '    },',
         ...indented(4, [
           info.user && `SentinelUsername: ${doubleQuoted(info.user)},`,
           info.user && `SentinelPassword: os.Getenv("${PASSWORD_VARIABLE}"),`,
         ]),
-        ...indented(4, common),
+        ...indented(4, commonOptions),
         '})',
       ];
     case 'replication':
       return [
         'client := redis.NewClient(&redis.Options{',
-        ...indented(4, [`Addr:     ${doubleQuoted(hostPort(firstNode(info)))},`, ...common]),
+        ...indented(4, [`Addr:     ${doubleQuoted(formatHostPort(firstNode(info)))},`, ...commonOptions]),
         '})',
       ];
   }
 }
 
-const TRUSTED = [
+const TLS_CONFIG_LINES = [
   'func trusted() *tls.Config {',
-  `    certificate, err := os.ReadFile(os.Getenv("${CA_VARIABLE}"))`,
+  `    certificate, err := os.ReadFile(os.Getenv("${CA_FILE_VARIABLE}"))`,
   '    if err != nil {',
   '        panic(err)',
   '    }',
@@ -117,11 +117,12 @@ const TRUSTED = [
 ];
 
 /** A custom dialer must set up TLS itself. */
-function dialer(info: ConnectionInfo): string[] {
+function dialerLines(info: ConnectionInfo): string[] {
   return [
     'var reachedAt = map[string]string{',
-    ...allMapped(info).map(
-      ({ inside, outside }) => `    ${doubleQuoted(hostPort(inside))}: ${doubleQuoted(hostPort(outside))},`,
+    ...allAddressMappings(info).map(
+      ({ inside, outside }) =>
+        `    ${doubleQuoted(formatHostPort(inside))}: ${doubleQuoted(formatHostPort(outside))},`,
     ),
     '}',
     '',

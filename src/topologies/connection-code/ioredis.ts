@@ -1,10 +1,17 @@
 import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverLines, firstNode, indented, joined } from './common';
-import { AUTHORITY, addressMap, clientOptions, FROM_ENV, list, preamble } from './javascript';
+import { failoverOptionLines, firstNode, indented, joinCodeLines } from './common';
+import {
+  clientOptions,
+  JS_CA_EXPRESSION,
+  JS_PASSWORD_EXPRESSION,
+  jsAddressList,
+  jsAddressMap,
+  jsPreamble,
+} from './javascript';
 import { IOREDIS, IOREDIS_REOPEN } from './libraries/client-libraries';
 
-const use = ({ readOnly, shape }: ConnectionInfo) => [
+const usageLines = ({ readOnly, shape }: ConnectionInfo) => [
   '',
   !readOnly && "await redis.set('greeting', 'hello');",
   "console.log(await redis.get('greeting'));",
@@ -16,58 +23,62 @@ const use = ({ readOnly, shape }: ConnectionInfo) => [
 export function ioredisCode(info: ConnectionInfo): string {
   switch (info.shape) {
     case 'cluster':
-      return joined(
-        ...imports('Cluster', info),
+      return joinCodeLines(
+        ...importLines('Cluster', info),
         'const redis = new Cluster(',
         '  [',
-        ...indented(4, list(info.nodes)),
+        ...indented(4, jsAddressList(info.nodes)),
         '  ],',
         '  {',
-        ...indented(4, [`redisOptions: { ${options(info)} },`, ...failoverLines(IOREDIS, info)]),
-        ...indented(4, addressMap('natMap', info)),
+        ...indented(4, [`redisOptions: { ${ioredisOptions(info)} },`, ...failoverOptionLines(IOREDIS, info)]),
+        ...indented(4, jsAddressMap('natMap', info)),
         '  },',
         ');',
-        ...use(info),
+        ...usageLines(info),
       );
     case 'sentinel':
-      return joined(
-        ...imports('Redis', info),
+      return joinCodeLines(
+        ...importLines('Redis', info),
         'const redis = new Redis({',
         `  name: ${singleQuoted(info.masterName)},`,
         '  sentinels: [',
-        ...indented(4, list(info.sentinels)),
+        ...indented(4, jsAddressList(info.sentinels)),
         '  ],',
-        ...indented(2, [`${options(info)},`, ...sentinelOptions(info), ...failoverLines(IOREDIS, info)]),
-        ...indented(2, addressMap('natMap', info)),
+        ...indented(2, [
+          `${ioredisOptions(info)},`,
+          ...sentinelOptions(info),
+          ...failoverOptionLines(IOREDIS, info),
+        ]),
+        ...indented(2, jsAddressMap('natMap', info)),
         '});',
         "redis.on('error', (error) => {",
         '  console.error(error.message);',
         '  // With failoverDetector, a failover while ioredis is reconnecting closes the client for good.',
         ...indented(2, IOREDIS_REOPEN.split('\n')),
         '});',
-        ...use(info),
+        ...usageLines(info),
       );
     case 'replication': {
       const master = firstNode(info);
       const [, replica] = info.nodes;
       if (info.isEndpoint)
-        return joined(
-          ...imports('Redis', info),
+        return joinCodeLines(
+          ...importLines('Redis', info),
           'const redis = new Redis({',
           ...indented(2, [
             `host: ${singleQuoted(master.host)},`,
             `port: ${master.port},`,
-            `${options(info)},`,
-            ...failoverLines(IOREDIS, info),
+            `${ioredisOptions(info)},`,
+            ...failoverOptionLines(IOREDIS, info),
           ]),
           '});',
-          ...use(info),
+          ...usageLines(info),
         );
-      return joined(
-        ...imports('Redis', info),
-        `const master = new Redis({ host: ${singleQuoted(master.host)}, port: ${master.port}, ${options(info)} });`,
+      return joinCodeLines(
+        ...importLines('Redis', info),
+        `const master = new Redis({ host: ${singleQuoted(master.host)}, port: ${master.port}, ${ioredisOptions(info)} });`,
         replica &&
-          `const replica = new Redis({ host: ${singleQuoted(replica.host)}, port: ${replica.port}, ${options(info)} });`,
+          `const replica = new Redis({ host: ${singleQuoted(replica.host)}, port: ${replica.port}, ${ioredisOptions(info)} });`,
         '',
         !info.readOnly && "await master.set('greeting', 'hello');",
         !info.readOnly && replica && '// The replica may be a moment behind.',
@@ -80,12 +91,14 @@ export function ioredisCode(info: ConnectionInfo): string {
   }
 }
 
-const imports = (what: string, info: ConnectionInfo): string[] =>
-  preamble(info, `import { ${what} } from 'ioredis';`, `const tls = { ca: ${AUTHORITY} };`);
+const importLines = (className: string, info: ConnectionInfo): string[] =>
+  jsPreamble(info, `import { ${className} } from 'ioredis';`, `const tls = { ca: ${JS_CA_EXPRESSION} };`);
 
-const options = (info: ConnectionInfo): string => clientOptions(IOREDIS, info, 'tls');
+const ioredisOptions = (info: ConnectionInfo): string => clientOptions(IOREDIS, info, 'tls');
 
 const sentinelOptions = ({ user, tls }: ConnectionInfo) => [
-  ...(user ? [`sentinelUsername: ${singleQuoted(user)},`, `sentinelPassword: ${FROM_ENV},`] : []),
+  ...(user
+    ? [`sentinelUsername: ${singleQuoted(user)},`, `sentinelPassword: ${JS_PASSWORD_EXPRESSION},`]
+    : []),
   ...(tls ? ['enableTLSForSentinelMode: true,', 'sentinelTLS: tls,'] : []),
 ];

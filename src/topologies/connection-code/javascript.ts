@@ -1,29 +1,30 @@
-import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
-import { type Address, allMapped, type ConnectionInfo } from '../../core/model/connection-info';
+import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { type Address, allAddressMappings, type ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
 import type { ClientLibrary } from './libraries/client-library';
 
-export const FROM_ENV = `process.env.${PASSWORD_VARIABLE}`;
+export const JS_PASSWORD_EXPRESSION = `process.env.${PASSWORD_VARIABLE}`;
 
 /** The expression that reads the authority's certificate. */
-export const AUTHORITY = `readFileSync(process.env.${CA_VARIABLE})`;
+export const JS_CA_EXPRESSION = `readFileSync(process.env.${CA_FILE_VARIABLE})`;
 
-/** @param trust declares the options for TLS, with {@link AUTHORITY} */
-export const preamble = ({ tls }: ConnectionInfo, imported: string, trust: string): string[] =>
-  tls ? ["import { readFileSync } from 'node:fs';", imported, '', trust] : [imported, ''];
+/** @param tlsDeclaration declares the options for TLS, with {@link JS_CA_EXPRESSION} */
+export const jsPreamble = ({ tls }: ConnectionInfo, importLine: string, tlsDeclaration: string): string[] =>
+  tls ? ["import { readFileSync } from 'node:fs';", importLine, '', tlsDeclaration] : [importLine, ''];
 
-const address = ({ host, port }: Address) => `{ host: ${singleQuoted(host)}, port: ${port} }`;
+const addressLiteral = ({ host, port }: Address) => `{ host: ${singleQuoted(host)}, port: ${port} }`;
 
-export const list = (addresses: readonly Address[]) => addresses.map((a) => `${address(a)},`);
+export const jsAddressList = (addresses: readonly Address[]) => addresses.map((a) => `${addressLiteral(a)},`);
 
 /** Includes the sentinels: ioredis (`updateSentinels`) and node-redis (sentinel/index.ts) ask one for the others. */
-export function addressMap(option: string, info: ConnectionInfo): string[] {
-  const map = allMapped(info);
+export function jsAddressMap(option: string, info: ConnectionInfo): string[] {
+  const map = allAddressMappings(info);
   if (map.length === 0) return [];
   return [
     `${option}: {`,
     ...map.map(
-      ({ inside, outside }) => `  ${singleQuoted(`${inside.host}:${inside.port}`)}: ${address(outside)},`,
+      ({ inside, outside }) =>
+        `  ${singleQuoted(`${inside.host}:${inside.port}`)}: ${addressLiteral(outside)},`,
     ),
     '},',
   ];
@@ -33,7 +34,7 @@ export function addressMap(option: string, info: ConnectionInfo): string[] {
 export function accessOptions({ user, password, tls }: ConnectionInfo, tlsOption?: string): string {
   const parts = [
     user && `username: ${singleQuoted(user)}`,
-    password && `password: ${FROM_ENV}`,
+    password && `password: ${JS_PASSWORD_EXPRESSION}`,
     tls && tlsOption,
   ];
   return parts.filter((part) => part).join(', ');

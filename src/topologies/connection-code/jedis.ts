@@ -1,14 +1,14 @@
-import { CA_VARIABLE, CLIENT_NAME } from '../../core/model/client-environment';
+import { CA_FILE_VARIABLE, CLIENT_NAME } from '../../core/model/client-environment';
 import type { Address, ConnectionInfo } from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, handlerComment, hasFailover, indented, joined } from './common';
-import { addressMap, PASSWORD, separated } from './java';
+import { firstNode, handlerComment, hasFailover, indented, joinCodeLines } from './common';
+import { commaSeparated, JAVA_PASSWORD_EXPRESSION, javaAddressMap } from './java';
 import { JEDIS } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `new HostAndPort(${doubleQuoted(host)}, ${port})`;
 
-const passwordFrom = ({ user, password }: ConnectionInfo) =>
-  password && `${user ? `.user(${doubleQuoted(user)})` : ''}.password(${PASSWORD})`;
+const loginCalls = ({ user, password }: ConnectionInfo) =>
+  password && `${user ? `.user(${doubleQuoted(user)})` : ''}.password(${JAVA_PASSWORD_EXPRESSION})`;
 
 /**
  * Code for Jedis 7.2 and later, where RedisClient, RedisClusterClient and RedisSentinelClient replaced JedisPooled,
@@ -18,14 +18,14 @@ const passwordFrom = ({ user, password }: ConnectionInfo) =>
  * need no mapper: Jedis uses only the ones it was given.
  */
 export function jedisCode(info: ConnectionInfo): string {
-  return joined(
+  return joinCodeLines(
     info.natMap.length > 0 && 'import java.util.Map;',
     info.shape !== 'replication' && 'import java.util.Set;',
     'import redis.clients.jedis.*;',
     '',
-    ...config(info),
+    ...configLines(info),
     ...handlerComment(info, JEDIS.endpoint.onReadOnly),
-    ...client(info),
+    ...clientLines(info),
     !info.readOnly && '    redis.set("greeting", "hello");',
     '    System.out.println(redis.get("greeting"));',
     '}',
@@ -33,7 +33,7 @@ export function jedisCode(info: ConnectionInfo): string {
 }
 
 /** Opens the `try` block in which the client is available. */
-function client(info: ConnectionInfo): string[] {
+function clientLines(info: ConnectionInfo): string[] {
   switch (info.shape) {
     case 'cluster':
       return [
@@ -45,7 +45,7 @@ function client(info: ConnectionInfo): string[] {
     case 'sentinel':
       return [
         'JedisClientConfig sentinelConfig = DefaultJedisClientConfig.builder()',
-        ...indented(4, [info.tls && '.ssl(true)', info.user !== undefined && passwordFrom(info)]),
+        ...indented(4, [info.tls && '.ssl(true)', info.user !== undefined && loginCalls(info)]),
         '    .build();',
         'try (RedisSentinelClient redis = RedisSentinelClient.builder()',
         `        .masterName(${doubleQuoted(info.masterName)})`,
@@ -68,34 +68,34 @@ function client(info: ConnectionInfo): string[] {
 
 const setOf = (method: string, addresses: readonly Address[]) => [
   `        .${method}(Set.of(`,
-  ...indented(12, separated(addresses.map(hostAndPort))),
+  ...indented(12, commaSeparated(addresses.map(hostAndPort))),
   '        ))',
 ];
 
 /** The JVM takes trusted certificates from its trust store. */
-const TRUST = [
-  `// keytool -importcert -noprompt -alias redis -file "$${CA_VARIABLE}" -keystore redis.p12 -storepass changeit`,
+const TRUST_STORE_COMMENT = [
+  `// keytool -importcert -noprompt -alias redis -file "$${CA_FILE_VARIABLE}" -keystore redis.p12 -storepass changeit`,
   '// java -Djavax.net.ssl.trustStore=redis.p12 -Djavax.net.ssl.trustStorePassword=changeit …',
 ];
 
 /** Other commands time out after 2 s by default. */
-const BLOCKING_TIMEOUT = [
+const BLOCKING_TIMEOUT_LINES = [
   '// Lets blocking commands such as BLPOP leave a master that has failed. It must be longer than they wait.',
   '// It also ends quiet subscriptions, so give those a client without it.',
   JEDIS.blocking.timeout(1),
 ];
 
-function config(info: ConnectionInfo): string[] {
+function configLines(info: ConnectionInfo): string[] {
   return [
-    ...addressMap(info, hostAndPort),
-    ...(info.tls ? TRUST : []),
+    ...javaAddressMap(info, hostAndPort),
+    ...(info.tls ? TRUST_STORE_COMMENT : []),
     'JedisClientConfig config = DefaultJedisClientConfig.builder()',
     ...indented(4, [
       info.tls && '.ssl(true)',
-      passwordFrom(info),
+      loginCalls(info),
       info.natMap.length > 0 && '.hostAndPortMapper(address -> reachedAt.getOrDefault(address, address))',
       `.${JEDIS.name}(${doubleQuoted(CLIENT_NAME)})`,
-      ...(hasFailover(info) ? BLOCKING_TIMEOUT : []),
+      ...(hasFailover(info) ? BLOCKING_TIMEOUT_LINES : []),
     ]),
     '    .build();',
   ];

@@ -8,10 +8,10 @@ import {
   handlerComment,
   hasFailover,
   indented,
-  joined,
+  joinCodeLines,
 } from './common';
-import { addressMap, CA_FILE, PASSWORD, separated } from './java';
-import { LETTUCE, LETTUCE_ERRORS, lettuceReconnect } from './libraries/java-libraries';
+import { commaSeparated, JAVA_CA_FILE_EXPRESSION, JAVA_PASSWORD_EXPRESSION, javaAddressMap } from './java';
+import { LETTUCE, LETTUCE_ERRORS, lettuceReconnectCode } from './libraries/java-libraries';
 
 const hostAndPort = ({ host, port }: Address) => `HostAndPort.of(${doubleQuoted(host)}, ${port})`;
 
@@ -33,19 +33,19 @@ export function lettuceCode(info: ConnectionInfo): string {
     'import java.util.*;',
     '',
   ];
-  const client = info.shape === 'cluster' ? 'RedisClusterClient' : 'RedisClient';
+  const clientClass = info.shape === 'cluster' ? 'RedisClusterClient' : 'RedisClient';
   const resources = info.natMap.length > 0 ? 'resources, ' : '';
   const uris = info.shape === 'cluster' ? 'uris' : 'uri';
-  return joined(
+  return joinCodeLines(
     ...imports,
-    ...addressMap(info, hostAndPort),
-    ...(info.natMap.length > 0 ? RESOLVER : []),
+    ...javaAddressMap(info, hostAndPort),
+    ...(info.natMap.length > 0 ? RESOLVER_LINES : []),
     ...failoverComments(failoverOptions(LETTUCE, info)),
-    ...uri(info),
-    `${client} client = ${client}.create(${resources}${uris});`,
-    ...options(info),
-    `var connection = ${info.shape === 'sentinel' ? LETTUCE.leave.sentinel : 'client.connect()'};`,
-    ...handlerComment(info, lettuceReconnect(...Object.values(LETTUCE_ERRORS))),
+    ...uriLines(info),
+    `${clientClass} client = ${clientClass}.create(${resources}${uris});`,
+    ...optionLines(info),
+    `var connection = ${info.shape === 'sentinel' ? LETTUCE.leaveOldMaster.sentinel : 'client.connect()'};`,
+    ...handlerComment(info, lettuceReconnectCode(...Object.values(LETTUCE_ERRORS))),
     // The resource of a `try` could not be replaced by a new connection.
     'try {',
     !info.readOnly && '    connection.sync().set("greeting", "hello");',
@@ -58,36 +58,38 @@ export function lettuceCode(info: ConnectionInfo): string {
   );
 }
 
-function passwordFrom({ user, password }: ConnectionInfo): string {
+function loginCalls({ user, password }: ConnectionInfo): string {
   if (!password) return '';
-  const word = `${PASSWORD}.toCharArray()`;
-  return user ? `.withAuthentication(${doubleQuoted(user)}, ${word})` : `.withPassword(${word})`;
+  const passwordChars = `${JAVA_PASSWORD_EXPRESSION}.toCharArray()`;
+  return user
+    ? `.withAuthentication(${doubleQuoted(user)}, ${passwordChars})`
+    : `.withPassword(${passwordChars})`;
 }
 
-const ssl = ({ tls }: ConnectionInfo) => (tls ? '.withSsl(true)' : '');
+const sslCall = ({ tls }: ConnectionInfo) => (tls ? '.withSsl(true)' : '');
 
-const NAMED = `.withClientName(${doubleQuoted(CLIENT_NAME)})`;
+const CLIENT_NAME_CALL = `.withClientName(${doubleQuoted(CLIENT_NAME)})`;
 
-function options({ shape, tls }: ConnectionInfo): string[] {
+function optionLines({ shape, tls }: ConnectionInfo): string[] {
   if (shape !== 'cluster' && !tls) return [];
   return [
     `client.setOptions(${shape === 'cluster' ? 'ClusterClientOptions' : 'ClientOptions'}.builder()`,
     ...indented(4, [
-      shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE.leave.cluster})`,
-      tls && `.sslOptions(SslOptions.builder().trustManager(new File(${CA_FILE})).build())`,
+      shape === 'cluster' && `.topologyRefreshOptions(${LETTUCE.leaveOldMaster.cluster})`,
+      tls && `.sslOptions(SslOptions.builder().trustManager(new File(${JAVA_CA_FILE_EXPRESSION})).build())`,
       '.build());',
     ]),
   ];
 }
 
-function uri(info: ConnectionInfo): string[] {
-  const one = ({ host, port }: Address, login = true) =>
-    `RedisURI.builder().withHost(${doubleQuoted(host)}).withPort(${port})${ssl(info)}${login ? passwordFrom(info) : ''}${info.shape === 'sentinel' ? '' : NAMED}${hasFailover(info) ? LETTUCE.timeout : ''}.build()`;
+function uriLines(info: ConnectionInfo): string[] {
+  const uriOf = ({ host, port }: Address, withLogin = true) =>
+    `RedisURI.builder().withHost(${doubleQuoted(host)}).withPort(${port})${sslCall(info)}${withLogin ? loginCalls(info) : ''}${info.shape === 'sentinel' ? '' : CLIENT_NAME_CALL}${hasFailover(info) ? LETTUCE.timeout : ''}.build()`;
   switch (info.shape) {
     case 'cluster':
       return [
         'List<RedisURI> uris = List.of(',
-        ...indented(4, separated(info.nodes.map((a) => one(a)))),
+        ...indented(4, commaSeparated(info.nodes.map((a) => uriOf(a)))),
         ');',
       ];
     case 'sentinel': {
@@ -96,11 +98,11 @@ function uri(info: ConnectionInfo): string[] {
         return [
           'RedisURI uri = RedisURI.builder()',
           ...indented(4, [
-            ...info.sentinels.map((a) => `.withSentinel(${one(a, info.user !== undefined)})`),
+            ...info.sentinels.map((a) => `.withSentinel(${uriOf(a, info.user !== undefined)})`),
             `.withSentinelMasterId(${doubleQuoted(info.masterName)})`,
-            ssl(info) || false,
-            passwordFrom(info) || false,
-            NAMED,
+            sslCall(info) || false,
+            loginCalls(info) || false,
+            CLIENT_NAME_CALL,
             LETTUCE.timeout,
           ]),
           '    .build();',
@@ -111,19 +113,19 @@ function uri(info: ConnectionInfo): string[] {
         `RedisURI uri = RedisURI.Builder.sentinel(${doubleQuoted(first.host)}, ${first.port}, ${doubleQuoted(info.masterName)})`,
         ...indented(4, [
           ...more.map(({ host, port }) => `.withSentinel(${doubleQuoted(host)}, ${port})`),
-          info.password && passwordFrom(info),
-          NAMED,
+          info.password && loginCalls(info),
+          CLIENT_NAME_CALL,
           LETTUCE.timeout,
         ]),
         '    .build();',
       ];
     }
     case 'replication':
-      return [`RedisURI uri = ${one(firstNode(info))};`];
+      return [`RedisURI uri = ${uriOf(firstNode(info))};`];
   }
 }
 
-const RESOLVER = [
+const RESOLVER_LINES = [
   'ClientResources resources = ClientResources.builder()',
   '    .socketAddressResolver(MappingSocketAddressResolver.create(',
   '        DnsResolvers.UNRESOLVED, address -> reachedAt.getOrDefault(address, address)))',

@@ -1,11 +1,18 @@
 import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverComments, firstNode, indented, joined, urlOf } from './common';
-import { AUTHORITY, accessOptions, addressMap, clientOptions, list, preamble } from './javascript';
+import { failoverComments, firstNode, indented, joinCodeLines, urlOf } from './common';
+import {
+  accessOptions,
+  clientOptions,
+  JS_CA_EXPRESSION,
+  jsAddressList,
+  jsAddressMap,
+  jsPreamble,
+} from './javascript';
 import { NODE_REDIS } from './libraries/client-libraries';
 import { CLUSTER_WATCHDOG, pingOptions, pingWatchdog } from './libraries/node-redis-watchdogs';
 
-const options = (info: ConnectionInfo): string => clientOptions(NODE_REDIS, info, 'socket');
+const optionsCode = (info: ConnectionInfo): string => clientOptions(NODE_REDIS, info, 'socket');
 
 /** The options of a connection that is to time out. They share `socket` with those for TLS. */
 function optionsWithTimeout(info: ConnectionInfo): string[] {
@@ -18,11 +25,15 @@ function optionsWithTimeout(info: ConnectionInfo): string[] {
   ];
 }
 
-const imports = (what: string, info: ConnectionInfo): string[] =>
-  preamble(info, `import { ${what} } from 'redis';`, `const socket = { tls: true, ca: ${AUTHORITY} };`);
+const importLines = (importedName: string, info: ConnectionInfo): string[] =>
+  jsPreamble(
+    info,
+    `import { ${importedName} } from 'redis';`,
+    `const socket = { tls: true, ca: ${JS_CA_EXPRESSION} };`,
+  );
 
 /** Without an error listener, the first lost connection ends the process (README.md, “Events”). */
-const use = ({ readOnly }: ConnectionInfo) => [
+const usageLines = ({ readOnly }: ConnectionInfo) => [
   `${NODE_REDIS.reconnect};`,
   '',
   'await client.connect();',
@@ -39,7 +50,7 @@ const LEAVE_OLD_MASTER = [
 ];
 
 /** Sentinels require a password only in topologies with users. */
-const atSentinel = (info: ConnectionInfo) =>
+const sentinelAccessOptions = (info: ConnectionInfo) =>
   accessOptions({ ...info, password: info.user !== undefined }, 'socket');
 
 /**
@@ -52,8 +63,8 @@ const atSentinel = (info: ConnectionInfo) =>
 export function nodeRedisCode(info: ConnectionInfo): string {
   switch (info.shape) {
     case 'cluster':
-      return joined(
-        ...imports('createCluster', info),
+      return joinCodeLines(
+        ...importLines('createCluster', info),
         'const client = createCluster({',
         '  rootNodes: [',
         ...indented(
@@ -62,39 +73,39 @@ export function nodeRedisCode(info: ConnectionInfo): string {
         ),
         '    // Without a timeout, connect() would hang on a root node that does not answer.',
         '  ].map(({ url }) => ({ url, socket: { socketTimeout: 2000 } })),',
-        `  defaults: { ${options(info)} },`,
-        ...indented(2, addressMap('nodeAddressMap', info)),
+        `  defaults: { ${optionsCode(info)} },`,
+        ...indented(2, jsAddressMap('nodeAddressMap', info)),
         '});',
         '// node-redis keeps using a master that has stopped answering. This asks another one whether it',
         '// has been replaced. It uses _slots, which node-redis does not document.',
         CLUSTER_WATCHDOG,
-        ...use(info),
+        ...usageLines(info),
       );
     case 'sentinel':
-      return joined(
-        ...imports('createSentinel', info),
+      return joinCodeLines(
+        ...importLines('createSentinel', info),
         'const client = createSentinel({',
         `  name: ${singleQuoted(info.masterName)},`,
         '  sentinelRootNodes: [',
-        ...indented(4, list(info.sentinels)),
+        ...indented(4, jsAddressList(info.sentinels)),
         '  ],',
         ...indented(2, [
-          `nodeClientOptions: { ${options(info)} },`,
-          atSentinel(info) !== '' && `sentinelClientOptions: { ${atSentinel(info)} },`,
+          `nodeClientOptions: { ${optionsCode(info)} },`,
+          sentinelAccessOptions(info) !== '' && `sentinelClientOptions: { ${sentinelAccessOptions(info)} },`,
         ]),
-        ...indented(2, addressMap('nodeAddressMap', info)),
+        ...indented(2, jsAddressMap('nodeAddressMap', info)),
         '});',
-        ...use(info),
+        ...usageLines(info),
       );
     case 'replication':
-      return joined(
-        ...imports('createClient', info),
+      return joinCodeLines(
+        ...importLines('createClient', info),
         'const client = createClient({',
         `  url: ${singleQuoted(urlOf(info, firstNode(info)))},`,
-        ...indented(2, info.isEndpoint ? optionsWithTimeout(info) : [`${options(info)},`]),
+        ...indented(2, info.isEndpoint ? optionsWithTimeout(info) : [`${optionsCode(info)},`]),
         '});',
         ...(info.isEndpoint ? LEAVE_OLD_MASTER : []),
-        ...use(info),
+        ...usageLines(info),
       );
   }
 }

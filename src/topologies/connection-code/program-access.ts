@@ -2,30 +2,30 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { publishedAt } from '../../core/model/addresses/addresses';
-import { CA_VARIABLE, environmentOf, natMapVariable } from '../../core/model/client-environment';
+import { CA_FILE_VARIABLE, clientEnvironmentOf, natMapVariable } from '../../core/model/client-environment';
 import { type ConnectionInfo, connectionInfo } from '../../core/model/connection-info';
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { hasBridge } from '../../core/redis/dial';
-import { whyUnproven } from '../../core/redis/published-port';
-import { scaled } from '../../core/time-limits';
-import { FIRST_PORT_MS } from '../create/published-ports';
+import { explainUnprovenAddress } from '../../core/redis/published-port';
+import { scaleTimeout } from '../../core/time-limits';
+import { FIRST_PORT_TIMEOUT_MS } from '../create/published-ports';
 
 /** Programs on this machine cannot connect to a topology, although it may work. */
-export class NoWayIn extends Failure {}
+export class NotConnectableFailure extends Failure {}
 
 /**
  * Refuses what would send programs on this machine to their own loopback address, where another Redis may listen.
  * @param machine the only one on which programs reach the ports, if it is not this one
  * @throws NoWayIn
  */
-function refuseElsewhere(machine: string | undefined): void {
+function assertPublishedLocally(machine: string | undefined): void {
   if (machine === undefined) return;
-  throw new NoWayIn(
+  throw new NotConnectableFailure(
     text('Programs on this machine cannot connect: ports are published only for programs on {0}', machine),
     {
       next: text(
@@ -37,10 +37,10 @@ function refuseElsewhere(machine: string | undefined): void {
 }
 
 /** Makes sure that programs on this machine would reach new topologies. @throws NoWayIn, Failure */
-export async function assertReachable(monitor: EngineMonitor): Promise<void> {
+export async function assertNewTopologiesReachable(monitor: EngineMonitor): Promise<void> {
   const { id, machines } = await monitor.connect();
   const { publishOn } = monitor.containerSettings();
-  refuseElsewhere(
+  assertPublishedLocally(
     publishedAt(id, { publishedPort: 0, publishedOn: publishOn, machine: machines[0] })?.onlyOn,
   );
 }
@@ -57,26 +57,30 @@ export async function assertConnectable(
   info: ConnectionInfo,
 ): Promise<void> {
   if (info.nodes.length === 0)
-    throw new NoWayIn(text('{0} has no node that clients can reach', name), {
+    throw new NotConnectableFailure(text('{0} has no node that clients can reach', name), {
       next: text(
         'None of its ports is published, so only clients in a container on its network can connect.',
       ),
     });
-  refuseElsewhere(info.onlyOn);
+  assertPublishedLocally(info.onlyOn);
   // Docker publishes ports on the machine that has its bridges.
   if (nodes.some(({ container }) => hasBridge(container?.networkId))) return;
   // All ports are published on the same machine, so one shows which that is. `waitForPorts` waits for the others.
-  const published = nodes.filter(({ container }) => container?.publishedPort !== undefined);
-  const node = existing(published.find(observedRole) ?? published[0]);
-  const place = existing(publishedAt(engine, node.container));
-  const target = existing(monitor.targetTo(node.id));
-  for (const end = performance.now() + scaled(FIRST_PORT_MS); ; await sleep(100)) {
-    const isLast = performance.now() >= end;
-    const why = await whyUnproven(target, place);
+  const publishedNodes = nodes.filter(({ container }) => container?.publishedPort !== undefined);
+  const node = requireExisting(publishedNodes.find(observedRole) ?? publishedNodes[0]);
+  const publishedAddress = requireExisting(publishedAt(engine, node.container));
+  const target = requireExisting(monitor.targetTo(node.id));
+  for (const deadline = performance.now() + scaleTimeout(FIRST_PORT_TIMEOUT_MS); ; await sleep(100)) {
+    const isLastAttempt = performance.now() >= deadline;
+    const why = await explainUnprovenAddress(target, publishedAddress);
     if (why === undefined) return;
-    if (isLast)
-      throw new NoWayIn(
-        text('It could not be verified that the address {0} reaches node {1}', place.address, node.name),
+    if (isLastAttempt)
+      throw new NotConnectableFailure(
+        text(
+          'It could not be verified that the address {0} reaches node {1}',
+          publishedAddress.address,
+          node.name,
+        ),
         {
           why,
           next: text(
@@ -101,7 +105,7 @@ export interface ProgramAccess {
  * @param folder where to write the certificate of the topology's authority, if it uses TLS
  * @throws NoWayIn, Failure
  */
-export async function accessForPrograms(
+export async function prepareProgramAccess(
   monitor: EngineMonitor,
   topologyId: string,
   folder: string,
@@ -110,13 +114,13 @@ export async function accessForPrograms(
   const password = (await monitor.credentials.loginOf(topology.id, 'app'))?.password;
   const info = connectionInfo(topology, 'host', password !== undefined);
   await assertConnectable(monitor, topology, info);
-  const trusted = await trustedFile(monitor, topology.id, folder);
+  const caFile = await writeCaFile(monitor, topology.id, folder);
   const variables = {
     // By its name, programs can have the topology failed over, or a node killed.
     REDIS_TOPOLOGY: topology.name,
-    ...environmentOf(info, password),
+    ...clientEnvironmentOf(info, password),
     ...natMapVariable(info),
-    ...(trusted !== undefined && { [CA_VARIABLE]: trusted }),
+    ...(caFile !== undefined && { [CA_FILE_VARIABLE]: caFile }),
   };
   return { info, password, variables };
 }
@@ -126,12 +130,12 @@ export async function accessForPrograms(
  * @returns undefined if the topology does not use TLS
  * @throws Failure
  */
-export async function trustedFile(
+export async function writeCaFile(
   monitor: EngineMonitor,
   topologyId: string,
   folder: string,
 ): Promise<string | undefined> {
-  const certificate = await monitor.credentials.authorityOf(topologyId);
+  const certificate = await monitor.credentials.caCertificateOf(topologyId);
   if (certificate === undefined) return undefined;
   const file = join(folder, `${topologyId}.crt`);
   try {

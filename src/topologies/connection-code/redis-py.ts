@@ -1,34 +1,38 @@
-import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
 import type { ConnectionInfo } from '../../core/model/connection-info';
 import { singleQuoted } from '../../core/model/quoting';
-import { failoverLines, failoverOptions, firstNode, indented, joined } from './common';
+import { failoverOptionLines, failoverOptions, firstNode, indented, joinCodeLines } from './common';
 import { REDIS_PY } from './libraries/client-libraries';
 
-const FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;
+const PASSWORD_FROM_ENV = `os.environ['${PASSWORD_VARIABLE}']`;
 
-const TRUST = `ssl=True, ssl_ca_certs=os.environ['${CA_VARIABLE}']`;
+const TLS_OPTIONS = `ssl=True, ssl_ca_certs=os.environ['${CA_FILE_VARIABLE}']`;
 
 /** Login and TLS options of a client; undefined if it needs neither. */
-function accessFrom({ password, user, tls }: ConnectionInfo): string | undefined {
-  const parts = [user && `username=${singleQuoted(user)}`, password && `password=${FROM_ENV}`, tls && TRUST];
-  const there = parts.filter((part) => part);
-  return there.length === 0 ? undefined : `${there.join(', ')},`;
+function accessArguments({ password, user, tls }: ConnectionInfo): string | undefined {
+  const parts = [
+    user && `username=${singleQuoted(user)}`,
+    password && `password=${PASSWORD_FROM_ENV}`,
+    tls && TLS_OPTIONS,
+  ];
+  const presentParts = parts.filter((part) => part);
+  return presentParts.length === 0 ? undefined : `${presentParts.join(', ')},`;
 }
 
 /**
  * The same for sentinels, which require a password only in topologies with users. Given options of their own, they no longer
  * get the client's timeout.
  */
-function sentinelAccess(info: ConnectionInfo): string | undefined {
-  const access = accessFrom({ ...info, password: info.user !== undefined });
+function sentinelKwargs(info: ConnectionInfo): string | undefined {
+  const access = accessArguments({ ...info, password: info.user !== undefined });
   return access && `sentinel_kwargs=dict(${access} ${failoverOptions(REDIS_PY, info).join(', ')}),`;
 }
 
-const options = (info: ConnectionInfo): (string | undefined)[] => [
-  accessFrom(info),
+const optionLines = (info: ConnectionInfo): (string | undefined)[] => [
+  accessArguments(info),
   `${REDIS_PY.name}=${singleQuoted(CLIENT_NAME)},`,
   'decode_responses=True,',
-  ...failoverLines(REDIS_PY, info, '#'),
+  ...failoverOptionLines(REDIS_PY, info, '#'),
 ];
 
 /**
@@ -36,28 +40,30 @@ const options = (info: ConnectionInfo): (string | undefined)[] => [
  * (`address_remap`). There is no such option for Sentinel, so a small subclass translates the sentinels' answers.
  */
 export function redisPyCode(info: ConnectionInfo): string {
-  const connect = { cluster, sentinel, replication }[info.shape];
+  const connectLines = { cluster: clusterLines, sentinel: sentinelLines, replication: replicationLines }[
+    info.shape
+  ];
   const importOs = info.password || info.tls ? ['import os', ''] : [];
-  return joined(
+  return joinCodeLines(
     ...importOs,
-    ...connect(info),
+    ...connectLines(info),
     !info.readOnly && "client.set('greeting', 'hello')",
     "print(client.get('greeting'))",
   );
 }
 
-function replication(info: ConnectionInfo): string[] {
+function replicationLines(info: ConnectionInfo): string[] {
   const master = firstNode(info);
   return [
     'import redis',
     '',
     'client = redis.Redis(',
-    ...indented(4, [`host=${singleQuoted(master.host)},`, `port=${master.port},`, ...options(info)]),
+    ...indented(4, [`host=${singleQuoted(master.host)},`, `port=${master.port},`, ...optionLines(info)]),
     ')',
   ];
 }
 
-function remap(info: ConnectionInfo): string[] {
+function addressMapLines(info: ConnectionInfo): string[] {
   return [
     'REACHED_AT = {',
     ...info.natMap.map(
@@ -69,12 +75,12 @@ function remap(info: ConnectionInfo): string[] {
   ];
 }
 
-function cluster(info: ConnectionInfo): string[] {
-  const mapped = info.natMap.length > 0;
+function clusterLines(info: ConnectionInfo): string[] {
+  const hasAddressMap = info.natMap.length > 0;
   return [
     'from redis.cluster import ClusterNode, RedisCluster',
     '',
-    ...(mapped ? remap(info) : []),
+    ...(hasAddressMap ? addressMapLines(info) : []),
     'client = RedisCluster(',
     '    startup_nodes=[',
     ...indented(
@@ -83,22 +89,22 @@ function cluster(info: ConnectionInfo): string[] {
     ),
     '    ],',
     ...indented(4, [
-      mapped && 'address_remap=lambda address: REACHED_AT.get(address, address),',
-      ...options(info),
+      hasAddressMap && 'address_remap=lambda address: REACHED_AT.get(address, address),',
+      ...optionLines(info),
     ]),
     ')',
   ];
 }
 
-function sentinel(info: ConnectionInfo): string[] {
-  const mapped = info.natMap.length > 0;
-  const kind = mapped ? 'MappedSentinel' : 'Sentinel';
+function sentinelLines(info: ConnectionInfo): string[] {
+  const hasAddressMap = info.natMap.length > 0;
+  const className = hasAddressMap ? 'MappedSentinel' : 'Sentinel';
   return [
     'from redis.sentinel import Sentinel',
     '',
-    ...(mapped
+    ...(hasAddressMap
       ? [
-          ...remap(info),
+          ...addressMapLines(info),
           '',
           'class MappedSentinel(Sentinel):',
           '    def discover_master(self, service_name):',
@@ -111,14 +117,14 @@ function sentinel(info: ConnectionInfo): string[] {
           '',
         ]
       : []),
-    `sentinel = ${kind}(`,
+    `sentinel = ${className}(`,
     '    [',
     ...indented(
       8,
       info.sentinels.map((a) => `(${singleQuoted(a.host)}, ${a.port}),`),
     ),
     '    ],',
-    ...indented(4, [sentinelAccess(info), ...options(info)]),
+    ...indented(4, [sentinelKwargs(info), ...optionLines(info)]),
     ')',
     `client = sentinel.master_for(${singleQuoted(info.masterName)})`,
   ];

@@ -1,29 +1,34 @@
 import { CLIENT_NAME } from '../../core/model/client-environment';
-import { type Address, allMapped, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
+import {
+  type Address,
+  allAddressMappings,
+  type ConnectionInfo,
+  formatHostPort,
+} from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { firstNode, indented, joined, urlOf } from './common';
-import { CA_FILE, PASSWORD, separated } from './java';
+import { firstNode, indented, joinCodeLines, urlOf } from './common';
+import { commaSeparated, JAVA_CA_FILE_EXPRESSION, JAVA_PASSWORD_EXPRESSION } from './java';
 import { REDISSON } from './libraries/java-libraries';
 
 /** Code for Redisson 4, which takes the login and the trusted certificates in `Config`. */
 export function redissonCode(info: ConnectionInfo): string {
-  return joined(
-    ...(info.tls ? TRUST_IMPORTS : []),
+  return joinCodeLines(
+    ...(info.tls ? TRUST_STORE_IMPORTS : []),
     ...(info.isEndpoint ? HOOK_IMPORTS : []),
-    allMapped(info).length > 0 && 'import java.util.Map;',
+    allAddressMappings(info).length > 0 && 'import java.util.Map;',
     'import org.redisson.Redisson;',
     'import org.redisson.api.*;',
     'import org.redisson.client.codec.StringCodec;',
     'import org.redisson.config.*;',
     '',
-    ...(info.tls ? TRUST : []),
-    ...mapper(info),
+    ...(info.tls ? TRUST_STORE_LINES : []),
+    ...natMapperLines(info),
     'Config config = new Config();',
     info.user !== undefined && `config.setUsername(${doubleQuoted(info.user)});`,
-    info.password && `config.setPassword(${PASSWORD});`,
+    info.password && `config.setPassword(${JAVA_PASSWORD_EXPRESSION});`,
     info.tls && 'config.setSslTrustManagerFactory(trust);',
-    ...(info.isEndpoint ? LEAVE_REPLICA : []),
-    ...servers(info),
+    ...(info.isEndpoint ? CLOSE_ON_READONLY_LINES : []),
+    ...serverConfigLines(info),
     `    .setClientName(${doubleQuoted(CLIENT_NAME)});`,
     'RedissonClient redisson = Redisson.create(config);',
     'try {',
@@ -37,7 +42,7 @@ export function redissonCode(info: ConnectionInfo): string {
   );
 }
 
-const TRUST_IMPORTS = [
+const TRUST_STORE_IMPORTS = [
   'import java.io.FileInputStream;',
   'import java.security.KeyStore;',
   'import java.security.cert.CertificateFactory;',
@@ -45,10 +50,10 @@ const TRUST_IMPORTS = [
 ];
 
 /** Redisson reads key stores, but no PEM files. */
-const TRUST = [
+const TRUST_STORE_LINES = [
   'KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());',
   'authorities.load(null, null);',
-  `try (var file = new FileInputStream(${CA_FILE})) {`,
+  `try (var file = new FileInputStream(${JAVA_CA_FILE_EXPRESSION})) {`,
   '    authorities.setCertificateEntry("redis", CertificateFactory.getInstance("X.509").generateCertificate(file));',
   '}',
   'TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());',
@@ -56,16 +61,16 @@ const TRUST = [
 ];
 
 /** Includes the sentinels, because Redisson asks one for the others. */
-function mapper(info: ConnectionInfo): string[] {
-  const entries = allMapped(info).map(
+function natMapperLines(info: ConnectionInfo): string[] {
+  const entries = allAddressMappings(info).map(
     ({ inside, outside }) =>
-      `Map.entry(${doubleQuoted(hostPort(inside))}, ${doubleQuoted(hostPort(outside))})`,
+      `Map.entry(${doubleQuoted(formatHostPort(inside))}, ${doubleQuoted(formatHostPort(outside))})`,
   );
   if (entries.length === 0) return [];
   return [
     'HostPortNatMapper reachedAt = new HostPortNatMapper();',
     'reachedAt.setHostsPortMap(Map.ofEntries(',
-    ...indented(4, separated(entries)),
+    ...indented(4, commaSeparated(entries)),
     '));',
   ];
 }
@@ -76,7 +81,7 @@ const LEAVE_OLD_MASTER = [
   REDISSON.endpoint.timeout,
 ];
 
-const LEAVE_REPLICA = [
+const CLOSE_ON_READONLY_LINES = [
   '// Closes a connection that has stayed with the old master, so that a new one is opened.',
   ...REDISSON.endpoint.readOnly.split('\n'),
 ];
@@ -90,10 +95,10 @@ const HOOK_IMPORTS = [
 ];
 
 /** Begins a chain of calls, which the client's name ends. */
-function servers(info: ConnectionInfo): string[] {
+function serverConfigLines(info: ConnectionInfo): string[] {
   const url = (address: Address): string => doubleQuoted(urlOf(info, address));
-  const common = [
-    allMapped(info).length > 0 && '.setNatMapper(reachedAt)',
+  const commonLines = [
+    allAddressMappings(info).length > 0 && '.setNatMapper(reachedAt)',
     '// By default, Redisson reads from replicas, which may not have the latest write yet.',
     '.setReadMode(ReadMode.MASTER)',
   ];
@@ -101,7 +106,7 @@ function servers(info: ConnectionInfo): string[] {
     case 'cluster':
       return [
         'config.useClusterServers()',
-        ...indented(4, [...info.nodes.map((node) => `.addNodeAddress(${url(node)})`), ...common]),
+        ...indented(4, [...info.nodes.map((node) => `.addNodeAddress(${url(node)})`), ...commonLines]),
       ];
     case 'sentinel':
       return [
@@ -111,10 +116,10 @@ function servers(info: ConnectionInfo): string[] {
           ...info.sentinels.map((sentinel) => `.addSentinelAddress(${url(sentinel)})`),
           // Sentinels require a login only in topologies with users.
           info.user !== undefined && `.setSentinelUsername(${doubleQuoted(info.user)})`,
-          info.user !== undefined && `.setSentinelPassword(${PASSWORD})`,
+          info.user !== undefined && `.setSentinelPassword(${JAVA_PASSWORD_EXPRESSION})`,
           // Otherwise, it refuses to start with fewer than two.
           info.sentinels.length < 2 && '.setCheckSentinelsList(false)',
-          ...common,
+          ...commonLines,
         ]),
       ];
     case 'replication':

@@ -1,8 +1,13 @@
-import { isAddress } from '../../core/model/addresses/addresses';
-import { CA_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
-import { type Address, allMapped, type ConnectionInfo, hostPort } from '../../core/model/connection-info';
+import { isIpAddress } from '../../core/model/addresses/addresses';
+import { CA_FILE_VARIABLE, CLIENT_NAME, PASSWORD_VARIABLE } from '../../core/model/client-environment';
+import {
+  type Address,
+  allAddressMappings,
+  type ConnectionInfo,
+  formatHostPort,
+} from '../../core/model/connection-info';
 import { doubleQuoted } from '../../core/model/quoting';
-import { failoverLines, indented, joined } from './common';
+import { failoverOptionLines, indented, joinCodeLines } from './common';
 import { STACK_EXCHANGE } from './libraries/client-libraries';
 
 /**
@@ -13,14 +18,17 @@ import { STACK_EXCHANGE } from './libraries/client-libraries';
  * In a cluster, it connects to the addresses in CLUSTER NODES even if nodes announce a name (ClusterConfiguration.cs).
  */
 export function stackExchangeCode(info: ConnectionInfo): string {
-  const map = new Map(
-    [...allMapped(info), ...info.containerMap].map((one) => [hostPort(one.inside), one.outside]),
+  const addressMap = new Map(
+    [...allAddressMappings(info), ...info.containerMap].map((one) => [
+      formatHostPort(one.inside),
+      one.outside,
+    ]),
   );
-  const mapped = map.size > 0;
+  const hasAddressMap = addressMap.size > 0;
   const seeds = info.shape === 'sentinel' ? info.sentinels : info.nodes;
-  return joined(
-    mapped && 'using System.Net;',
-    mapped && 'using StackExchange.Redis.Configuration;',
+  return joinCodeLines(
+    hasAddressMap && 'using System.Net;',
+    hasAddressMap && 'using StackExchange.Redis.Configuration;',
     'using StackExchange.Redis;',
     '',
     'var options = new ConfigurationOptions',
@@ -37,28 +45,30 @@ export function stackExchangeCode(info: ConnectionInfo): string {
       info.user && `User = ${doubleQuoted(info.user)},`,
       info.password && `Password = Environment.GetEnvironmentVariable("${PASSWORD_VARIABLE}"),`,
       info.tls && 'Ssl = true,',
-      mapped && 'Tunnel = new Mapping(),',
+      hasAddressMap && 'Tunnel = new Mapping(),',
       `${STACK_EXCHANGE.name} = ${doubleQuoted(CLIENT_NAME)},`,
-      ...failoverLines(STACK_EXCHANGE, info),
+      ...failoverOptionLines(STACK_EXCHANGE, info),
     ]),
     '};',
-    info.tls && `options.TrustIssuer(Environment.GetEnvironmentVariable("${CA_VARIABLE}")!);`,
+    info.tls && `options.TrustIssuer(Environment.GetEnvironmentVariable("${CA_FILE_VARIABLE}")!);`,
     'await using var redis = await ConnectionMultiplexer.ConnectAsync(options);',
     'var db = redis.GetDatabase();',
     !info.readOnly && 'await db.StringSetAsync("greeting", "hello");',
     'Console.WriteLine(await db.StringGetAsync("greeting"));',
-    ...(mapped ? tunnel(map) : []),
+    ...(hasAddressMap ? tunnelClassLines(addressMap) : []),
   );
 }
 
-function tunnel(map: ReadonlyMap<string, Address>): string[] {
+function tunnelClassLines(addressMap: ReadonlyMap<string, Address>): string[] {
   return [
     '',
     'class Mapping : Tunnel',
     '{',
     '    static readonly Dictionary<string, EndPoint> ReachedAt = new()',
     '    {',
-    ...[...map].map(([inside, outside]) => `        [${doubleQuoted(inside)}] = ${endPoint(outside)},`),
+    ...[...addressMap].map(
+      ([inside, outside]) => `        [${doubleQuoted(inside)}] = ${endPointCode(outside)},`,
+    ),
     '    };',
     '',
     '    public override ValueTask<EndPoint?> GetSocketConnectEndpointAsync(EndPoint endpoint, CancellationToken cancel) =>',
@@ -71,7 +81,7 @@ function tunnel(map: ReadonlyMap<string, Address>): string[] {
 }
 
 /** A remote engine's host can be a name instead of an IP address. */
-const endPoint = ({ host, port }: Address) =>
-  isAddress(host)
+const endPointCode = ({ host, port }: Address) =>
+  isIpAddress(host)
     ? `new IPEndPoint(IPAddress.Parse(${doubleQuoted(host)}), ${port})`
     : `new DnsEndPoint(${doubleQuoted(host)}, ${port})`;

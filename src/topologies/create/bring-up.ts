@@ -1,43 +1,43 @@
 import type { Application } from '../../core/application';
 import { startableNodes } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
-import { starting } from '../../core/model/health/effects';
+import { startEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { ofName } from '../../core/monitor/known-topologies';
+import { findCreatedTopology } from '../../core/monitor/known-topologies';
 import { refuseWhileRestoring } from '../backup/lockout/admit-clients';
 import { prepareSeed, withImageForSeed } from '../backup/seed';
-import { createAgain } from '../rebuild/create-again';
+import { restartCreation } from '../rebuild/create-again';
 import { runOperation } from '../run-operation';
 import { createOrStart, finishCreation, waitUntilVerified } from '../start-stop/bring-up';
-import { tiltRemarks } from '../verify/tilted-sentinels';
-import { secretsFor } from './new-secrets';
+import { describeTiltedSentinels } from '../verify/tilted-sentinels';
+import { createSecrets } from './new-secrets';
 import type { UpRequest } from './propose-creation';
-import { settlePorts, waitForPorts } from './published-ports';
+import { waitForPorts, waitForPortsOrNotify } from './published-ports';
 import { assertFreePorts, portNeeds } from './wanted-ports';
 
 /** How long restarted servers may take to load their data and connect to each other, ms. */
-const READY_MS = 60_000;
+const READY_TIMEOUT_MS = 60_000;
 
 /**
  * Waits until a topology passes verification, and its published ports answer.
- * @param nodes `running`: stopped nodes do not matter, as long as the others replace them
+ * @param requiredNodes `running`: stopped nodes do not matter, as long as the others replace them
  * @throws Failure listing the failed checks; Cancelled
  */
-export async function waitReady(
+export async function waitUntilReady(
   { monitor }: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
-  nodes: 'all' | 'running' = 'all',
+  requiredNodes: 'all' | 'running' = 'all',
 ): Promise<void> {
   await refuseWhileRestoring(monitor, topology);
-  await waitUntilVerified(monitor, topology.id, READY_MS, operation, nodes);
+  await waitUntilVerified(monitor, topology.id, READY_TIMEOUT_MS, operation, requiredNodes);
   await waitForPorts(monitor, topology.id, operation);
 }
 
-const withRemarks = ({ notify }: Application, operation: OperationContext): OperationContext => ({
+const withRemarkHandler = ({ notify }: Application, operation: OperationContext): OperationContext => ({
   ...operation,
   onRemark: operation.onRemark ?? notify,
 });
@@ -49,47 +49,65 @@ const withRemarks = ({ notify }: Application, operation: OperationContext): Oper
  */
 export async function bringUp(
   app: Application,
-  given: Spec,
+  requestedSpec: Spec,
   operation: OperationContext,
-  { asked, mark: file = '', password, seed }: Omit<UpRequest, 'spec'> = {},
+  { asked: requestedFields, mark: file = '', password, seed }: Omit<UpRequest, 'spec'> = {},
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const { monitor } = app;
   await monitor.relist();
-  const there = ofName(monitor, given.name);
-  const spec = there && there.state !== 'partial' ? given : await withImageForSeed(given, seed);
-  const loadData = there ? undefined : await prepareSeed(app, seed);
-  const act = async (own: OperationContext) => {
+  const existingTopology = findCreatedTopology(monitor, requestedSpec.name);
+  const spec =
+    existingTopology && existingTopology.state !== 'partial'
+      ? requestedSpec
+      : await withImageForSeed(requestedSpec, seed);
+  const loadData = existingTopology ? undefined : await prepareSeed(app, seed);
+  const createOrStartTopology = async (innerOperation: OperationContext) => {
     // If the user gave only a name, an interrupted creation begins again with its own spec.
-    const isDescribed = file !== '' || asked === undefined || Object.keys(asked).length > 0;
+    const hasExplicitSpec =
+      file !== '' || requestedFields === undefined || Object.keys(requestedFields).length > 0;
     const attempt = {
-      spec: isDescribed || !there?.spec ? spec : undefined,
+      spec: hasExplicitSpec || !existingTopology?.spec ? spec : undefined,
       file,
       password,
       prepareSeed: () => prepareSeed(app, seed),
-      assertPorts: () => assertFreePorts(app, spec, portNeeds(asked ?? {})),
+      assertPorts: () => assertFreePorts(app, spec, portNeeds(requestedFields ?? {})),
     };
-    if (there && (await createAgain({ monitor, topology: there, operation: withRemarks(app, own) }, attempt)))
-      return { id: there.id, made: true };
-    const secrets = secretsFor(spec, password);
-    const { remarks = [], ...brought } = await createOrStart(monitor, spec, own, { secrets, file, loadData });
+    if (
+      existingTopology &&
+      (await restartCreation(
+        { monitor, topology: existingTopology, operation: withRemarkHandler(app, innerOperation) },
+        attempt,
+      ))
+    )
+      return { id: existingTopology.id, made: true };
+    const secrets = createSecrets(spec, password);
+    const { remarks = [], ...outcome } = await createOrStart(monitor, spec, innerOperation, {
+      secrets,
+      file,
+      loadData,
+    });
     for (const { what } of remarks) (operation.onRemark ?? app.notify)(what);
-    return brought;
+    return outcome;
   };
   // A new topology needs no lock: nobody else knows it yet.
-  if (!there) return act(operation);
-  if (password !== undefined && there.state === 'complete') await assertPassword(app, there, password);
-  const stopped = startableNodes(there).map(({ id }) => id);
-  const shown = {
+  if (!existingTopology) return createOrStartTopology(operation);
+  if (password !== undefined && existingTopology.state === 'complete')
+    await assertPassword(app, existingTopology, password);
+  const stoppedNodeIds = startableNodes(existingTopology).map(({ id }) => id);
+  const options = {
     doing: text('Bringing up {0}', spec.name),
-    effects: starting(there, stopped),
-    startsNodes: stopped.length > 0,
-    exclusive: there.state === 'partial' || there.missing !== undefined || ('ifNeeded' as const),
+    effects: startEffects(existingTopology, stoppedNodeIds),
+    startsNodes: stoppedNodeIds.length > 0,
+    exclusive:
+      existingTopology.state === 'partial' || existingTopology.missing !== undefined || ('ifNeeded' as const),
   };
-  const result = await runOperation(app, there, shown, operation, act);
+  const result = await runOperation(app, existingTopology, options, operation, createOrStartTopology);
   // Without containers, its password could not be read before.
-  if (password !== undefined && there.state !== 'complete') await assertPassword(app, there, password);
+  if (password !== undefined && existingTopology.state !== 'complete')
+    await assertPassword(app, existingTopology, password);
   if (!result.made)
-    for (const what of await tiltRemarks(monitor, there.nodes)) (operation.onRemark ?? app.notify)(what);
+    for (const what of await describeTiltedSentinels(monitor, existingTopology.nodes))
+      (operation.onRemark ?? app.notify)(what);
   return result;
 }
 
@@ -111,20 +129,33 @@ async function assertPassword(
  * Finishes a topology whose creation was interrupted because its window closed or the engine stopped. @throws Failure,
  * Cancelled
  */
-export function finishTopology(
+export function finishInterruptedTopology(
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<void> {
   const { id, name, nodes } = topology;
-  const ended = () => ({ severity: 'good' as const, what: text('Finished creating {0}: it is ready', name) });
-  const shown = {
+  const describeEnd = () => ({
+    severity: 'good' as const,
+    what: text('Finished creating {0}: it is ready', name),
+  });
+  const options = {
     doing: text('Finishing {0}', name),
-    entry: { nodes: nodes.map((node) => node.id), gathers: ['start'] as const, ended },
+    entry: {
+      nodes: nodes.map((node) => node.id),
+      stepActions: ['start'] as const,
+      describeOutcome: describeEnd,
+    },
   };
-  return runOperation(app, topology, shown, operation, async (own) => {
-    if (!(await createAgain({ monitor: app.monitor, topology, operation: withRemarks(app, own) })))
-      await finishCreation(app.monitor, id, own);
-    await settlePorts(app, id, own);
+  return runOperation(app, topology, options, operation, async (innerOperation) => {
+    if (
+      !(await restartCreation({
+        monitor: app.monitor,
+        topology,
+        operation: withRemarkHandler(app, innerOperation),
+      }))
+    )
+      await finishCreation(app.monitor, id, innerOperation);
+    await waitForPortsOrNotify(app, id, innerOperation);
   });
 }

@@ -1,10 +1,10 @@
-import { directivesIn, lastOf } from '../../core/model/config/directives';
-import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
+import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { type ClusterSpec, nodeCount } from '../../core/model/spec';
 
-interface Member extends Pick<NodesConfLine, 'address' | 'port'> {
+interface NewClusterNode extends Pick<NodesConfLine, 'address' | 'port'> {
   readonly shard: number | undefined;
   readonly role: IntendedRole;
 }
@@ -18,18 +18,22 @@ interface Member extends Pick<NodesConfLine, 'address' | 'port'> {
  * cluster_legacy.c), but a replica that takes over does not. The detour halves the time it takes to create a small cluster.
  */
 export function newClusterLines(
-  members: readonly Member[],
-  masters: number,
+  nodes: readonly NewClusterNode[],
+  masterCount: number,
   randomId: () => string,
 ): NodesConfLine[] {
-  const shards = allotSlots(masters).map((range) => ({ shardId: randomId(), slots: [range] }));
-  const all = members.map((member) => ({ ...member, id: randomId(), shard: member.shard ?? 0 }));
-  return all.map(({ id, address, port, shard }, i) => {
+  const shards = allotSlots(masterCount).map((range) => ({ shardId: randomId(), slots: [range] }));
+  const nodesWithIds = nodes.map((member) => ({ ...member, id: randomId(), shard: member.shard ?? 0 }));
+  return nodesWithIds.map(({ id, address, port, shard }, i) => {
     const { shardId = '', slots = [] } = shards[shard] ?? {};
-    const family = all.filter((one) => one.shard === shard);
-    const starter = mastersTakeOver(masters) ? family.at(-1) : family.find(({ role }) => role === 'master');
+    const shardNodes = nodesWithIds.filter((one) => one.shard === shard);
+    const initialMaster = mastersStartAsReplicas(masterCount)
+      ? shardNodes.at(-1)
+      : shardNodes.find(({ role }) => role === 'master');
     const line = { id, address, port, shardId, epoch: shard + 1 };
-    return starter === all[i] ? { ...line, slots } : { ...line, slots: [], masterId: starter?.id ?? '-' };
+    return initialMaster === nodesWithIds[i]
+      ? { ...line, slots }
+      : { ...line, slots: [], masterId: initialMaster?.id ?? '-' };
   });
 }
 
@@ -56,10 +60,10 @@ export function nodesConfText(
   server: ServerVersion,
   tls: boolean,
 ): string {
-  const both = atLeast(server, 7, 2);
-  const written = lines.map((line) => {
-    const aux = both ? `,,tls-port=${tls ? line.port : 0},shard-id=${line.shardId}` : '';
-    const port = both && tls ? 0 : line.port;
+  const hasAuxFields = isVersionAtLeast(server, 7, 2);
+  const textLines = lines.map((line) => {
+    const aux = hasAuxFields ? `,,tls-port=${tls ? line.port : 0},shard-id=${line.shardId}` : '';
+    const port = hasAuxFields && tls ? 0 : line.port;
     return [
       line.id,
       `${line.address}:${port}@${line.port + 10_000}${aux}`,
@@ -73,11 +77,11 @@ export function nodesConfText(
     ].join(' ');
   });
   const epoch = Math.max(...lines.map((line) => line.epoch));
-  return `${written.join('\n')}\nvars currentEpoch ${epoch} lastVoteEpoch 0\n`;
+  return `${textLines.join('\n')}\nvars currentEpoch ${epoch} lastVoteEpoch 0\n`;
 }
 
 /** With more masters than this, taking over one after another would take longer than it saves. */
-const MAX_TAKING_OVER = 8;
+const MAX_MASTERS_FOR_TAKEOVER = 8;
 
 /**
  * Whether the intended masters start as replicas and take over their shards, which saves two seconds (see
@@ -85,7 +89,8 @@ const MAX_TAKING_OVER = 8;
  * is now master, it makes the two each other's replica and follows the cycle forever (Redis 7.2 to 8.0; valkey#1015,
  * valkey#609). That takes messages that overtake each other, which happens with many nodes on few cores.
  */
-export const mastersTakeOver = (masters: number): boolean => masters <= MAX_TAKING_OVER;
+export const mastersStartAsReplicas = (masterCount: number): boolean =>
+  masterCount <= MAX_MASTERS_FOR_TAKEOVER;
 
 /**
  * Node timeout while a cluster is being formed, in ms. Role changes reach the other nodes within half of it. Every node
@@ -94,7 +99,7 @@ export const mastersTakeOver = (masters: number): boolean => masters <= MAX_TAKI
  * some nodes never answered us. It is doubled for TLS: links must be up within half of it, which is short for
  * handshakes between all nodes on a busy machine.
  */
-function nodeTimeoutMs(spec: ClusterSpec): number {
+function formingNodeTimeoutMs(spec: ClusterSpec): number {
   const nodes = nodeCount(spec);
   return Math.max(300, nodes * 25, Math.round(1.3 * nodes ** 2)) * (spec.tls ? 2 : 1);
 }
@@ -103,36 +108,36 @@ function nodeTimeoutMs(spec: ClusterSpec): number {
  * Configuration lines for the time while the cluster is being formed. With such a short timeout, replicas would start
  * elections for masters that have not even started, so failover is off.
  */
-export const formingLines = (spec: ClusterSpec): string[] => [
-  `cluster-node-timeout ${nodeTimeoutMs(spec)}`,
+export const formingConfigLines = (spec: ClusterSpec): string[] => [
+  `cluster-node-timeout ${formingNodeTimeoutMs(spec)}`,
   'cluster-replica-no-failover yes',
 ];
 
 /** Applies the settings the spec asks for once the cluster is formed. */
-export const formedCommands = (spec: ClusterSpec): string[][] => [
+export const commandsAfterForming = (spec: ClusterSpec): string[][] => [
   ['CONFIG', 'SET', 'cluster-node-timeout', String(spec.nodeTimeoutMs)],
-  ['CONFIG', 'SET', 'cluster-replica-no-failover', noFailoverWanted(spec.extraConfig) ?? 'no'],
+  ['CONFIG', 'SET', 'cluster-replica-no-failover', configuredNoFailover(spec.extraConfig) ?? 'no'],
   ['CONFIG', 'REWRITE'],
 ];
 
 /** The value in the user's own lines, whichever it is: servers add values, as Valkey 9.2 has `if-empty`. */
-const noFailoverWanted = (lines: readonly string[]): string | undefined =>
-  lastOf('cluster-replica-no-failover', directivesIn(lines.join('\n')))?.[0];
+const configuredNoFailover = (lines: readonly string[]): string | undefined =>
+  lastDirectiveArgs('cluster-replica-no-failover', parseDirectives(lines.join('\n')))?.[0];
 
 /**
  * Splits the slots among masters into contiguous, even ranges, exactly as `redis-cli --cluster create` does
  * (redis-cli.c, clusterManagerCommandCreate): 3 masters get 0-5460, 5461-10922, 10923-16383.
  */
-export function allotSlots(masters: number): SlotRange[] {
-  const each = SLOT_COUNT / masters;
+export function allotSlots(masterCount: number): SlotRange[] {
+  const slotsPerMaster = SLOT_COUNT / masterCount;
   const ranges: SlotRange[] = [];
   let first = 0;
   let cursor = 0;
-  for (let i = 0; i < masters; i++) {
-    const last = i === masters - 1 ? SLOT_COUNT - 1 : Math.round(cursor + each - 1);
+  for (let i = 0; i < masterCount; i++) {
+    const last = i === masterCount - 1 ? SLOT_COUNT - 1 : Math.round(cursor + slotsPerMaster - 1);
     ranges.push([first, Math.max(first, last)]);
     first = last + 1;
-    cursor += each;
+    cursor += slotsPerMaster;
   }
   return ranges;
 }

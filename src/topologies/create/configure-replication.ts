@@ -1,4 +1,4 @@
-import { WAS_KILLED } from '../../core/docker/containers/logs';
+import { KILLED_REPORT } from '../../core/docker/containers/logs';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
@@ -6,10 +6,10 @@ import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { isLoading, NoReply, NotRedis } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { isData, type NodeHandle } from '../nodes/node-handle';
+import { isDataHandle, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 
-const LINK_MS = 30_000;
+const LINK_TIMEOUT_MS = 30_000;
 
 /**
  * Makes the replicas follow the master. A replica is only configured once both respond: if its master is not up yet, it
@@ -19,13 +19,13 @@ export async function configureReplication(
   nodes: readonly NodeHandle[],
   operation: OperationContext,
 ): Promise<void> {
-  const data = nodes.filter(isData);
-  const master = data.find((m) => m.role === 'master');
+  const dataNodes = nodes.filter(isDataHandle);
+  const master = dataNodes.find((node) => node.role === 'master');
   if (!master) return;
   const masterUp = waitForServer(master, operation.signal);
   await Promise.all(
-    data
-      .filter((m) => m !== master)
+    dataNodes
+      .filter((node) => node !== master)
       .map(async (replica) => {
         await Promise.all([masterUp, waitForServer(replica, operation.signal)]);
         await replicateFrom(replica, master, operation.signal);
@@ -36,33 +36,33 @@ export async function configureReplication(
 
 /**
  * Makes a node a replica of a master and waits until it has the data.
- * @param withinMs how long copying the data may take, in ms
+ * @param timeoutMs how long copying the data may take, in ms
  */
 export async function replicateFrom(
   replica: NodeHandle,
   master: NodeHandle,
   signal: AbortSignal,
-  withinMs = LINK_MS,
+  timeoutMs = LINK_TIMEOUT_MS,
 ): Promise<void> {
   await replica.connection.run(['REPLICAOF', master.address, String(master.port)]);
-  await linkUp(replica, signal, withinMs, master);
+  await waitForLinkUp(replica, signal, timeoutMs, master);
   // Keeps it a replica of that master after a restart.
   await replica.connection.run(['CONFIG', 'REWRITE']);
 }
 
 /**
  * Waits until a replica's link to its master is up.
- * @param withinMs how long copying the master's data may take, in ms
+ * @param timeoutMs how long copying the master's data may take, in ms
  * @param master if given, the wait also ends if the copying keeps starting over
  * @throws Failure with the replica and the state of its link
  */
-export async function linkUp(
+export async function waitForLinkUp(
   replica: NodeHandle,
   signal: AbortSignal,
-  withinMs = LINK_MS,
+  timeoutMs = LINK_TIMEOUT_MS,
   master?: NodeHandle,
 ): Promise<void> {
-  const assertProgress = master && syncLoopCheck(replica, master);
+  const assertProgress = master && createSyncLoopCheck(replica, master);
   await waitUntil(
     text('{0}: waiting for the link to its master', replica.name),
     async () => {
@@ -73,30 +73,30 @@ export async function linkUp(
         `${replica.name}: role ${info.get('role')}, link ${info.get('master_link_status') ?? 'none'}`,
       );
     },
-    { signal, timeoutMs: withinMs, everyMs: 15 },
+    { signal, timeoutMs, everyMs: 15 },
   );
 }
 
 /** Full synchronizations for each replica that no restart or lost connection explains. */
-const TOO_MANY_SYNCS = 4;
+const SYNC_LOOP_THRESHOLD = 4;
 
 /** @returns a check that looks at the master once a second, and throws Failure if it keeps starting full synchronizations */
-function syncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Promise<void> {
-  let first: number | undefined;
-  let nextAt = performance.now() + 1000;
+function createSyncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Promise<void> {
+  let initialSyncCount: number | undefined;
+  let nextCheckAt = performance.now() + 1000;
   return async () => {
-    if (performance.now() < nextAt) return;
-    nextAt = performance.now() + 1000;
-    const info = parseInfo(String(await master.connection.run(['INFO'], LINK_MS)));
-    first ??= Number(info.get('sync_full'));
-    const again = Number(info.get('sync_full')) - first;
-    if (again >= TOO_MANY_SYNCS * Math.max(1, Number(info.get('connected_slaves'))))
+    if (performance.now() < nextCheckAt) return;
+    nextCheckAt = performance.now() + 1000;
+    const info = parseInfo(String(await master.connection.run(['INFO'], LINK_TIMEOUT_MS)));
+    initialSyncCount ??= Number(info.get('sync_full'));
+    const newSyncCount = Number(info.get('sync_full')) - initialSyncCount;
+    if (newSyncCount >= SYNC_LOOP_THRESHOLD * Math.max(1, Number(info.get('connected_slaves'))))
       throw new Failure(
         text(
           'The synchronization of {0} with {1} has started over {2} times',
           replica.name,
           master.name,
-          again,
+          newSyncCount,
         ),
         {
           next: text(
@@ -107,16 +107,20 @@ function syncLoopCheck(replica: NodeHandle, master: NodeHandle): () => Promise<v
   };
 }
 
-const UP_MS = 30_000;
+const SERVER_START_TIMEOUT_MS = 30_000;
 
 /** A server exited while being waited for; `why` has its last output. */
-export class ServerEnded extends Failure {}
+export class ServerExited extends Failure {}
 
 /**
  * Waits until a node's server answers PING.
  * @throws Failure with the node and its last error; ServerEnded immediately if the server has exited
  */
-export async function waitForServer(node: NodeHandle, signal: AbortSignal, timeoutMs = UP_MS): Promise<void> {
+export async function waitForServer(
+  node: NodeHandle,
+  signal: AbortSignal,
+  timeoutMs = SERVER_START_TIMEOUT_MS,
+): Promise<void> {
   await waitUntil(
     text('{0}: waiting for its server to respond', node.name),
     async () => {
@@ -125,14 +129,15 @@ export async function waitForServer(node: NodeHandle, signal: AbortSignal, timeo
         return true;
       } catch (error) {
         // The engine accepts connections to a published port even while no server is behind it, and then breaks them.
-        const passing =
+        const isTransient =
           [NoRoute, NoReply, NotRedis].some((kind) => error instanceof kind) || isLoading(error);
-        if (!passing) throw error;
+        if (!isTransient) throw error;
         const why = await node.postMortem();
         if (why === undefined) return new NotYet(`${node.name}: ${errorMessage(error)}`);
-        throw new ServerEnded(text('{0}: its server exited', node.name), {
+        throw new ServerExited(text('{0}: its server exited', node.name), {
           why,
-          next: why === WAS_KILLED ? undefined : text('Check the options and the extra configuration lines.'),
+          next:
+            why === KILLED_REPORT ? undefined : text('Check the options and the extra configuration lines.'),
           remedies: ['showLog'],
         });
       }

@@ -1,18 +1,18 @@
 import type { OperationContext } from '../../core/model/operation-context';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { Login } from '../../core/model/secrets';
 import { masterNameOf, type SentinelSpec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
-import { isData, type NodeHandle } from '../nodes/node-handle';
+import { isDataHandle, type NodeHandle } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { waitForServer } from './configure-replication';
-import { SENTINEL_TIMINGS, setLogin } from './server-config';
+import { SENTINEL_TIMINGS, sentinelAuthCommand } from './server-config';
 
-const ACQUAINTED_MS = 30_000;
+const DISCOVERY_TIMEOUT_MS = 30_000;
 
-export type MonitorSettings = Pick<
+export type SentinelMonitorSettings = Pick<
   SentinelSpec,
   'name' | 'quorum' | 'downAfterMs' | 'failoverTimeoutMs' | 'parallelSyncs'
 >;
@@ -27,105 +27,122 @@ export async function configureSentinels(
   login: Login | undefined,
   operation: OperationContext,
 ): Promise<void> {
-  const master = nodes.find((m) => m.role === 'master');
-  const sentinels = nodes.filter((m) => m.role === 'sentinel');
+  const master = nodes.find((node) => node.role === 'master');
+  const sentinels = nodes.filter((node) => node.role === 'sentinel');
   if (!master) return;
   const name = masterNameOf(spec);
   await Promise.all(
-    sentinels.map(async (s) => {
-      await waitForServer(s, operation.signal);
-      await monitor(s, master, { ...spec, name }, login);
+    sentinels.map(async (sentinel) => {
+      await waitForServer(sentinel, operation.signal);
+      await monitorMaster(sentinel, master, { ...spec, name }, login);
     }),
   );
-  await introduce(sentinels, master, nodes.filter(isData).length - 1, name, operation.signal);
+  await introduceSentinels(sentinels, master, nodes.filter(isDataHandle).length - 1, name, operation.signal);
 }
 
 /** Makes a sentinel monitor the master with these settings. If it already does, only the settings are applied. */
-export async function monitor(
-  s: NodeHandle,
+export async function monitorMaster(
+  sentinel: NodeHandle,
   master: Pick<NodeHandle, 'address' | 'port'>,
-  spec: MonitorSettings,
+  spec: SentinelMonitorSettings,
   login: Login | undefined,
 ): Promise<void> {
   const { name, quorum } = spec;
-  const [present] = await s.connection.batch([['SENTINEL', 'MASTER', name]]);
+  const [masterReply] = await sentinel.connection.batch([['SENTINEL', 'MASTER', name]]);
   const commands: string[][] = [];
-  if (present instanceof ServerError)
+  if (masterReply instanceof ServerError)
     commands.push(['SENTINEL', 'MONITOR', name, master.address, String(master.port), String(quorum)]);
-  if (login) commands.push(setLogin(name, login));
+  if (login) commands.push(sentinelAuthCommand(name, login));
   for (const [field, option] of SENTINEL_TIMINGS)
     commands.push(['SENTINEL', 'SET', name, option, String(spec[field])]);
-  await s.connection.runAll(commands);
+  await sentinel.connection.runAll(commands);
 }
 
 /**
  * Introduces the sentinels to each other immediately instead of after 2 s, by publishing the messages that each of them
  * would publish on the master's channel `__sentinel__:hello` (sentinel.c, sentinelSendHello). The messages carry the
  * highest configuration epoch of all sentinels, so that a new one learns it too.
- * @param replicas how many replicas each sentinel must know
+ * @param replicaCount how many replicas each sentinel must know
  */
-export async function introduce(
+export async function introduceSentinels(
   sentinels: readonly NodeHandle[],
   master: NodeHandle,
-  replicas: number,
-  name: string,
+  replicaCount: number,
+  masterName: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const said = await Promise.all(
-    sentinels.map(async (s) => {
-      const [id, known] = await s.connection.batch([
+  const identities = await Promise.all(
+    sentinels.map(async (sentinel) => {
+      const [id, masterReply] = await sentinel.connection.batch([
         ['SENTINEL', 'MYID'],
-        ['SENTINEL', 'MASTER', name],
+        ['SENTINEL', 'MASTER', masterName],
       ]);
       if (id instanceof ServerError) throw id;
-      return { s, id: String(id), epoch: Number(fieldsOf(known)?.get('config-epoch') ?? 0) };
+      return {
+        s: sentinel,
+        id: String(id),
+        epoch: Number(flatReplyToMap(masterReply)?.get('config-epoch') ?? 0),
+      };
     }),
   );
-  const epoch = Math.max(0, ...said.map((one) => one.epoch));
-  const hellos = said.map(({ s, id }) => {
-    const about = [s.address, s.port, id, epoch, name, master.address, master.port, epoch];
-    return ['PUBLISH', '__sentinel__:hello', about.join(',')];
+  const epoch = Math.max(0, ...identities.map((one) => one.epoch));
+  const hellos = identities.map(({ s: sentinel, id }) => {
+    const helloFields = [
+      sentinel.address,
+      sentinel.port,
+      id,
+      epoch,
+      masterName,
+      master.address,
+      master.port,
+      epoch,
+    ];
+    return ['PUBLISH', '__sentinel__:hello', helloFields.join(',')];
   });
   let round = 0;
   await waitUntil(
     text('waiting for the sentinels to discover each other'),
     async () => {
-      const strangers = (
-        await Promise.all(sentinels.map((s) => lacking(s, name, replicas, sentinels.length - 1)))
+      const gaps = (
+        await Promise.all(
+          sentinels.map((sentinel) =>
+            describeMissingPeers(sentinel, masterName, replicaCount, sentinels.length - 1),
+          ),
+        )
       ).filter((l) => l !== undefined);
-      if (strangers.length === 0) return true;
+      if (gaps.length === 0) return true;
       // A sentinel that has not subscribed yet misses them, which is likely only at first.
       if (round < 10 || round % 8 === 0) await master.connection.batch(hellos);
       round++;
-      return new NotYet(strangers.join('; '));
+      return new NotYet(gaps.join('; '));
     },
-    { signal, timeoutMs: ACQUAINTED_MS, everyMs: 15 },
+    { signal, timeoutMs: DISCOVERY_TIMEOUT_MS, everyMs: 15 },
   );
 }
 
 /** What a sentinel does not know yet, in words; undefined when it knows all. */
-async function lacking(
-  s: NodeHandle,
-  name: string,
-  replicas: number,
-  others: number,
+async function describeMissingPeers(
+  sentinel: NodeHandle,
+  masterName: string,
+  replicaCount: number,
+  otherSentinelCount: number,
 ): Promise<string | undefined> {
-  const fields = fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]));
+  const fields = flatReplyToMap(await sentinel.connection.run(['SENTINEL', 'MASTER', masterName]));
   const knownReplicas = Number(fields?.get('num-slaves') ?? 0);
   const knownOthers = Number(fields?.get('num-other-sentinels') ?? 0);
-  if (knownReplicas >= replicas && knownOthers >= others) return undefined;
-  return `${s.name} knows ${knownReplicas} of ${replicas} replicas and ${knownOthers} of ${others} sentinels`;
+  if (knownReplicas >= replicaCount && knownOthers >= otherSentinelCount) return undefined;
+  return `${sentinel.name} knows ${knownReplicas} of ${replicaCount} replicas and ${knownOthers} of ${otherSentinelCount} sentinels`;
 }
 
 /** Settings that SENTINEL MASTER reports and SENTINEL SET accepts. */
-const KEPT = [
+const PRESERVED_OPTIONS = [
   ...SENTINEL_TIMINGS.map(([, option]) => option),
   'notification-script',
   'client-reconfig-script',
 ];
 
 /** The commands that make a sentinel monitor a master again with the same settings, in the order it accepts them. */
-interface MonitorAgain {
+interface RemonitorCommands {
   /** Forgets the master with this name and monitors the one at this address, with the same quorum. */
   readonly master: (ip: string, port: number) => string[][];
   /** The remaining settings: timeouts, scripts and login. */
@@ -137,22 +154,22 @@ interface MonitorAgain {
  * @param login how it logs in to the data nodes, which sentinels do not reveal
  * @throws NoRoute, NoReply; ServerError when it monitors no master with this name
  */
-export async function monitorCommands(
+export async function readRemonitorCommands(
   connection: NodeConnection,
   name: string,
   login: Login | undefined,
-): Promise<MonitorAgain> {
-  const present = fieldsOf(await connection.run(['SENTINEL', 'MASTER', name]));
-  const kept = KEPT.flatMap((option) => {
-    const value = present?.get(option);
+): Promise<RemonitorCommands> {
+  const masterFields = flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', name]));
+  const setCommands = PRESERVED_OPTIONS.flatMap((option) => {
+    const value = masterFields?.get(option);
     return value === undefined ? [] : [['SENTINEL', 'SET', name, option, value]];
   });
-  const quorum = present?.get('quorum') ?? '1';
+  const quorum = masterFields?.get('quorum') ?? '1';
   return {
     master: (ip, port) => [
       ['SENTINEL', 'REMOVE', name],
       ['SENTINEL', 'MONITOR', name, ip, String(port), quorum],
     ],
-    settings: login ? [setLogin(name, login), ...kept] : kept,
+    settings: login ? [sentinelAuthCommand(name, login), ...setCommands] : setCommands,
   };
 }

@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { probePort } from '../../core/docker/exec/exec';
-import { debugOf, Failure } from '../../core/model/failure';
+import { debugOnError, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
@@ -9,7 +9,7 @@ import { text } from '../../core/model/text';
 import { poll } from '../../core/wait';
 import type { NodeHandle } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { configureReplication, ServerEnded, waitForServer } from './configure-replication';
+import { configureReplication, ServerExited, waitForServer } from './configure-replication';
 import { configureSentinels } from './configure-sentinels';
 import { formCluster, formWithClusterMeet } from './form-cluster';
 import { firstOnEachMachine } from './placement';
@@ -34,9 +34,9 @@ export async function configureServers(
     case 'sentinel': {
       // Sentinels start in the meantime; a failure is only thrown when they are needed.
       const sentinelsUp = Promise.all(
-        nodes.filter((m) => m.role === 'sentinel').map((m) => waitForServer(m, operation.signal)),
+        nodes.filter((node) => node.role === 'sentinel').map((node) => waitForServer(node, operation.signal)),
       );
-      sentinelsUp.catch(debugOf(log, 'sentinels'));
+      sentinelsUp.catch(debugOnError(log, 'sentinels'));
       await configureReplication(nodes, operation);
       await sentinelsUp;
       return configureSentinels(nodes, spec, sentinelLogin, operation);
@@ -47,7 +47,7 @@ export async function configureServers(
         await formCluster(nodes, spec, operation);
       } catch (error) {
         // A server rejects the file in various ways, up to crashing. If it exited for another reason, it will do so again.
-        if (!(error instanceof ServerEnded)) throw error;
+        if (!(error instanceof ServerExited)) throw error;
         log.warn(`${error.message}: forming the cluster by commands`);
         await formWithClusterMeet(engine, nodes, spec, operation);
         await formCluster(nodes, spec, operation);
@@ -55,35 +55,42 @@ export async function configureServers(
   }
 }
 
-type Peer = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
+type ProbedNode = Pick<NodeHandle, 'containerId' | 'address' | 'port' | 'machine' | 'postMortem'>;
 
 /** Machines learn of each other's containers by gossip, which can take a few seconds. ms */
-const REACHED_WITHIN_MS = 15_000;
+const REACH_TIMEOUT_MS = 15_000;
 
 /**
  * Checks that new nodes are reached from other machines of a Swarm. If a firewall blocks the overlay network, Docker
  * starts them without any error. A machine with new nodes is tried from two others: from all, if there are three.
- * @param present nodes of the topology that are running already
+ * @param runningNodes nodes of the topology that are running already
  * @throws Failure that names two machines and the ports to open; Cancelled
  */
-export async function checkNetwork(
+export async function checkSwarmNetwork(
   engine: Engine,
-  added: readonly Peer[],
-  present: readonly Peer[],
+  newNodes: readonly ProbedNode[],
+  runningNodes: readonly ProbedNode[],
   operation: OperationContext,
 ): Promise<void> {
-  const ring = firstOnEachMachine([...added, ...present]);
-  if (ring.length < 2) return;
-  operation.step(text('Checking the network between {0} machines', ring.length));
+  const onePerMachine = firstOnEachMachine([...newNodes, ...runningNodes]);
+  if (onePerMachine.length < 2) return;
+  operation.step(text('Checking the network between {0} machines', onePerMachine.length));
   await settleAll(
-    ring.flatMap((to, i) => {
-      const others = [...ring.slice(i + 1), ...ring.slice(0, i)].slice(0, 2);
-      return added.includes(to) ? others.map((from) => reach(engine, from, to, operation.signal)) : [];
+    onePerMachine.flatMap((to, i) => {
+      const others = [...onePerMachine.slice(i + 1), ...onePerMachine.slice(0, i)].slice(0, 2);
+      return newNodes.includes(to)
+        ? others.map((from) => assertReaches(engine, from, to, operation.signal))
+        : [];
     }),
   );
 }
 
-async function reach(engine: Engine, from: Peer, to: Peer, signal: AbortSignal): Promise<void> {
+async function assertReaches(
+  engine: Engine,
+  from: ProbedNode,
+  to: ProbedNode,
+  signal: AbortSignal,
+): Promise<void> {
   // If a node has exited, the network is not to blame. The next step reports the server's own error.
   const hasExited = async () => ((await from.postMortem()) ?? (await to.postMortem())) !== undefined;
   const whyUnreached = async (): Promise<string | undefined> => {
@@ -94,8 +101,8 @@ async function reach(engine: Engine, from: Peer, to: Peer, signal: AbortSignal):
     );
     return why === undefined || (await hasExited()) ? undefined : why;
   };
-  const pace = { timeoutMs: REACHED_WITHIN_MS, everyMs: 250, signal };
-  const why = await poll(whyUnreached, (found) => found === undefined, pace);
+  const pollOptions = { timeoutMs: REACH_TIMEOUT_MS, everyMs: 250, signal };
+  const why = await poll(whyUnreached, (reason) => reason === undefined, pollOptions);
   if (why === undefined) return;
   throw new Failure(
     text('Containers on {0} cannot reach those on {1}', from.machine ?? '', to.machine ?? ''),

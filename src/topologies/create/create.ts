@@ -1,9 +1,9 @@
 import type { Application } from '../../core/application';
 import { describePortOwner } from '../../core/docker/networks/port-holders';
-import { removeUnusedRecords } from '../../core/docker/records/image-records';
-import { warnOf } from '../../core/model/failure';
+import { removeUnusedImageRecords } from '../../core/docker/records/image-records';
+import { warnOnError } from '../../core/model/failure';
 import { formatDuration } from '../../core/model/format';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
@@ -11,8 +11,8 @@ import { PartlyRemoved, removeTopology } from '../removal/remove-topology';
 import { runOperation } from '../run-operation';
 import { choosePorts } from './choose-ports';
 import { type CreationOptions, createTopology } from './create-topology';
-import { secretsFor } from './new-secrets';
-import { settlePorts } from './published-ports';
+import { createSecrets } from './new-secrets';
+import { waitForPortsOrNotify } from './published-ports';
 
 /**
  * The same spec with its first ports moved up until all its ports are free. @throws Failure if there is no such range
@@ -21,14 +21,14 @@ export const withFreePorts = async ({ monitor }: Pick<Application, 'monitor'>, s
   choosePorts(await monitor.connect(), spec);
 
 /** Names the topology or container that has one of some consecutive ports; undefined if none has. @throws Failure */
-export const holderOfPorts = async (
+export const describePortRangeOwner = async (
   { monitor }: Pick<Application, 'monitor'>,
-  first: number,
+  firstPort: number,
   count: number,
 ): Promise<Text | undefined> =>
   describePortOwner(
     await monitor.connect(),
-    Array.from({ length: count }, (_, i) => first + i),
+    Array.from({ length: count }, (_, i) => firstPort + i),
   );
 
 /**
@@ -47,16 +47,16 @@ export async function setUpTopology(
   machines?: readonly string[],
   origin: Pick<CreationOptions, 'file' | 'loadData'> = {},
 ): Promise<string> {
-  const { monitor, timeline } = app;
-  const began = monitor.now();
-  const { id } = await createTopology(monitor, spec, secretsFor(spec, password), operation, {
+  const { monitor, activity } = app;
+  const startedAt = monitor.now();
+  const { id } = await createTopology(monitor, spec, createSecrets(spec, password), operation, {
     machines,
     ...origin,
   });
-  await settlePorts(app, id, operation);
-  timeline.note(id, {
+  await waitForPortsOrNotify(app, id, operation);
+  activity.addEvent(id, {
     severity: 'good',
-    what: text('{0} was created in {1}', spec.name, formatDuration(monitor.now() - began)),
+    what: text('{0} was created in {1}', spec.name, formatDuration(monitor.now() - startedAt)),
     nodes: (monitor.store.get(id)?.nodes ?? []).map((node) => node.id),
   });
   return id;
@@ -76,29 +76,29 @@ export async function tearDownTopology(
   // A remark such as “it is now kept after its run” is true only if the removal fails.
   const remarks: Text[] = [];
   try {
-    const shown = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
+    const options = { doing: text('Removing {0}', topology.name), effects: { removesAll: true } };
     const onRemark = (what: Text): void => void remarks.push(what);
-    await runOperation(app, topology, shown, { ...operation, onRemark }, (own) =>
-      removeTopology(app.monitor, topology.id, own),
+    await runOperation(app, topology, options, { ...operation, onRemark }, (innerOperation) =>
+      removeTopology(app.monitor, topology.id, innerOperation),
     );
   } catch (error) {
     for (const what of remarks) (operation.onRemark ?? app.notify)(what);
     if (error instanceof PartlyRemoved) removeRestLater(app, topology);
     throw error;
   }
-  if (!isRunOver) await removeUnusedRecords(await app.monitor.connect());
+  if (!isRunOver) await removeUnusedImageRecords(await app.monitor.connect());
 }
 
 function removeRestLater(app: Application, topology: TopologySnapshot): void {
   const { log, monitor } = app;
   const unsubscribe = monitor.store.subscribe(() => {
-    const rest = monitor.store.get(topology.id);
-    if (rest?.nodes.some(({ container }) => container?.machineIsAway)) return;
+    const remainingTopology = monitor.store.get(topology.id);
+    if (remainingTopology?.nodes.some(({ container }) => container?.machineIsAway)) return;
     unsubscribe();
     // Somebody else was faster, or another engine is used now.
-    if (!rest) return;
-    tearDownTopology(app, topology, { signal: NEVER, step() {} }).catch(
-      warnOf(log, `removing the rest of ${topology.name}`),
+    if (!remainingTopology) return;
+    tearDownTopology(app, topology, { signal: NEVER_ABORTED, step() {} }).catch(
+      warnOnError(log, `removing the rest of ${topology.name}`),
     );
   });
 }

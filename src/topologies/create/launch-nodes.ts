@@ -3,34 +3,34 @@ import pLimit from 'p-limit';
 import {
   type ContainerSettings,
   createContainer,
-  limitsFrom,
   startContainer,
+  toContainerLimits,
 } from '../../core/docker/containers/containers';
-import { exitReport } from '../../core/docker/containers/logs';
+import { readExitReport } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
-import { OFF_LOOPBACK, writeNodeLabels } from '../../core/docker/labels';
-import { networkAddresses } from '../../core/docker/networks/networks';
-import { assertHolder, startNewHolder } from '../../core/docker/networks/shared-network';
-import { MARKED_CONTAINER, markFile } from '../../core/docker/records/temporary-marks';
-import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
+import { OFF_LOOPBACK_LABELS, writeNodeLabels } from '../../core/docker/labels';
+import { readNetworkAddresses } from '../../core/docker/networks/networks';
+import { requireNetworkHolder, startNewNetworkHolder } from '../../core/docker/networks/shared-network';
+import { TEMPORARY_CONTAINER_LABELS, temporaryMarkFile } from '../../core/docker/records/temporary-marks';
+import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import type { OperationContext } from '../../core/model/operation-context';
-import { type Login, ownLogin, type Secrets } from '../../core/model/secrets';
+import { adminLogin, type Login, type TopologySecrets } from '../../core/model/secrets';
 import type { ContainerFacts } from '../../core/model/snapshot';
 import { type Spec, sharesNetwork } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { type Reachable, serverTarget } from '../../core/monitor/server-target';
+import { type ReachableNode, serverTarget } from '../../core/monitor/server-target';
 import { NodeConnection } from '../../core/redis/connection';
-import { preloadClient } from '../../core/redis/open-client';
+import { preloadIoredis } from '../../core/redis/open-client';
 import { writeVolumeLabels } from '../../core/stored/node-volumes';
 import type { NodeHandle } from '../nodes/node-handle';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { PRIVATE_FILE, SERVER_GID, SERVER_UID, type ServerStart } from '../servers/inspect-image';
+import { type ImageStartOptions, PRIVATE_FILE, SERVER_GID, SERVER_UID } from '../servers/inspect-image';
 import type { PlannedNode } from './plan-topology';
 
 /** The engine sets up networks one at a time, and can create the next few containers meanwhile. */
-const AT_A_TIME = 6;
-const CREATED_AT_A_TIME = 3;
+const MAX_CONCURRENT_LAUNCHES = 6;
+const MAX_CONCURRENT_CREATIONS = 3;
 
 export interface LaunchOptions {
   readonly topologyId: string;
@@ -41,7 +41,7 @@ export interface LaunchOptions {
   readonly image?: string | undefined;
   readonly network: string;
   readonly nodes: readonly PlannedNode[];
-  readonly start: ServerStart | Promise<ServerStart>;
+  readonly start: ImageStartOptions | Promise<ImageStartOptions>;
   /** Resource limits of the containers, and the address their ports are published on. */
   readonly containers: ContainerSettings;
   /** Id of the addition to an existing topology; undefined when creating a topology. */
@@ -56,43 +56,58 @@ export interface LaunchOptions {
   readonly loader?: Login | undefined;
 }
 
-/** Creates and starts the containers of all nodes. @param opened receives each connection, for the caller to close */
+/** Creates and starts the containers of all nodes. @param connections receives each connection, for the caller to close */
 export async function launchNodes(
   engine: Engine,
-  what: LaunchOptions,
-  secrets: Secrets,
+  options: LaunchOptions,
+  secrets: TopologySecrets,
   operation: OperationContext,
-  opened: NodeConnection[],
+  connections: NodeConnection[],
 ): Promise<NodeHandle[]> {
-  const members = new Map<PlannedNode, NodeHandle>();
-  const { id: networkId } = await networkAddresses(engine, what.network, operation.signal);
-  const holder = sharesNetwork(what.spec)
-    ? (await assertHolder(engine, { topology: what.topologyId, name: what.spec.name }, operation.signal))
-        .facts
+  const handles = new Map<PlannedNode, NodeHandle>();
+  const { id: networkId } = await readNetworkAddresses(engine, options.network, operation.signal);
+  const holder = sharesNetwork(options.spec)
+    ? (
+        await requireNetworkHolder(
+          engine,
+          { topology: options.topologyId, name: options.spec.name },
+          operation.signal,
+        )
+      ).facts
     : undefined;
-  const publishedOn = holder?.publishedOn ?? what.containers.publishOn;
-  const creating = pLimit(holder ? AT_A_TIME : CREATED_AT_A_TIME);
-  let count = 0;
+  const publishedOn = holder?.publishedOn ?? options.containers.publishOn;
+  const limitCreation = pLimit(holder ? MAX_CONCURRENT_LAUNCHES : MAX_CONCURRENT_CREATIONS);
+  let startedCount = 0;
   // A new holder starts while the containers are created, which then have no network to set up.
-  const holderUp = Promise.resolve(holder && startHolder(engine, holder, what.network, operation.signal));
-  const launched = forEachLimit(what.nodes, AT_A_TIME, async (node) => {
-    const id = await creating(() => {
-      operation.step(text('Starting {0} ({1} of {2})', node.name, ++count, what.nodes.length));
-      return createNode(engine, what, node, holder?.id, operation.signal);
+  const holderUp = Promise.resolve(holder && startHolder(engine, holder, options.network, operation.signal));
+  const launched = forEachLimit(options.nodes, MAX_CONCURRENT_LAUNCHES, async (node) => {
+    const id = await limitCreation(() => {
+      operation.step(text('Starting {0} ({1} of {2})', node.name, ++startedCount, options.nodes.length));
+      return createNode(engine, options, node, holder?.id, operation.signal);
     });
     const sharedNetwork = await holderUp;
     await startContainer(engine, id, operation.signal);
     const { address: ip, container: name } = node;
-    const publishedPort = otherHostPort(what, node) ?? node.port;
+    const publishedPort = hostPortOverride(options, node) ?? node.port;
     const container = { id, name, ip, networkId, publishedPort, publishedOn, sharedNetwork };
-    const place = { ...node, container };
-    members.set(node, connectTo(engine, place, secrets, opened, secrets.issuer?.certificate, what.loader));
+    const joiningNode = { ...node, container };
+    handles.set(
+      node,
+      connectToNewNode(
+        engine,
+        joiningNode,
+        secrets,
+        connections,
+        secrets.issuer?.certificate,
+        options.loader,
+      ),
+    );
   });
-  await settleAll<unknown>([holderUp, launched, preloadClient()]);
-  return what.nodes.flatMap((node) => members.get(node) ?? []);
+  await settleAll<unknown>([holderUp, launched, preloadIoredis()]);
+  return options.nodes.flatMap((node) => handles.get(node) ?? []);
 }
 
-const otherHostPort = ({ firstPublishedAs }: LaunchOptions, { index }: PlannedNode): number | undefined =>
+const hostPortOverride = ({ firstPublishedAs }: LaunchOptions, { index }: PlannedNode): number | undefined =>
   index === 0 ? firstPublishedAs : undefined;
 
 async function startHolder(
@@ -101,27 +116,30 @@ async function startHolder(
   network: string,
   signal: AbortSignal,
 ): Promise<ContainerFacts['sharedNetwork']> {
-  return { holder: name, ip: state === 'created' ? await startNewHolder(engine, id, network, signal) : ip };
+  return {
+    holder: name,
+    ip: state === 'created' ? await startNewNetworkHolder(engine, id, network, signal) : ip,
+  };
 }
 
 /** A node's role in its topology, and how its server is reached. */
-type JoiningPlace = Pick<PlannedNode, 'role' | 'shard' | 'machine'> &
-  Reachable & { readonly container: Pick<ContainerFacts, 'name'> };
+type JoiningNodeInfo = Pick<PlannedNode, 'role' | 'shard' | 'machine'> &
+  ReachableNode & { readonly container: Pick<ContainerFacts, 'name'> };
 
 /**
  * Connects to a node that is not yet part of a snapshot.
  * @param authority certificate of the topology's certificate authority; undefined: no TLS
  */
-export function connectTo(
+export function connectToNewNode(
   engine: Engine,
-  node: JoiningPlace,
-  secrets: Secrets,
-  opened: NodeConnection[],
+  node: JoiningNodeInfo,
+  secrets: TopologySecrets,
+  connections: NodeConnection[],
   authority: string | undefined,
   loader?: Login,
 ): NodeHandle {
   const { name, role, shard, machine, port, container } = node;
-  const login = loader && role !== 'sentinel' ? loader : ownLogin(secrets, role);
+  const login = loader && role !== 'sentinel' ? loader : adminLogin(secrets, role);
   const tls = authority === undefined ? undefined : { authority, name: container.name };
   const target = serverTarget(
     engine,
@@ -130,7 +148,7 @@ export function connectTo(
     async () => tls,
   );
   const connection = new NodeConnection(target);
-  opened.push(connection);
+  connections.push(connection);
   return {
     name,
     role,
@@ -140,21 +158,21 @@ export function connectTo(
     port,
     containerId: container.id,
     connection,
-    postMortem: () => exitReport(engine, container.id),
+    postMortem: () => readExitReport(engine, container.id),
   };
 }
 
-/** @param holder the id of the container whose network it shares, if any */
+/** @param holderId the id of the container whose network it shares, if any */
 async function createNode(
   engine: Engine,
-  what: LaunchOptions,
+  options: LaunchOptions,
   node: PlannedNode,
-  holder: string | undefined,
+  holderId: string | undefined,
   signal: AbortSignal,
 ): Promise<string> {
-  const { spec, topologyId, network, containers } = what;
-  const start = await what.start;
-  const topology = { topology: topologyId, name: spec.name, file: what.file, machine: node.machine };
+  const { spec, topologyId, network, containers } = options;
+  const start = await options.start;
+  const topology = { topology: topologyId, name: spec.name, file: options.file, machine: node.machine };
   const labels = writeNodeLabels({
     ...topology,
     shape: spec.shape,
@@ -163,21 +181,25 @@ async function createNode(
     index: node.index,
     shard: node.shard,
     port: node.port,
-    nodes: what.nodes.length,
-    addition: what.addition,
-    creator: what.creator,
+    nodes: options.nodes.length,
+    addition: options.addition,
+    creator: options.creator,
     spec,
   });
-  const hostPort = otherHostPort(what, node);
+  const hostPort = hostPortOverride(options, node);
   const containerId = await createContainer(
     engine,
     {
       name: node.container,
-      image: what.image ?? spec.image,
+      image: options.image ?? spec.image,
       command: node.command,
-      labels: { ...labels, ...(what.temporary && MARKED_CONTAINER), ...(hostPort && OFF_LOOPBACK) },
-      ...(holder
-        ? { joinNetworkOf: holder }
+      labels: {
+        ...labels,
+        ...(options.temporary && TEMPORARY_CONTAINER_LABELS),
+        ...(hostPort && OFF_LOOPBACK_LABELS),
+      },
+      ...(holderId
+        ? { joinNetworkOf: holderId }
         : {
             network: { name: network, ip: node.address, aliases: [node.name] },
             publish: [{ port: node.port, hostIp: containers.publishOn, hostPort }],
@@ -185,7 +207,7 @@ async function createNode(
       ...start.runsAs,
       // Sentinels load no modules.
       entrypoint: node.role === 'sentinel' ? undefined : start.entryPoint,
-      limits: limitsFrom(containers),
+      limits: toContainerLimits(containers),
       volume: {
         name: node.volume,
         target: DATA_DIR,
@@ -197,18 +219,18 @@ async function createNode(
   const owner = { uid: SERVER_UID, gid: SERVER_GID };
   // Since Redis 8, the entry point only changes the folder's owner if it contains no configuration file.
   if (!start.ownsFolder) {
-    const data = { path: posix.basename(DATA_DIR), mode: 0o755, ...owner };
-    await putFiles(engine, containerId, posix.dirname(DATA_DIR), [], { folders: [data], signal });
+    const dataFolder = { path: posix.basename(DATA_DIR), mode: 0o755, ...owner };
+    await putFiles(engine, containerId, posix.dirname(DATA_DIR), [], { folders: [dataFolder], signal });
   }
   const files = node.files.map(({ name, content }) => ({
     path: name,
-    content: name === posix.basename(DATA_CONF) ? content + start.moduleConf : content,
+    content: name === posix.basename(DATA_CONF_PATH) ? content + start.moduleConf : content,
     ...PRIVATE_FILE,
   }));
   const folders = [...new Set(node.files.map((f) => posix.dirname(f.name)))]
     .filter((path) => path !== '.')
     .map((path) => ({ path, mode: 0o700, ...owner }));
-  const marks = what.temporary ? [markFile(containerId)] : [];
+  const marks = options.temporary ? [temporaryMarkFile(containerId)] : [];
   await putFiles(engine, containerId, DATA_DIR, [...files, ...marks], { folders, signal });
   return containerId;
 }

@@ -1,13 +1,13 @@
-import { isLoopback, isPublic } from '../../core/model/addresses/addresses';
-import { type MachineFacts, machinesOf } from '../../core/model/machines';
+import { isLoopback, isPublicAddress } from '../../core/model/addresses/addresses';
+import { machinesOf, type SwarmMachineInfo } from '../../core/model/machines';
 import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { nodeAt, othersKnownTo } from '../../core/model/topology';
+import { findNodeAt, peerAddressesOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 
 /** A node, as far as its machine depends on it. */
-interface Placeable {
+interface PlaceableNode {
   readonly role: IntendedRole;
   /** Undefined for sentinels. */
   readonly shard: number | undefined;
@@ -22,12 +22,12 @@ export const isEncrypted = (
 
 /** What to know about machines before a topology is spread over them. @param encrypted see {@link isEncrypted} */
 export function machineWarnings(
-  machines: readonly MachineFacts[],
+  machines: readonly SwarmMachineInfo[],
   encrypted: boolean,
 ): { readonly what: Text; readonly detail: Text }[] {
   if (machines.length < 2) return [];
   const warnings = [];
-  const exposed = machines.filter(({ address }) => isPublic(address)).map(({ name }) => name);
+  const exposed = machines.filter(({ address }) => isPublicAddress(address)).map(({ name }) => name);
   if (exposed.length > 0 && !encrypted)
     warnings.push({
       what: text('Data and passwords may cross the internet unencrypted'),
@@ -48,36 +48,37 @@ export function machineWarnings(
   return warnings;
 }
 
-type Placed<T> = T & { readonly machine?: string | undefined };
+type WithMachine<T> = T & { readonly machine?: string | undefined };
 
 /**
  * Distributes nodes over the machines of a Swarm, so that the failure of one costs as little as possible: nodes of the
  * same shard are on different machines, and so are sentinels, then masters, then all nodes, as far as there are enough
  * machines. Without machines, nodes have no place.
- * @param present nodes that have a machine already
+ * @param existingNodes nodes that have a machine already
  */
-export function placeNodes<T extends Placeable>(
+export function placeNodes<T extends PlaceableNode>(
   nodes: readonly T[],
   machines: readonly string[],
-  present: readonly Placeable[] = [],
-): Placed<T>[] {
-  const placed: Placed<T>[] = [];
+  existingNodes: readonly PlaceableNode[] = [],
+): WithMachine<T>[] {
+  const placedNodes: WithMachine<T>[] = [];
   for (const node of nodes) {
     const costs = machines.map((machine) => {
-      const there = [...present, ...placed].filter((one) => one.machine === machine);
-      const alike = there.filter(({ shard }) => shard === node.shard).length;
-      const masters = node.role === 'master' ? there.filter(({ role }) => role === 'master').length : 0;
-      return { machine, order: [alike, masters, there.length] };
+      const nodesOnMachine = [...existingNodes, ...placedNodes].filter((one) => one.machine === machine);
+      const sameShardCount = nodesOnMachine.filter(({ shard }) => shard === node.shard).length;
+      const masterCount =
+        node.role === 'master' ? nodesOnMachine.filter(({ role }) => role === 'master').length : 0;
+      return { machine, order: [sameShardCount, masterCount, nodesOnMachine.length] };
     });
-    const [best] = costs.sort((a, b) => compare(a.order, b.order));
-    placed.push(best ? { ...node, machine: best.machine } : node);
+    const [best] = costs.sort((a, b) => compareLexically(a.order, b.order));
+    placedNodes.push(best ? { ...node, machine: best.machine } : node);
   }
-  return placed;
+  return placedNodes;
 }
 
-function compare(a: readonly number[], b: readonly number[]): number {
-  const differs = a.findIndex((value, i) => value !== b[i]);
-  return (a[differs] ?? 0) - (b[differs] ?? 0);
+function compareLexically(a: readonly number[], b: readonly number[]): number {
+  const firstDifference = a.findIndex((value, i) => value !== b[i]);
+  return (a[firstDifference] ?? 0) - (b[firstDifference] ?? 0);
 }
 
 /** The first node on each machine; without machines, the first node. */
@@ -87,17 +88,17 @@ export const firstOnEachMachine = <T extends { readonly machine?: string | undef
 
 /** The machines whose failure would leave fewer than `needed` of some nodes. */
 export function vitalMachines(nodes: readonly NodeSnapshot[], needed: number): string[] {
-  const elsewhere = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
-  return machinesOf(nodes).filter((machine) => elsewhere(machine).length < needed);
+  const nodesNotOn = (machine: string) => nodes.filter(({ container }) => container?.machine !== machine);
+  return machinesOf(nodes).filter((machine) => nodesNotOn(machine).length < needed);
 }
 
-interface Address {
+interface ServerAddress {
   readonly ip: string;
   readonly port: number;
 }
 
-const unlistedServers = (topology: TopologySnapshot): Address[] =>
-  topology.nodes.flatMap(othersKnownTo).filter(({ ip, port }) => !nodeAt(topology, ip, port));
+const unlistedServers = (topology: TopologySnapshot): ServerAddress[] =>
+  topology.nodes.flatMap(peerAddressesOf).filter(({ ip, port }) => !findNodeAt(topology, ip, port));
 
 /** The machines of a Swarm whose containers nobody has listed, if the labels or the servers know of further nodes. */
 export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] {
@@ -111,14 +112,17 @@ export function unseenMachinesOf(topology: TopologySnapshot): readonly string[] 
  * Whether a server that is not listed may be a node of ours. Each of those has a port of its own, from the first port on.
  * The labels cannot tell: they still count removed nodes, and miss those that were added on an unlisted machine.
  */
-export function mayBeOurs({ spec, nodes }: TopologySnapshot, { port }: Address): boolean {
+export function mayBeOwnNode({ spec, nodes }: TopologySnapshot, { port }: ServerAddress): boolean {
   if (!spec) return true;
-  const first = Math.min(spec.firstPort, spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort);
-  return port >= first && !nodes.some((node) => node.port === port);
+  const lowestPort = Math.min(
+    spec.firstPort,
+    spec.shape === 'sentinel' ? spec.firstSentinelPort : spec.firstPort,
+  );
+  return port >= lowestPort && !nodes.some((node) => node.port === port);
 }
 
 /** Whether a machine of a Swarm is up, and merely has no Docker context. */
-export const lacksContext = ({ absentMachines = [] }: TopologySnapshot, machine: string): boolean =>
+export const lacksDockerContext = ({ absentMachines = [] }: TopologySnapshot, machine: string): boolean =>
   absentMachines.some(({ name, state }) => name === machine && state === 'unreachable');
 
 /**
@@ -126,7 +130,10 @@ export const lacksContext = ({ absentMachines = [] }: TopologySnapshot, machine:
  * to wait for a machine that merely has no Docker context.
  */
 export function machineToWaitFor(topology: TopologySnapshot): string | undefined {
-  const missesOurs =
-    topology.shape === 'cluster' || unlistedServers(topology).some((server) => mayBeOurs(topology, server));
-  return unseenMachinesOf(topology).find((machine) => missesOurs || !lacksContext(topology, machine));
+  const mayMissOwnNode =
+    topology.shape === 'cluster' ||
+    unlistedServers(topology).some((server) => mayBeOwnNode(topology, server));
+  return unseenMachinesOf(topology).find(
+    (machine) => mayMissOwnNode || !lacksDockerContext(topology, machine),
+  );
 }

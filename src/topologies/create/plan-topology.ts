@@ -1,11 +1,11 @@
-import { USERS_FILE, usersFile } from '../../core/model/config/acl';
+import { formatUsersFile, USERS_FILE } from '../../core/model/config/acl';
 import type { ServerVersion } from '../../core/model/images/server-version';
-import type { Secrets } from '../../core/model/secrets';
+import type { TopologySecrets } from '../../core/model/secrets';
 import type { IntendedRole } from '../../core/model/snapshot';
 import { nodeCount, type Spec } from '../../core/model/spec';
 import { newClusterLines, nodesConfText } from './cluster-config';
 import { placeNodes } from './placement';
-import { confName, redisConf, sentinelConf, serverCommand } from './server-config';
+import { confFileName, dataNodeConf, initialSentinelConf, serverCommand } from './server-config';
 import { tlsFiles } from './tls';
 
 interface PlannedFile {
@@ -20,7 +20,7 @@ export interface PlannedNode extends AddressedNode {
 }
 
 /** Everything that will be created, as plain data. */
-export interface Plan {
+export interface TopologyPlan {
   readonly id: string;
   readonly spec: Spec;
   readonly network: string;
@@ -41,36 +41,43 @@ interface NodeSpec {
 
 /** The nodes a spec asks for: shard by shard, then the sentinels. */
 export function nodeSpecs(spec: Spec): NodeSpec[] {
-  const found: NodeSpec[] = [];
-  const shards = spec.shape === 'cluster' ? spec.masters : 1;
-  const replicas = spec.shape === 'cluster' ? spec.replicasPerMaster : spec.replicas;
-  for (let shard = 0; shard < shards; shard++) {
-    for (let r = 0; r <= replicas; r++) {
-      const index = found.length;
+  const nodes: NodeSpec[] = [];
+  const shardCount = spec.shape === 'cluster' ? spec.masters : 1;
+  const replicaCount = spec.shape === 'cluster' ? spec.replicasPerMaster : spec.replicas;
+  for (let shard = 0; shard < shardCount; shard++) {
+    for (let positionInShard = 0; positionInShard <= replicaCount; positionInShard++) {
+      const index = nodes.length;
       const port = spec.firstPort + index;
       const name = `${spec.name}-${port}`;
-      found.push({ name, container: name, role: r === 0 ? 'master' : 'replica', index, shard, port });
+      nodes.push({
+        name,
+        container: name,
+        role: positionInShard === 0 ? 'master' : 'replica',
+        index,
+        shard,
+        port,
+      });
     }
   }
   for (let i = 0; spec.shape === 'sentinel' && i < spec.sentinels; i++) {
     const name = `sentinel-${i + 1}`;
     const container = `${spec.name}-${name}`;
-    found.push({
+    nodes.push({
       name,
       container,
       role: 'sentinel',
-      index: found.length,
+      index: nodes.length,
       shard: undefined,
       port: spec.firstSentinelPort + i,
     });
   }
-  return found;
+  return nodes;
 }
 
-export interface PlanInput {
+export interface TopologyPlanInput {
   readonly id: string;
   readonly spec: Spec;
-  readonly secrets: Secrets;
+  readonly secrets: TopologySecrets;
   readonly server: ServerVersion;
   /** One address per node on the topology's network, in the order of {@link nodeSpecs}. */
   readonly addresses: readonly string[];
@@ -86,25 +93,25 @@ export interface PlanInput {
  * Plans a topology: its containers, their files and addresses. Pure: the same input gives the same plan.
  * @throws RangeError if there are fewer addresses than nodes
  */
-export function planTopology(input: PlanInput): Plan {
+export function planTopology(input: TopologyPlanInput): TopologyPlan {
   const { id, spec, addresses } = input;
   if (addresses.length < nodeCount(spec))
     throw new RangeError(`${addresses.length} addresses for ${nodeCount(spec)} nodes`);
-  const addressed = nodeSpecs(spec).map(
+  const addressedNodes = nodeSpecs(spec).map(
     (node, i): AddressedNode => ({ ...node, address: addresses[i] ?? '' }),
   );
-  const places = placeNodes(addressed, input.machines ?? []);
+  const placedNodes = placeNodes(addressedNodes, input.machines ?? []);
   const isCluster = spec.shape === 'cluster';
-  const clusterNodes =
-    isCluster && !input.unconnected ? newClusterLines(places, spec.masters, input.randomId) : [];
+  const confLines =
+    isCluster && !input.unconnected ? newClusterLines(placedNodes, spec.masters, input.randomId) : [];
   const nodeTimeoutMs = isCluster && input.unconnected ? spec.nodeTimeoutMs : undefined;
-  const nodes = places.map((place, i): PlannedNode => {
-    const member = clusterNodes[i];
-    const node = planNode(place, input, nodeTimeoutMs);
-    if (!member) return node;
+  const nodes = placedNodes.map((placedNode, i): PlannedNode => {
+    const confLine = confLines[i];
+    const node = planNode(placedNode, input, nodeTimeoutMs);
+    if (!confLine) return node;
     const conf = {
       name: 'nodes.conf',
-      content: nodesConfText(clusterNodes, member.id, input.server, spec.tls === true),
+      content: nodesConfText(confLines, confLine.id, input.server, spec.tls === true),
     };
     return { ...node, files: [...node.files, conf] };
   });
@@ -124,22 +131,22 @@ export interface AddressedNode extends NodeSpec {
  */
 export function planNode(
   node: AddressedNode,
-  { id, spec, secrets, server }: Pick<PlanInput, 'id' | 'spec' | 'secrets' | 'server'>,
+  { id, spec, secrets, server }: Pick<TopologyPlanInput, 'id' | 'spec' | 'secrets' | 'server'>,
   nodeTimeoutMs?: number,
 ): PlannedNode {
-  const sentinel = node.role === 'sentinel';
-  const content = sentinel
-    ? sentinelConf(spec, node.port, secrets, server)
-    : redisConf(spec, node.port, secrets, server, nodeTimeoutMs);
+  const isSentinel = node.role === 'sentinel';
+  const content = isSentinel
+    ? initialSentinelConf(spec, node.port, secrets, server)
+    : dataNodeConf(spec, node.port, secrets, server, nodeTimeoutMs);
   return {
     ...node,
     // The id makes the name unique. An existing volume of the same name would be used with the data in it.
     volume: `${node.container}-${id.slice(0, 8)}`,
     files: [
-      { name: confName(sentinel), content },
-      ...(secrets.users ? [{ name: USERS_FILE, content: usersFile(secrets.users) }] : []),
+      { name: confFileName(isSentinel), content },
+      ...(secrets.users ? [{ name: USERS_FILE, content: formatUsersFile(secrets.users) }] : []),
       ...(spec.tls ? tlsFiles(node, secrets.issuer) : []),
     ],
-    command: serverCommand(server, sentinel),
+    command: serverCommand(server, isSentinel),
   };
 }

@@ -11,33 +11,33 @@ import { assertRemovable } from '../removal/remove-topology';
 import { normalizeFields, type TopologyFields } from '../topology-file/topology-fields';
 import { setUpTopology, tearDownTopology, withFreePorts } from './create';
 import { isEncrypted, machineWarnings } from './placement';
-import { describeSize, exposureWarnings, sizeOf, specWarnings, summaryParts } from './spec-summary';
-import { movedPortNotes, type PortNeeds } from './wanted-ports';
+import { describeSize, exposureWarnings, sizeOf, specSummaryParts, specWarnings } from './spec-summary';
+import { movedPortRemarks, type PortNeeds } from './wanted-ports';
 
 /** Makes fields require the password that the user chose. @throws Failure if they rule out a password */
 export function withChosenPassword(fields: object, password: string | undefined): TopologyFields {
-  const normal = normalizeFields(fields);
-  if (password === undefined) return normal;
-  if (normal.auth === 'none') throw new Failure(text('A password was given, but “auth” is “none”'));
-  return { auth: 'password', ...normal };
+  const normalized = normalizeFields(fields);
+  if (password === undefined) return normalized;
+  if (normalized.auth === 'none') throw new Failure(text('A password was given, but “auth” is “none”'));
+  return { auth: 'password', ...normalized };
 }
 
 /**
  * Plans a new topology on the next free ports. Its result is the topology's id.
  * @param password generated if it is needed and omitted
- * @param placed if the user chose its ports, which then stay as they are, and its machines
+ * @param userPlacement if the user chose its ports, which then stay as they are, and its machines
  * @throws Failure
  */
 export async function proposeCreation(
   app: Application,
-  wanted: Spec,
+  requestedSpec: Spec,
   password?: string,
   seed?: Seed,
-  placed?: { readonly machines: readonly string[] | undefined },
+  userPlacement?: { readonly machines: readonly string[] | undefined },
 ): Promise<Proposal<string>> {
   const problem = password === undefined ? undefined : passwordProblem(password);
-  if (problem) throw new Failure(text('{0} cannot be created', wanted.name), { next: problem });
-  const spec = await withReachableClients(app.monitor, await withImageForSeed(wanted, seed));
+  if (problem) throw new Failure(text('{0} cannot be created', requestedSpec.name), { next: problem });
+  const spec = await withReachableClients(app.monitor, await withImageForSeed(requestedSpec, seed));
   return {
     title: text('Create {0}?', spec.name),
     remarks: [
@@ -48,11 +48,11 @@ export async function proposeCreation(
       ...specWarnings(spec, app.monitor.containerSettings().publishOn),
     ],
     // Lines for the configuration files are shown verbatim.
-    lines: [...summaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
+    lines: [...specSummaryParts(spec), ...spec.extraConfig.map((line) => text('{0}', line))],
     async run(operation) {
       const loadData = await prepareSeed(app, seed);
-      const withPorts = placed ? spec : await withFreePorts(app, spec);
-      return setUpTopology(app, withPorts, password, operation, placed?.machines, { loadData });
+      const withPorts = userPlacement ? spec : await withFreePorts(app, spec);
+      return setUpTopology(app, withPorts, password, operation, userPlacement?.machines, { loadData });
     },
   };
 }
@@ -71,23 +71,27 @@ export interface UpRequest {
 /** What could go wrong between the machines of a Swarm that a new topology is spread over. */
 export async function swarmWarnings({ monitor }: Pick<Application, 'monitor'>, spec: Spec): Promise<Text[]> {
   const { machines, machineFacts } = await monitor.connect();
-  const used = machineFacts.filter(({ name }) => machines.includes(name));
-  return machineWarnings(used, isEncrypted(spec, monitor.containerSettings())).map(({ what, detail }) =>
-    text('{0}. {1}', what, detail),
+  const usedMachines = machineFacts.filter(({ name }) => machines.includes(name));
+  return machineWarnings(usedMachines, isEncrypted(spec, monitor.containerSettings())).map(
+    ({ what, detail }) => text('{0}. {1}', what, detail),
   );
 }
 
 /** What those who created a topology without a confirmation have to know: who else can use it, and which ports it got. */
-export function creationWarnings({ spec, nodes }: TopologySnapshot, wanted: Spec, ports: PortNeeds): Text[] {
+export function creationWarnings(
+  { spec, nodes }: TopologySnapshot,
+  requestedSpec: Spec,
+  ports: PortNeeds,
+): Text[] {
   const publishedOn = nodes.find(({ container }) => container?.publishedOn)?.container?.publishedOn;
   return [
     ...(spec && publishedOn !== undefined ? exposureWarnings(spec, publishedOn) : []),
-    ...movedPortNotes(wanted, ports, spec ?? wanted),
+    ...movedPortRemarks(requestedSpec, ports, spec ?? requestedSpec),
   ];
 }
 
 /** Plans the removal of a topology with its data. @throws Failure if it was created elsewhere */
-export function proposeRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
+export function proposeTopologyRemoval(app: Application, topology: TopologySnapshot): Proposal<void> {
   assertRemovable(topology);
   const remarks = topology.exercise
     ? [text('Your furthest attempt at this exercise is kept for the report.')]
@@ -101,7 +105,7 @@ export function proposeRemoval(app: Application, topology: TopologySnapshot): Pr
     ],
     lines: removalSummary(topology),
     async run(operation) {
-      await app.features.keepResult(app, topology.id);
+      await app.features.saveExerciseResult(app, topology.id);
       await tearDownTopology(app, topology, operation);
     },
   };

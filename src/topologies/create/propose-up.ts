@@ -2,48 +2,48 @@ import type { Application } from '../../core/application';
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { isNetworkEncrypted } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
-import { projectOf } from '../../core/model/compose-labels';
-import { warningFor } from '../../core/model/conditions';
+import { composeProjectOf } from '../../core/model/compose-labels';
+import { warningTextOf } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { describeMissing } from '../../core/model/health/describe-missing';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { ofName } from '../../core/monitor/known-topologies';
+import { findCreatedTopology } from '../../core/monitor/known-topologies';
 import { prepareSeed } from '../backup/seed';
-import { interruptedDrillNotes } from '../find-topologies';
+import { interruptedDrillRemarks } from '../find-topologies';
 import type { Proposal } from '../proposal';
 import type { TopologyFields } from '../topology-file/topology-fields';
-import { bringUp, finishTopology } from './bring-up';
+import { bringUp, finishInterruptedTopology } from './bring-up';
 import { proposeCreation, swarmWarnings, type UpRequest } from './propose-creation';
 import { assertFreePorts, portNeeds } from './wanted-ports';
 
 /**
  * Plans to create a topology, finish its creation or start its stopped nodes, and to wait until it is ready. Its result
  * is the topology's id.
- * @param onNote is told about risks of a new topology, and about interrupted drills that were undone
+ * @param onRemark is told about risks of a new topology, and about interrupted drills that were undone
  * @throws Failure if it exists, but not as requested
  */
 export async function proposeUp(
   app: Application,
   request: UpRequest,
-  onNote: (note: Text) => void,
+  onRemark: (note: Text) => void,
 ): Promise<Proposal<string>> {
-  const { spec, asked, password, seed } = request;
+  const { spec, asked: requestedFields, password, seed } = request;
   await app.monitor.relist();
-  const present = ofName(app.monitor, spec.name);
-  if (!present) {
+  const existingTopology = findCreatedTopology(app.monitor, spec.name);
+  if (!existingTopology) {
     // A dry run reports a missing file, too.
     await prepareSeed(app, seed);
-    await assertFreePorts(app, spec, portNeeds(asked ?? {}));
-    for (const warning of await swarmWarnings(app, spec)) onNote(warning);
+    await assertFreePorts(app, spec, portNeeds(requestedFields ?? {}));
+    for (const warning of await swarmWarnings(app, spec)) onRemark(warning);
     return {
       ...(await proposeCreation(app, spec, password, seed)),
       async run(operation) {
         const { id } = await bringUp(app, spec, operation, request);
-        if (await hasNamesake(app, spec.name))
-          onNote(
+        if (await isNameUsedElsewhere(app, spec.name))
+          onRemark(
             text(
               'Containers that were created elsewhere also go by the name {0}. This is a new topology beside them. If you meant those, remove it and use {1}.',
               spec.name,
@@ -54,32 +54,41 @@ export async function proposeUp(
       },
     };
   }
-  if (asked && !present.missing) await assertAsRequested(app, present, asked);
-  const isIncomplete = present.state === 'incomplete';
-  const stopped = startableNodes(present);
-  const removed = present.missing && describeMissing(present.name, present.missing);
+  if (requestedFields && !existingTopology.missing)
+    await assertAsRequested(app, existingTopology, requestedFields);
+  const isIncomplete = existingTopology.state === 'incomplete';
+  const stoppedNodes = startableNodes(existingTopology);
+  const missingDescription =
+    existingTopology.missing && describeMissing(existingTopology.name, existingTopology.missing);
   return {
     title: isIncomplete ? text('Finishing {0}', spec.name) : text('Bringing up {0}', spec.name),
-    remarks: interruptedDrillNotes(app, present.id),
+    remarks: interruptedDrillRemarks(app, existingTopology.id),
     lines: [
-      ...(removed ? [removed, text('Rebuilding {0}', present.name)] : []),
-      ...stopped.map(({ name }) => text('Starting {0}', name)),
+      ...(missingDescription ? [missingDescription, text('Rebuilding {0}', existingTopology.name)] : []),
+      ...stoppedNodes.map(({ name }) => text('Starting {0}', name)),
       text('Waiting until {0} is ready', spec.name),
     ],
     async run(operation) {
-      for (const note of await app.features.undoInterruptedDrills(app, present.id, operation)) onNote(note);
-      if (isIncomplete) await finishTopology(app, present, operation);
+      for (const remark of await app.features.undoInterruptedDrills(app, existingTopology.id, operation))
+        onRemark(remark);
+      if (isIncomplete) await finishInterruptedTopology(app, existingTopology, operation);
       const { id, made } = await bringUp(app, spec, operation, request);
-      const warning = warningFor(await app.monitor.query(id), 'bringUp');
-      if (warning) onNote(warning);
+      const warning = warningTextOf(await app.monitor.query(id), 'bringUp');
+      if (warning) onRemark(warning);
       if (app.monitor.store.get(id)?.temporary === 'inUse')
-        onNote(
-          text('A run is using {0}. The topology’s data will be deleted when that run ends.', present.name),
+        onRemark(
+          text(
+            'A run is using {0}. The topology’s data will be deleted when that run ends.',
+            existingTopology.name,
+          ),
         );
-      if (!removed || made) return id;
-      onNote(text('{0}. {1} was rebuilt from its existing volumes.', removed, present.name));
+      if (!missingDescription || made) return id;
+      onRemark(
+        text('{0}. {1} was rebuilt from its existing volumes.', missingDescription, existingTopology.name),
+      );
       // Only now is everything about it known.
-      if (asked) await assertAsRequested(app, app.monitor.store.get(id) ?? present, asked);
+      if (requestedFields)
+        await assertAsRequested(app, app.monitor.store.get(id) ?? existingTopology, requestedFields);
       return id;
     },
   };
@@ -88,15 +97,17 @@ export async function proposeUp(
 /** An existing topology is not changed. @throws Failure if it was created differently */
 async function assertAsRequested(
   { monitor }: Application,
-  { name, spec: made }: TopologySnapshot,
-  asked: TopologyFields,
+  { name, spec: existingSpec }: TopologySnapshot,
+  requestedFields: TopologyFields,
 ): Promise<void> {
   const next = text(
     'Omit these options to use the existing topology as it is. You can also change it with “apply”, choose another name, or remove it first, which deletes its data.',
   );
-  const others = made ? differingFields(made, asked) : [];
-  if (others.length > 0)
-    throw new Failure(text('{0} exists, but was not created with {1}', name, others.join(', ')), { next });
+  const differences = existingSpec ? differingFields(existingSpec, requestedFields) : [];
+  if (differences.length > 0)
+    throw new Failure(text('{0} exists, but was not created with {1}', name, differences.join(', ')), {
+      next,
+    });
   if (!monitor.containerSettings().encryptNetwork) return;
   const engine = await monitor.connect();
   if (engine.machines.length > 0 && !(await isNetworkEncrypted(engine, name)))
@@ -105,20 +116,20 @@ async function assertAsRequested(
     });
 }
 
-function differingFields(made: Spec, asked: TopologyFields): string[] {
+function differingFields(existingSpec: Spec, requestedFields: TopologyFields): string[] {
   // A spec omits these where they have their defaults.
-  const omitted = { tls: false, clients: 'containers', masterName: made.name };
-  const values: TopologyFields = { ...omitted, ...made };
+  const defaults = { tls: false, clients: 'containers', masterName: existingSpec.name };
+  const values: TopologyFields = { ...defaults, ...existingSpec };
   // Ports that were taken have been replaced by others, and a seed is only for a new topology.
-  return Object.entries(asked)
+  return Object.entries(requestedFields)
     .filter(([field]) => !field.endsWith('Port') && field !== 'seed')
     .filter(([field, value]) => JSON.stringify(values[field]) !== JSON.stringify(value))
     .map(([field, value]) => `${field}=${value}`);
 }
 
 /** Whether a discovered topology has this name, or a Compose project whose servers are stopped. */
-async function hasNamesake({ monitor }: Application, name: string): Promise<boolean> {
+async function isNameUsedElsewhere({ monitor }: Application, name: string): Promise<boolean> {
   if (monitor.store.topologies.some((one) => one.origin === 'discovered' && one.name === name)) return true;
-  const rows = await listAllContainers(await monitor.connect());
-  return rows.some((row) => projectOf(row) === name && /redis|valkey/.test(row.facts.image));
+  const containers = await listAllContainers(await monitor.connect());
+  return containers.some((row) => composeProjectOf(row) === name && /redis|valkey/.test(row.facts.image));
 }

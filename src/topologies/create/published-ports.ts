@@ -5,26 +5,26 @@
 
 import type { Application } from '../../core/application';
 import { runsInContainerOf } from '../../core/docker/networks/own-container';
-import { type Published, publishedAt } from '../../core/model/addresses/addresses';
-import { Cancelled, Failure, withCause } from '../../core/model/failure';
+import { type PublishedAddress, publishedAt } from '../../core/model/addresses/addresses';
+import { Cancelled, describeWithCause, Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
-import { hasBridge, type Target } from '../../core/redis/dial';
-import { repliesAt, whyUnproven } from '../../core/redis/published-port';
-import { scaled } from '../../core/time-limits';
-import { rest } from '../../core/wait';
+import { hasBridge, type ServerTarget } from '../../core/redis/dial';
+import { explainUnprovenAddress, repliesAt } from '../../core/redis/published-port';
+import { scaleTimeout } from '../../core/time-limits';
+import { cancelableDelay } from '../../core/wait';
 
 /** How long the first port may take. Lima looks for new ones every three seconds. ms */
-export const FIRST_PORT_MS = 5000;
+export const FIRST_PORT_TIMEOUT_MS = 5000;
 
 /** How much longer the others may take, once it is certain that ports are forwarded to this machine. ms */
-const OTHER_PORTS_MS = 15_000;
+const OTHER_PORTS_TIMEOUT_MS = 15_000;
 
-interface Port {
-  readonly target: Target;
-  readonly place: Published;
+interface PublishedPortProbe {
+  readonly target: ServerTarget;
+  readonly published: PublishedAddress;
   /** Whether its server has only just started. */
   readonly isNew: boolean;
 }
@@ -44,26 +44,26 @@ export async function waitForPorts(
   // Docker itself publishes a port before its container starts.
   if (!engine.local || nodes.some(({ container }) => hasBridge(container?.networkId))) return;
   const topology = await monitor.query(topologyId);
-  const isOurs = topology.origin === 'created';
+  const isCreatedByUs = topology.origin === 'created';
   // Other people's servers need not listen where their ports lead.
-  const ports = portsOf(monitor, topology).filter(({ isNew }) => isOurs || isNew);
-  let silent = await silentAfter(0, ports, signal);
-  if (silent.length === 0) return;
+  const ports = publishedPortProbes(monitor, topology).filter(({ isNew }) => isCreatedByUs || isNew);
+  let silentPorts = await pollSilentPorts(0, ports, signal);
+  if (silentPorts.length === 0) return;
   if (
-    silent.length === ports.length &&
+    silentPorts.length === ports.length &&
     (ports.some(({ isNew }) => !isNew) || (await runsInContainerOf(engine)))
   )
     return;
 
   step(text('Waiting until {0} is ready', topology.name));
-  silent = await silentAfter(scaled(FIRST_PORT_MS), silent, signal);
-  const open = ports.find((port) => !silent.includes(port));
-  if (silent.length === 0 || !isOurs || !open) return;
+  silentPorts = await pollSilentPorts(scaleTimeout(FIRST_PORT_TIMEOUT_MS), silentPorts, signal);
+  const answeringPort = ports.find((port) => !silentPorts.includes(port));
+  if (silentPorts.length === 0 || !isCreatedByUs || !answeringPort) return;
   // What has answered may be a Redis that is installed on this machine.
-  if ((await whyUnproven(open.target, open.place)) !== undefined) return;
-  silent = await silentAfter(scaled(OTHER_PORTS_MS), silent, signal);
-  if (silent.length === 0) return;
-  const addresses = silent.map(({ place }) => place.address).join(', ');
+  if ((await explainUnprovenAddress(answeringPort.target, answeringPort.published)) !== undefined) return;
+  silentPorts = await pollSilentPorts(scaleTimeout(OTHER_PORTS_TIMEOUT_MS), silentPorts, signal);
+  if (silentPorts.length === 0) return;
+  const addresses = silentPorts.map(({ published }) => published.address).join(', ');
   throw new Failure(
     text(
       '{0} is running, but some of its addresses cannot be reached from this machine: {1}',
@@ -77,7 +77,7 @@ export async function waitForPorts(
 }
 
 /** Like {@link waitForPorts}, after a change that stands either way: a failure is only a notice, and canceling ends the wait. */
-export async function settlePorts(
+export async function waitForPortsOrNotify(
   app: Application,
   topologyId: string,
   operation: OperationContext,
@@ -87,30 +87,39 @@ export async function settlePorts(
   } catch (error) {
     if (error instanceof Cancelled) return;
     if (!(error instanceof Failure)) throw error;
-    app.notify(withCause(error));
+    app.notify(describeWithCause(error));
   }
 }
 
-function portsOf(monitor: ServerAccess, { engine, nodes }: TopologySnapshot): Port[] {
+function publishedPortProbes(
+  monitor: ServerAccess,
+  { engine, nodes }: TopologySnapshot,
+): PublishedPortProbe[] {
   return nodes.flatMap(({ id, container, answer }) => {
     const target = monitor.targetTo(id);
-    const place = publishedAt(engine, container);
-    if (!target || !place || place.onlyOn !== undefined || !('server' in answer)) return [];
-    return { target, place, isNew: (answer.server.uptimeSeconds ?? 0) * 1000 < 2 * scaled(FIRST_PORT_MS) };
+    const published = publishedAt(engine, container);
+    if (!target || !published || published.onlyOn !== undefined || !('server' in answer)) return [];
+    return {
+      target,
+      published,
+      isNew: (answer.server.uptimeSeconds ?? 0) * 1000 < 2 * scaleTimeout(FIRST_PORT_TIMEOUT_MS),
+    };
   });
 }
 
 /** Asks until all ports have answered, or the time is over. @returns those that have not */
-async function silentAfter(
-  withinMs: number,
-  ports: readonly Port[],
+async function pollSilentPorts(
+  timeoutMs: number,
+  ports: readonly PublishedPortProbe[],
   signal: AbortSignal,
-): Promise<readonly Port[]> {
-  let silent = ports;
-  for (const end = performance.now() + withinMs; ; await rest(100, signal)) {
-    const isLast = performance.now() >= end;
-    const replies = await Promise.all(silent.map(({ target, place }) => repliesAt(target, place)));
-    silent = silent.filter((_, index) => !replies[index]);
-    if (silent.length === 0 || isLast) return silent;
+): Promise<readonly PublishedPortProbe[]> {
+  let silentPorts = ports;
+  for (const deadline = performance.now() + timeoutMs; ; await cancelableDelay(100, signal)) {
+    const isLastAttempt = performance.now() >= deadline;
+    const replies = await Promise.all(
+      silentPorts.map(({ target, published }) => repliesAt(target, published)),
+    );
+    silentPorts = silentPorts.filter((_, index) => !replies[index]);
+    if (silentPorts.length === 0 || isLastAttempt) return silentPorts;
   }
 }

@@ -4,33 +4,33 @@ import { Failure } from '../../core/model/failure';
 import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';
-import { BUS_PROTECTION } from './cluster-bus';
+import { BUS_PROTECTION_DIRECTIVE } from './cluster-bus';
 
 /** Suggests the setting that a line probably means. Only the server can refuse the line: a newer one may know it. */
-export function misspelling(line: string): Text | undefined {
+export function suggestSpelling(line: string): Text | undefined {
   const [name = ''] = line.trim().toLowerCase().split(/\s+/);
-  const isKnown = KNOWN_SETTINGS.has(name) || isModuleSetting(name) || name === BUS_PROTECTION;
+  const isKnown = KNOWN_SETTINGS.has(name) || isModuleSetting(name) || name === BUS_PROTECTION_DIRECTIVE;
   if (isKnown || !/^[a-z]/.test(name)) return undefined;
-  const meant = closestWord(name, [...KNOWN_SETTINGS.keys()]);
-  return meant === undefined ? undefined : text('Did you mean “{0}”?', meant);
+  const suggestion = closestWord(name, [...KNOWN_SETTINGS.keys()]);
+  return suggestion === undefined ? undefined : text('Did you mean “{0}”?', suggestion);
 }
 
 export class RejectedLine extends Failure {}
 
 /** @param exit has the last output of a server, which quotes the line that it stopped at */
-export function rejectedLine(
+export function findRejectedLine(
   exit: Failure,
   { name, extraConfig }: Pick<Spec, 'name' | 'extraConfig'>,
 ): RejectedLine | undefined {
-  const said = squeezed(exit.why ?? '');
-  const line = extraConfig.find((one) => said.includes(`>>> '${squeezed(one)}'`));
+  const output = collapseWhitespace(exit.why ?? '');
+  const line = extraConfig.find((one) => output.includes(`>>> '${collapseWhitespace(one)}'`));
   if (line === undefined) return undefined;
   return new RejectedLine(text('A server of {0} rejects the configuration line “{1}”', name, line), {
     why: exit.why,
-    next: misspelling(line) ?? text('Correct or remove that line.'),
+    next: suggestSpelling(line) ?? text('Correct or remove that line.'),
     remedies: ['retry', 'showLog'],
     cause: exit,
   });
 }
 
-const squeezed = (words: string): string => words.trim().replace(/\s+/g, ' ');
+const collapseWhitespace = (value: string): string => value.trim().replace(/\s+/g, ' ');

@@ -1,11 +1,11 @@
 import { startRelay } from '../../core/docker/networks/loopback-relay';
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { ownSlots } from '../../core/model/cluster-facts';
-import { isAnnouncedSearch } from '../../core/model/config/loopback-relay';
-import { announcedFor } from '../../core/model/connection-info';
+import { searchVersionNeedsRelay } from '../../core/model/config/loopback-relay';
+import { announcedClientLocation } from '../../core/model/connection-info';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, hostOf } from '../../core/model/topology';
+import { hostOf, requireContainer } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { searchVersionIn } from '../../core/redis/queries/query-evidence';
 import { SEARCH_ADVICE, SEARCH_HANGS } from './announced-search';
@@ -20,10 +20,10 @@ export async function searchWarning(
   signal: AbortSignal,
 ): Promise<Text | undefined> {
   const [node] = topology.nodes.filter((one) => ownSlots(one).length > 0);
-  if (!node || topology.nodes.length === 1 || announcedFor(topology) !== 'host') return undefined;
+  if (!node || topology.nodes.length === 1 || announcedClientLocation(topology) !== 'host') return undefined;
   if (isLoopback(hostOf(node) ?? '')) return undefined;
   const [modules] = await (await monitor.connectionTo(node.id)).batch([['MODULE', 'LIST']]);
-  if (!isAnnouncedSearch(searchVersionIn(modules) ?? 0)) return undefined;
-  if (await startRelay(await monitor.connect(), containerOf(node).id, signal)) return undefined;
+  if (!searchVersionNeedsRelay(searchVersionIn(modules) ?? 0)) return undefined;
+  if (await startRelay(await monitor.connect(), requireContainer(node).id, signal)) return undefined;
   return text('{0} {1}', SEARCH_HANGS, SEARCH_ADVICE);
 }

@@ -1,24 +1,24 @@
-import { HOST_NAME } from '../../core/model/addresses/addresses';
+import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import {
+  type AclUserOptions,
   dataUserLines,
   sentinelPasswordLines,
   sentinelUserLines,
-  type Users,
 } from '../../core/model/config/acl';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { configString } from '../../core/model/quoting';
-import { type Login, passwordForSentinels, type Secrets } from '../../core/model/secrets';
+import { type Login, passwordForSentinels, type TopologySecrets } from '../../core/model/secrets';
 import {
+  DEFAULT_APP_RIGHTS,
   type Persistence,
   type Shape,
   type Spec,
-  USUAL_RIGHTS,
   type UserPasswords,
 } from '../../core/model/spec';
 import { withBusSetting } from './cluster-bus';
-import { formingLines } from './cluster-config';
-import { listening } from './tls';
+import { formingConfigLines } from './cluster-config';
+import { portConfigLines } from './tls';
 
 /**
  * The redis.conf of a data node. It has no `replicaof`: a replica that starts before its master waits a second before
@@ -26,15 +26,15 @@ import { listening } from './tls';
  * topology and 1.7 s for Sentinel, against 2.4 s and more with everything in the files).
  * @param nodeTimeoutMs node timeout of a cluster node; by default the one for forming a cluster
  */
-export function redisConf(
+export function dataNodeConf(
   spec: Spec,
   port: number,
-  secrets: Secrets,
+  secrets: TopologySecrets,
   server: ServerVersion,
   nodeTimeoutMs?: number,
 ): string {
   const lines = [
-    ...listening(spec, port, spec.shape === 'cluster'),
+    ...portConfigLines(spec, port, spec.shape === 'cluster'),
     // Access is controlled by where ports are published and by users or a password. Nodes must be able to reach each
     // other.
     'protected-mode no',
@@ -47,22 +47,25 @@ export function redisConf(
     'repl-diskless-load on-empty-db',
     ...PERSISTENCE_LINES[spec.persistence],
   ];
-  if (atLeast(server, 7, 0)) lines.push('enable-debug-command local');
+  if (isVersionAtLeast(server, 7, 0)) lines.push('enable-debug-command local');
   if (spec.maxmemoryMb !== undefined) lines.push(`maxmemory ${spec.maxmemoryMb}mb`);
   lines.push(...dataAuthLines(spec, secrets, server));
   if (spec.shape === 'cluster') {
     lines.push(
       'cluster-enabled yes',
       'cluster-config-file nodes.conf',
-      ...(nodeTimeoutMs === undefined ? formingLines(spec) : [`cluster-node-timeout ${nodeTimeoutMs}`]),
+      ...(nodeTimeoutMs === undefined ? formingConfigLines(spec) : [`cluster-node-timeout ${nodeTimeoutMs}`]),
     );
     if (spec.clients === 'host')
-      lines.push(`cluster-announce-hostname ${HOST_NAME}`, 'cluster-preferred-endpoint-type hostname');
+      lines.push(
+        `cluster-announce-hostname ${ANNOUNCED_LOOPBACK}`,
+        'cluster-preferred-endpoint-type hostname',
+      );
   }
   return withBusSetting(`${[...lines, ...spec.extraConfig].join('\n')}\n`, server);
 }
 
-export const confName = (isSentinel: boolean): string => (isSentinel ? 'sentinel.conf' : 'redis.conf');
+export const confFileName = (isSentinel: boolean): string => (isSentinel ? 'sentinel.conf' : 'redis.conf');
 
 /** The command that starts a server with the configuration file in a folder. */
 export function serverCommand(
@@ -70,7 +73,7 @@ export function serverCommand(
   isSentinel: boolean,
   folder = DATA_DIR,
 ): [program: string, file: string] {
-  return [`${product}-${isSentinel ? 'sentinel' : 'server'}`, `${folder}/${confName(isSentinel)}`];
+  return [`${product}-${isSentinel ? 'sentinel' : 'server'}`, `${folder}/${confFileName(isSentinel)}`];
 }
 
 const PERSISTENCE_LINES: Readonly<Record<Persistence, readonly string[]>> = {
@@ -81,9 +84,14 @@ const PERSISTENCE_LINES: Readonly<Record<Persistence, readonly string[]>> = {
 };
 
 /** The sentinel.conf a sentinel starts with. Once replication links are up, it is told by command what to monitor. */
-export function sentinelConf(spec: Spec, port: number, secrets: Secrets, server: ServerVersion): string {
+export function initialSentinelConf(
+  spec: Spec,
+  port: number,
+  secrets: TopologySecrets,
+  server: ServerVersion,
+): string {
   const auth = sentinelAuthLines(spec, secrets, server);
-  return [...listening(spec, port), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
+  return [...portConfigLines(spec, port), 'protected-mode no', 'dir /data', ...auth, ''].join('\n');
 }
 
 /** The options of a monitored master, by the field of a spec. */
@@ -94,16 +102,16 @@ export const SENTINEL_TIMINGS = [
 ] as const;
 
 /** The command that tells a sentinel how to log in to the servers of a master name. */
-export function setLogin(masterName: string, { user, password }: Login): string[] {
-  const name = user === undefined ? [] : ['auth-user', user];
-  return ['SENTINEL', 'SET', masterName, ...name, 'auth-pass', password];
+export function sentinelAuthCommand(masterName: string, { user, password }: Login): string[] {
+  const userArgs = user === undefined ? [] : ['auth-user', user];
+  return ['SENTINEL', 'SET', masterName, ...userArgs, 'auth-pass', password];
 }
 
 /**
  * Who can log in to a data node, and how it logs in to its master. The same on every node, since any of them can become
  * master or replica.
  */
-export function dataAuthLines(spec: Spec, secrets: Secrets, server: ServerVersion): string[] {
+export function dataAuthLines(spec: Spec, secrets: TopologySecrets, server: ServerVersion): string[] {
   const users = usersOf(spec, secrets, server);
   if (users) return dataUserLines(users);
   return secrets.password === undefined ? [] : passwordLines(secrets.password, spec.shape);
@@ -112,24 +120,26 @@ export function dataAuthLines(spec: Spec, secrets: Secrets, server: ServerVersio
 /** The configuration lines of a data node that is protected by a password alone. */
 export function passwordLines(password: string, shape: Shape): string[] {
   const lines = [`requirepass ${configString(password)}`, `masterauth ${configString(password)}`];
-  const second = passwordForSentinels(password);
+  const sentinelPassword = passwordForSentinels(password);
   // Sentinels can be added to a replication topology later, but never to a cluster.
-  if (shape === 'cluster' || second === password) return lines;
-  return [...lines, `user default on ${configString(`>${password}`)} >${second} ~* &* +@all`];
+  if (shape === 'cluster' || sentinelPassword === password) return lines;
+  return [...lines, `user default on ${configString(`>${password}`)} >${sentinelPassword} ~* &* +@all`];
 }
 
 /** Who can log in to a sentinel, and how it logs in to other sentinels. */
-export function sentinelAuthLines(spec: Spec, secrets: Secrets, server: ServerVersion): string[] {
+export function sentinelAuthLines(spec: Spec, secrets: TopologySecrets, server: ServerVersion): string[] {
   const users = usersOf(spec, secrets, server);
   if (users) return sentinelUserLines(users);
   return secrets.password === undefined ? [] : sentinelPasswordLines(secrets.password, server);
 }
 
 /** For files in which a placeholder stands for the password of each user. */
-export function samePasswords(password: string): UserPasswords {
+export function samePasswordForAllUsers(password: string): UserPasswords {
   return { admin: password, app: password, replication: password, sentinel: password };
 }
 
-function usersOf(spec: Spec, { users }: Secrets, server: ServerVersion): Users | undefined {
-  return users && { shape: spec.shape, rights: spec.appRights ?? USUAL_RIGHTS, server, passwords: users };
+function usersOf(spec: Spec, { users }: TopologySecrets, server: ServerVersion): AclUserOptions | undefined {
+  return (
+    users && { shape: spec.shape, rights: spec.appRights ?? DEFAULT_APP_RIGHTS, server, passwords: users }
+  );
 }

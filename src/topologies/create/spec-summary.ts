@@ -1,6 +1,6 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
-import { sentinelsKnowUsers } from '../../core/model/config/acl';
-import { describeReplicas, describeRoles } from '../../core/model/describe-roles';
+import { supportsSentinelAcl } from '../../core/model/config/acl';
+import { describeReplicaCount, describeRoles } from '../../core/model/describe-roles';
 import { formatDuration } from '../../core/model/format';
 import { versionInTag } from '../../core/model/images/server-version';
 import { majorityOf } from '../../core/model/sizes';
@@ -9,14 +9,14 @@ import {
   type AppRights,
   type ClusterSpec,
   containerCount,
+  DEFAULT_APP_RIGHTS,
   dataNodeCount,
   masterNameOf,
   type Persistence,
-  portsIn,
+  portRangeOf,
   type ReplicationSpec,
   type SentinelSpec,
   type Spec,
-  USUAL_RIGHTS,
 } from '../../core/model/spec';
 import { joinTexts, nameList, render, type Text, text } from '../../core/model/text';
 import { groupBy } from '../../core/model/util/collections';
@@ -25,10 +25,11 @@ import { placeNodes } from './placement';
 import { nodeSpecs } from './plan-topology';
 
 /** A spec without its name and size, short enough for one line of a quick pick. */
-export const summary = (spec: Spec): Text => joinTexts(summaryParts(spec), ' · ') ?? text('{0}', spec.image);
+export const summarizeSpec = (spec: Spec): Text =>
+  joinTexts(specSummaryParts(spec), ' · ') ?? text('{0}', spec.image);
 
-/** The parts of {@link summary}. */
-export function summaryParts(spec: Spec): Text[] {
+/** The parts of {@link summarizeSpec}. */
+export function specSummaryParts(spec: Spec): Text[] {
   const parts = [
     text('{0}', spec.image),
     describePorts(spec),
@@ -38,20 +39,20 @@ export function summaryParts(spec: Spec): Text[] {
   if (spec.tls) parts.push(text('TLS required'));
   if (spec.shape !== 'replication' && spec.clients === 'host') parts.push(describeClients(spec));
   if (masterNameOf(spec) !== spec.name) parts.push(text('master name {0}', masterNameOf(spec)));
-  if (spec.maxmemoryMb !== undefined) parts.push(describeMemory(spec));
-  if (spec.extraConfig.length > 0) parts.push(describeExtra(spec));
+  if (spec.maxmemoryMb !== undefined) parts.push(describeMemoryLimit(spec));
+  if (spec.extraConfig.length > 0) parts.push(describeExtraConfig(spec));
   return parts;
 }
 
 export const describeClients = ({ clients }: Pick<ClusterSpec, 'clients'>): Text =>
   clients === 'host' ? text('clients on this machine') : text('clients in containers');
 
-export function describeAuth({ auth, appRights = USUAL_RIGHTS }: Spec): Text {
-  if (auth === 'users') return text('users; app: {0}', RIGHTS[appRights]);
+export function describeAuth({ auth, appRights = DEFAULT_APP_RIGHTS }: Spec): Text {
+  if (auth === 'users') return text('users; app: {0}', RIGHTS_LABELS[appRights]);
   return auth === 'password' ? text('password') : text('no password');
 }
 
-const RIGHTS: Readonly<Record<AppRights, Text>> = {
+const RIGHTS_LABELS: Readonly<Record<AppRights, Text>> = {
   full: text('everything'),
   readWrite: text('read and write'),
   readOnly: text('read only'),
@@ -59,38 +60,38 @@ const RIGHTS: Readonly<Record<AppRights, Text>> = {
 
 /** "ports 6379–6381, sentinels 26379–26381" */
 function describePorts(spec: Spec): Text {
-  const data = portRange(portsIn(spec, 'firstPort'));
-  if (dataNodeCount(spec) === 1 && spec.shape !== 'sentinel') return text('port {0}', data);
+  const dataPorts = formatPortRange(portRangeOf(spec, 'firstPort'));
+  if (dataNodeCount(spec) === 1 && spec.shape !== 'sentinel') return text('port {0}', dataPorts);
   return spec.shape === 'sentinel'
-    ? text('ports {0}, sentinels {1}', data, portRange(portsIn(spec, 'firstSentinelPort')))
-    : text('ports {0}', data);
+    ? text('ports {0}, sentinels {1}', dataPorts, formatPortRange(portRangeOf(spec, 'firstSentinelPort')))
+    : text('ports {0}', dataPorts);
 }
 
 /** "7000–7005", or "6379" alone. */
-export function portRange({ first, count }: ReturnType<typeof portsIn>): string {
+export function formatPortRange({ first, count }: ReturnType<typeof portRangeOf>): string {
   return count === 1 ? String(first) : `${first}–${first + count - 1}`;
 }
 
-const PERSISTENCE: Readonly<Record<Persistence, Text>> = {
+const PERSISTENCE_LABELS: Readonly<Record<Persistence, Text>> = {
   none: text('no persistence'),
   aof: text('append-only file'),
   rdb: text('RDB snapshots'),
 };
 
-export const describePersistence = (persistence: Persistence): Text => PERSISTENCE[persistence];
+export const describePersistence = (persistence: Persistence): Text => PERSISTENCE_LABELS[persistence];
 
-export function describeMemory(spec: Spec): Text {
+export function describeMemoryLimit(spec: Spec): Text {
   return spec.maxmemoryMb === undefined ? text('no limit') : text('{0} MB per node', spec.maxmemoryMb);
 }
 
-export function describeExtra(spec: Spec): Text {
-  const n = spec.extraConfig.length;
-  if (n === 0) return text('none');
-  return n === 1 ? text('1 extra line') : text('{0} extra lines', n);
+export function describeExtraConfig(spec: Spec): Text {
+  const lineCount = spec.extraConfig.length;
+  if (lineCount === 0) return text('none');
+  return lineCount === 1 ? text('1 extra line') : text('{0} extra lines', lineCount);
 }
 
 /** Formats milliseconds, with a more readable unit if there is one: "5000 ms (5.0 s)". */
-export function describeTime(ms: number): string {
+export function formatMilliseconds(ms: number): string {
   return ms < 1000 ? `${ms} ms` : `${ms} ms (${formatDuration(ms)})`;
 }
 
@@ -108,7 +109,7 @@ export function exposureWarnings({ auth, shape, image }: Spec, publishOn: string
   if (isLoopback(publishOn)) return [];
   if (auth === 'none') return [text('Open to the network without a password.')];
   const server = versionInTag(image);
-  if (shape !== 'sentinel' || !server || sentinelsKnowUsers(server)) return [];
+  if (shape !== 'sentinel' || !server || supportsSentinelAcl(server)) return [];
   return [
     text('Anyone on the network can reconfigure these sentinels. To close them, use Redis 6.2 or later.'),
   ];
@@ -120,44 +121,56 @@ export type TopologySize =
   | Pick<SentinelSpec, 'shape' | 'replicas' | 'sentinels' | 'quorum'>
   | Pick<ClusterSpec, 'shape' | 'masters' | 'replicasPerMaster'>;
 
-const replication = (replicas: number): TopologySize => ({ shape: 'replication', replicas });
+const replicationSize = (replicas: number): TopologySize => ({ shape: 'replication', replicas });
 
-const sentinel = (replicas: number, sentinels: number, quorum = majorityOf(sentinels)): TopologySize => ({
+const sentinelSize = (replicas: number, sentinels: number, quorum = majorityOf(sentinels)): TopologySize => ({
   shape: 'sentinel',
   replicas,
   sentinels,
   quorum,
 });
 
-const cluster = (masters: number, replicasPerMaster: number): TopologySize => ({
+const clusterSize = (masters: number, replicasPerMaster: number): TopologySize => ({
   shape: 'cluster',
   masters,
   replicasPerMaster,
 });
 
 /** The sizes offered in the wizard, the recommended one first. */
-export const usualSizes: Readonly<Record<Spec['shape'], readonly TopologySize[]>> = {
-  replication: [replication(2), replication(1), replication(3), replication(5), replication(0)],
-  sentinel: [sentinel(2, 3), sentinel(1, 3), sentinel(3, 3), sentinel(2, 5), sentinel(4, 5)],
+export const SUGGESTED_SIZES: Readonly<Record<Spec['shape'], readonly TopologySize[]>> = {
+  replication: [
+    replicationSize(2),
+    replicationSize(1),
+    replicationSize(3),
+    replicationSize(5),
+    replicationSize(0),
+  ],
+  sentinel: [
+    sentinelSize(2, 3),
+    sentinelSize(1, 3),
+    sentinelSize(3, 3),
+    sentinelSize(2, 5),
+    sentinelSize(4, 5),
+  ],
   cluster: [
-    cluster(3, 1),
-    cluster(3, 0),
-    cluster(4, 1),
-    cluster(5, 1),
-    cluster(6, 1),
-    cluster(3, 2),
-    cluster(1, 0),
+    clusterSize(3, 1),
+    clusterSize(3, 0),
+    clusterSize(4, 1),
+    clusterSize(5, 1),
+    clusterSize(6, 1),
+    clusterSize(3, 2),
+    clusterSize(1, 0),
   ],
 };
 
 export function sizeOf(spec: Spec): TopologySize {
   switch (spec.shape) {
     case 'replication':
-      return replication(spec.replicas);
+      return replicationSize(spec.replicas);
     case 'sentinel':
-      return sentinel(spec.replicas, spec.sentinels, spec.quorum);
+      return sentinelSize(spec.replicas, spec.sentinels, spec.quorum);
     case 'cluster':
-      return cluster(spec.masters, spec.replicasPerMaster);
+      return clusterSize(spec.masters, spec.replicasPerMaster);
   }
 }
 
@@ -172,43 +185,43 @@ export function describeSize(size: TopologySize): Text {
     case 'replication':
       return size.replicas === 0
         ? text('1 server, no replicas')
-        : text('1 master, {0}', describeReplicas(size.replicas));
+        : text('1 master, {0}', describeReplicaCount(size.replicas));
     case 'sentinel':
       return text(
         '1 master, {0}, {1}',
-        describeReplicas(size.replicas),
+        describeReplicaCount(size.replicas),
         size.sentinels === 1 ? text('1 sentinel') : text('{0} sentinels', size.sentinels),
       );
     case 'cluster':
       if (size.masters === 1)
         return size.replicasPerMaster === 0
           ? text('1 master, no replicas')
-          : text('1 master, {0}', describeReplicas(size.replicasPerMaster));
+          : text('1 master, {0}', describeReplicaCount(size.replicasPerMaster));
       return size.replicasPerMaster === 0
         ? text('{0} masters, no replicas', size.masters)
-        : text('{0} masters, {1} each', size.masters, describeReplicas(size.replicasPerMaster));
+        : text('{0} masters, {1} each', size.masters, describeReplicaCount(size.replicasPerMaster));
   }
 }
 
 /**
  * What each machine of a Swarm gets, alike ones together: "one, two: 1 master, 1 replica each". Empty for a single
  * engine.
- * @param absent its machines that get nothing
+ * @param absentMachines its machines that get nothing
  */
 export function describePlacement(
   spec: Spec,
   machines: readonly string[],
-  absent: readonly AbsentMachine[] = [],
+  absentMachines: readonly AbsentMachine[] = [],
 ): Text[] {
   const nodes = placeNodes(nodeSpecs(spec), machines);
   const rolesOn = (machine: string): Text =>
     describeRoles(nodes.flatMap((node) => (node.machine === machine ? [node.role] : [])));
-  const placed = groupBy(machines, (machine) => render(rolesOn(machine))).map(([first, ...others]) =>
+  const machineLines = groupBy(machines, (machine) => render(rolesOn(machine))).map(([first, ...others]) =>
     others.length === 0
       ? text('{0}: {1}', first, rolesOn(first))
       : text('{0}: {1} each', nameList([first, ...others]), rolesOn(first)),
   );
-  return [...placed, ...absent.map(describeAbsence)];
+  return [...machineLines, ...absentMachines.map(describeAbsence)];
 }
 
 const describeAbsence = ({ name, address, state }: AbsentMachine): Text =>
@@ -221,7 +234,7 @@ const describeAbsence = ({ name, address, state }: AbsentMachine): Text =>
     : text('{0}: no nodes, because this machine is not responding', name);
 
 /** What a size requires: "6 containers", and the quorum for Sentinel. */
-export function describeCost(spec: Spec): Text {
+export function describeSizeRequirements(spec: Spec): Text {
   const count = containerCount(spec);
   const containers = count === 1 ? text('1 container') : text('{0} containers', count);
   return spec.shape === 'sentinel' ? text('{0} · quorum {1}', containers, spec.quorum) : containers;

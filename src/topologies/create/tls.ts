@@ -1,5 +1,5 @@
-import { CA_CERTIFICATE, TLS_FOLDER } from '../../core/model/config/node-paths';
-import type { CertifiedNode, Issuer } from '../../core/model/secrets';
+import { CA_CERTIFICATE_PATH, TLS_FOLDER } from '../../core/model/config/node-paths';
+import type { CertificateIssuer, CertificateSubject } from '../../core/model/secrets';
 
 export const NODE_CERTIFICATE = `${TLS_FOLDER}/node.crt`;
 
@@ -12,13 +12,13 @@ const NODE_KEY = `${TLS_FOLDER}/node.key`;
 export const CA_KEY = `${TLS_FOLDER}/ca.key`;
 
 /** Certificates that expire within this time, in ms, are reported, and renewed when the occasion arises. */
-export const SOON_MS = 30 * 86_400_000;
+export const CERTIFICATE_EXPIRY_THRESHOLD_MS = 30 * 86_400_000;
 
 /**
  * Makes a data node reload its certificates. Settings that name a file are applied even if the name is unchanged
  * (`VOLATILE_CONFIG` in config.c). Affects new connections only.
  */
-export const READ_CERTIFICATES: readonly string[] = [
+export const RELOAD_CERTIFICATES_COMMAND: readonly string[] = [
   'CONFIG',
   'SET',
   'tls-cert-file',
@@ -26,20 +26,20 @@ export const READ_CERTIFICATES: readonly string[] = [
 ];
 
 /** An index that gives a node no copy of the authority's key. */
-export const NO_INDEX = -1;
+export const INDEX_WITHOUT_CA_KEY = -1;
 
 /**
  * The files a node needs to identify itself and to verify others. Paths are relative to its data directory.
  * @throws Error without an issuer: a node with TLS does not start without a certificate
  */
 export function tlsFiles(
-  node: CertifiedNode,
-  issuer: Issuer | undefined,
+  node: CertificateSubject,
+  issuer: CertificateIssuer | undefined,
 ): { name: string; content: string }[] {
   if (!issuer) throw new Error(`there is no certificate authority for ${node.container}`);
   const { certificate, key } = issuer.issue(node);
   return [
-    { name: CA_CERTIFICATE, content: issuer.certificate },
+    { name: CA_CERTIFICATE_PATH, content: issuer.certificate },
     { name: NODE_CERTIFICATE, content: certificate },
     { name: NODE_KEY, content: key },
     ...(node.index === 0 ? [{ name: CA_KEY, content: issuer.key }] : []),
@@ -50,14 +50,18 @@ export function tlsFiles(
  * Configuration lines for the port. With TLS, a server accepts nothing else, and uses it towards other nodes too:
  * `tls-replication` covers a replica's link and all connections a sentinel opens, `tls-cluster` the bus and MIGRATE.
  */
-export function listening({ tls }: { readonly tls?: boolean }, port: number, isCluster = false): string[] {
+export function portConfigLines(
+  { tls }: { readonly tls?: boolean },
+  port: number,
+  isCluster = false,
+): string[] {
   if (!tls) return [`port ${port}`];
   return [
     'port 0',
     `tls-port ${port}`,
     `tls-cert-file /data/${NODE_CERTIFICATE}`,
     `tls-key-file /data/${NODE_KEY}`,
-    `tls-ca-cert-file /data/${CA_CERTIFICATE}`,
+    `tls-ca-cert-file /data/${CA_CERTIFICATE_PATH}`,
     // Clients need only the authority's certificate; if they present one of their own, it is verified. Between cluster
     // nodes both sides must present one regardless.
     'tls-auth-clients optional',

@@ -3,12 +3,12 @@
 import { randomInt } from 'node:crypto';
 import type { Application } from '../../core/application';
 import { Failure } from '../../core/model/failure';
-import { PORT_FIELDS, type PortField, portsIn, type Spec } from '../../core/model/spec';
+import { PORT_FIELDS, type PortField, portRangeOf, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { MAX_NODES } from '../../core/model/validate-spec';
 import type { TopologyFields } from '../topology-file/topology-fields';
-import { holderOfPorts, withFreePorts } from './create';
-import { portRange } from './spec-summary';
+import { describePortRangeOwner, withFreePorts } from './create';
+import { formatPortRange } from './spec-summary';
 
 /** For a field that is absent, any free ports will do. */
 export type PortNeeds = Partial<Readonly<Record<PortField, 'required' | 'preferred'>>>;
@@ -17,33 +17,36 @@ export type PortNeeds = Partial<Readonly<Record<PortField, 'required' | 'preferr
  * A program may have a named port built in, and would talk to whatever has taken it. The ports of a file are only
  * preferred, because parallel jobs share the file.
  */
-export const portNeeds = (named: TopologyFields, file: TopologyFields = {}): PortNeeds =>
+export const portNeeds = (namedFields: TopologyFields, fileFields: TopologyFields = {}): PortNeeds =>
   Object.fromEntries(
-    PORT_FIELDS.filter((field) => (named[field] ?? file[field]) !== undefined).map((field) => [
+    PORT_FIELDS.filter((field) => (namedFields[field] ?? fileFields[field]) !== undefined).map((field) => [
       field,
-      named[field] === undefined ? 'preferred' : 'required',
+      namedFields[field] === undefined ? 'preferred' : 'required',
     ]),
   );
 
 export const needsPort = (spec: Spec, needs: PortNeeds, port: number): boolean =>
   PORT_FIELDS.some((field) => {
-    const { first, count } = portsIn(spec, field);
+    const { first, count } = portRangeOf(spec, field);
     return needs[field] && port >= first && port < first + count;
   });
 
 /** The named fields for which a topology has other ports. */
-export const movedPorts = (wanted: Spec, needs: PortNeeds, got: Spec): PortField[] =>
-  PORT_FIELDS.filter((field) => needs[field] && portsIn(wanted, field).first !== portsIn(got, field).first);
+export const movedPortFields = (requestedSpec: Spec, needs: PortNeeds, actualSpec: Spec): PortField[] =>
+  PORT_FIELDS.filter(
+    (field) =>
+      needs[field] && portRangeOf(requestedSpec, field).first !== portRangeOf(actualSpec, field).first,
+  );
 
 /** Tells which ports a topology has in place of the preferred ones. */
-export const movedPortNotes = (wanted: Spec, needs: PortNeeds, got: Spec): Text[] =>
-  movedPorts(wanted, needs, got).map((field) => {
-    const asked = portsIn(wanted, field);
+export const movedPortRemarks = (requestedSpec: Spec, needs: PortNeeds, actualSpec: Spec): Text[] =>
+  movedPortFields(requestedSpec, needs, actualSpec).map((field) => {
+    const requestedRange = portRangeOf(requestedSpec, field);
     return text(
       'The ports in the file ({0}) are not all free, so {1} has {2} instead. A program that has them built in would reach another server.',
-      portRange(asked),
-      got.name,
-      portRange({ ...asked, first: portsIn(got, field).first }),
+      formatPortRange(requestedRange),
+      actualSpec.name,
+      formatPortRange({ ...requestedRange, first: portRangeOf(actualSpec, field).first }),
     );
   });
 
@@ -54,28 +57,31 @@ export async function assertFreePorts(
   needs: PortNeeds,
 ): Promise<void> {
   if (Object.values(needs).includes('required'))
-    await refuseMoved(app, spec, needs, await withFreePorts(app, spec));
+    await assertRequiredPortsKept(app, spec, needs, await withFreePorts(app, spec));
 }
 
-async function refuseMoved(
+async function assertRequiredPortsKept(
   app: Pick<Application, 'monitor'>,
   spec: Spec,
   needs: PortNeeds,
-  placed: Spec,
+  specWithFreePorts: Spec,
 ): Promise<void> {
-  const field = movedPorts(spec, needs, placed).find((one) => needs[one] === 'required');
+  const field = movedPortFields(spec, needs, specWithFreePorts).find((one) => needs[one] === 'required');
   if (!field) return;
-  const { first, count } = portsIn(spec, field);
-  const free = text('The next free port range begins at {0}.', String(portsIn(placed, field).first));
-  const holder = await holderOfPorts(app, first, count);
+  const { first, count } = portRangeOf(spec, field);
+  const nextFreeHint = text(
+    'The next free port range begins at {0}.',
+    String(portRangeOf(specWithFreePorts, field).first),
+  );
+  const portOwner = await describePortRangeOwner(app, first, count);
   throw new Failure(text('The required ports, starting at port {0}, are not all free', String(first)), {
-    next: holder ? text('{0} {1}', holder, free) : free,
+    next: portOwner ? text('{0} {1}', portOwner, nextFreeHint) : nextFreeHint,
     remedies: ['choosePorts'],
   });
 }
 
 /** The needs that remain if preferred ports are given up. */
-export const withoutPreferred = (needs: PortNeeds, fields: readonly string[] = PORT_FIELDS): PortNeeds =>
+export const withoutPreferredPorts = (needs: PortNeeds, fields: readonly string[] = PORT_FIELDS): PortNeeds =>
   Object.fromEntries(
     Object.entries(needs).filter(([field, need]) => need === 'required' || !fields.includes(field)),
   );
@@ -92,11 +98,12 @@ export async function withPortsForRun(
   needs: PortNeeds,
   avoided: readonly number[],
 ): Promise<Spec> {
-  const placed = await withFreePorts(app, scattered(spec, needs, avoided));
-  const left = withoutPreferred(needs, movedPorts(spec, needs, placed));
-  if (Object.keys(left).length < Object.keys(needs).length) return withPortsForRun(app, spec, left, avoided);
-  await refuseMoved(app, spec, needs, placed);
-  return placed;
+  const specWithFreePorts = await withFreePorts(app, withRandomPorts(spec, needs, avoided));
+  const remainingNeeds = withoutPreferredPorts(needs, movedPortFields(spec, needs, specWithFreePorts));
+  if (Object.keys(remainingNeeds).length < Object.keys(needs).length)
+    return withPortsForRun(app, spec, remainingNeeds, avoided);
+  await assertRequiredPortsKept(app, spec, needs, specWithFreePorts);
+  return specWithFreePorts;
 }
 
 /** More than most topologies need, so that two that start at different multiples do not overlap. */
@@ -109,13 +116,13 @@ const PORT_STEP = 16;
 export const randomDataPort = (): number => 10_000 + PORT_STEP * randomInt(600);
 
 /** Beside a named first port, the sentinels have their usual ports, or the next free ones. */
-function scattered(spec: Spec, needs: PortNeeds, avoided: readonly number[]): Spec {
+function withRandomPorts(spec: Spec, needs: PortNeeds, avoided: readonly number[]): Spec {
   if (needs.firstPort) return spec;
   const firstPort = randomDataPort();
-  if (avoided.includes(firstPort)) return scattered(spec, needs, avoided);
+  if (avoided.includes(firstPort)) return withRandomPorts(spec, needs, avoided);
   if (spec.shape !== 'sentinel') return { ...spec, firstPort };
   if (!needs.firstSentinelPort)
     return { ...spec, firstPort, firstSentinelPort: 30_000 + PORT_STEP * randomInt(160) };
   const mayOverlap = Math.abs(firstPort - spec.firstSentinelPort) < MAX_NODES;
-  return mayOverlap ? scattered(spec, needs, avoided) : { ...spec, firstPort };
+  return mayOverlap ? withRandomPorts(spec, needs, avoided) : { ...spec, firstPort };
 }

@@ -1,26 +1,26 @@
-import { HOST_NAME } from '../../core/model/addresses/addresses';
+import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
 import { ownSlots } from '../../core/model/cluster-facts';
-import { dataUserLines, sentinelUserLines, type Users } from '../../core/model/config/acl';
-import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import { type AclUserOptions, dataUserLines, sentinelUserLines } from '../../core/model/config/acl';
+import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import type { BundledModules } from '../../core/model/observed/evidence';
-import { configWord } from '../../core/model/quoting';
+import { quoteConfigArg } from '../../core/model/quoting';
 import type { SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
   type AppRights,
-  holderName,
+  DEFAULT_APP_RIGHTS,
+  networkHolderName,
   type SentinelSpec,
   type Spec,
   sharesNetwork,
-  USUAL_RIGHTS,
 } from '../../core/model/spec';
-import { containerOf, dataNodes, topologyStructure } from '../../core/model/topology';
-import { freeName } from '../../core/model/validate-spec';
+import { dataNodes, requireContainer, topologyStructure } from '../../core/model/topology';
+import { findFreeName } from '../../core/model/validate-spec';
 import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
-import { redisConf, SENTINEL_TIMINGS } from '../create/server-config';
-import { listening } from '../create/tls';
-import { isConnected, specToRepeat } from './current-spec';
+import { dataNodeConf, SENTINEL_TIMINGS } from '../create/server-config';
+import { portConfigLines } from '../create/tls';
+import { currentSpecOf, isFullyWired } from './current-spec';
 
 /** A node to create elsewhere. */
 export interface BlueprintNode {
@@ -30,7 +30,7 @@ export interface BlueprintNode {
   readonly address: string;
   readonly port: number;
   /** Port published on the engine's machine; undefined: reachable only on its network. */
-  readonly published: number | undefined;
+  readonly publishedPort: number | undefined;
   /** Name of the node it replicates. */
   readonly master: string | undefined;
   readonly slots: readonly SlotRange[];
@@ -69,7 +69,7 @@ export type SentinelSettings = Required<
 >;
 
 /** What a snapshot does not tell about a topology. */
-interface Beside
+interface BlueprintOptions
   extends Pick<Blueprint, 'server' | 'password'>,
     Partial<Pick<Blueprint, 'name' | 'modules' | 'entryPoint'>> {
   /** Replaces {@link blueprintSpec}. */
@@ -81,53 +81,60 @@ interface Beside
 }
 
 export const blueprintSpec = (snapshot: TopologySnapshot): Spec =>
-  (!isConnected(snapshot) && snapshot.spec) || specToRepeat(snapshot);
+  (!isFullyWired(snapshot) && snapshot.spec) || currentSpecOf(snapshot);
 
 /**
  * The blueprint of a topology in its current state: who is master, who replicates whom, who serves which slots, and
  * which addresses clients are given. Nodes that have yet to be connected get the roles that they were created for.
  */
-export function blueprintOf(snapshot: TopologySnapshot, beside: Beside): Blueprint {
-  const { ports, server, password, modules, entryPoint } = beside;
-  const { name = plainName(snapshot.name), moduleConf = '', spec = blueprintSpec(snapshot) } = beside;
-  const { shards: current, sentinels } = topologyStructure(snapshot);
-  const intended = isConnected(snapshot) ? undefined : intendedShards(snapshot);
-  const shards = intended ?? current;
+export function blueprintOf(snapshot: TopologySnapshot, options: BlueprintOptions): Blueprint {
+  const { ports, server, password, modules, entryPoint } = options;
+  const { name = toDockerName(snapshot.name), moduleConf = '', spec = blueprintSpec(snapshot) } = options;
+  const { shards: currentShards, sentinels } = topologyStructure(snapshot);
+  const plannedShards = isFullyWired(snapshot) ? undefined : intendedShards(snapshot);
+  const shards = plannedShards ?? currentShards;
   const slotsOf = (master: NodeSnapshot) =>
-    (snapshot.shape === 'cluster' && intended?.find((shard) => shard.master === master)?.slots) ||
+    (snapshot.shape === 'cluster' && plannedShards?.find((shard) => shard.master === master)?.slots) ||
     ownSlots(master);
-  const timeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
-  const { subnet, address } = ownSubnet(name);
-  const places = placesOf(snapshot, name, ports);
-  const node = (n: NodeSnapshot, role: BlueprintNode['role'], master?: NodeSnapshot): BlueprintNode => {
+  const nodeTimeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
+  const { subnet, address } = subnetForName(name);
+  const namesAndPorts = chooseNamesAndPorts(snapshot, name, ports);
+  const toBlueprintNode = (
+    node: NodeSnapshot,
+    role: BlueprintNode['role'],
+    master?: NodeSnapshot,
+  ): BlueprintNode => {
     // `places` has an entry for every node of the snapshot.
-    const place = places.get(n) as NodePlace;
+    const nameAndPorts = namesAndPorts.get(node) as NodeNameAndPorts;
     return {
-      ...place,
-      image: containerOf(n).image,
+      ...nameAndPorts,
+      image: requireContainer(node).image,
       role,
-      address: sharesNetwork(spec) ? HOST_NAME : address(snapshot.nodes.indexOf(n)),
-      master: master && places.get(master)?.name,
-      slots: role === 'master' ? slotsOf(n) : [],
-      conf: role === 'sentinel' ? undefined : redisConf(spec, place.port, {}, server, timeoutMs) + moduleConf,
+      address: sharesNetwork(spec) ? ANNOUNCED_LOOPBACK : address(snapshot.nodes.indexOf(node)),
+      master: master && namesAndPorts.get(master)?.name,
+      slots: role === 'master' ? slotsOf(node) : [],
+      conf:
+        role === 'sentinel'
+          ? undefined
+          : dataNodeConf(spec, nameAndPorts.port, {}, server, nodeTimeoutMs) + moduleConf,
     };
   };
   return {
     name,
     shape: snapshot.shape,
     subnet,
-    ...(sharesNetwork(spec) && { holder: { name: holderName(name), image: spec.image } }),
+    ...(sharesNetwork(spec) && { holder: { name: networkHolderName(name), image: spec.image } }),
     nodes: [
       ...shards.flatMap(({ master, replicas }) => [
-        ...(master ? [node(master, 'master')] : []),
-        ...replicas.map((r) => node(r, 'replica', master)),
+        ...(master ? [toBlueprintNode(master, 'master')] : []),
+        ...replicas.map((r) => toBlueprintNode(r, 'replica', master)),
       ]),
-      ...sentinels.map((s) => node(s, 'sentinel')),
+      ...sentinels.map((s) => toBlueprintNode(s, 'sentinel')),
     ],
     password,
     modules,
     entryPoint,
-    appRights: spec.auth === 'users' ? (spec.appRights ?? USUAL_RIGHTS) : undefined,
+    appRights: spec.auth === 'users' ? (spec.appRights ?? DEFAULT_APP_RIGHTS) : undefined,
     tls: spec.tls === true,
     server,
     sentinel: sentinelSettings(snapshot, spec),
@@ -139,57 +146,66 @@ export const mayNeedBusSetting = ({ shape, tls, server }: Blueprint): boolean =>
   shape === 'cluster' && !tls && server.product === 'redis';
 
 /** Turns a name into a valid Docker name. Discovered topologies can have names such as `shop (cache)`. */
-export const plainName = (name: string): string =>
+export const toDockerName = (name: string): string =>
   /^[a-z0-9][\w.-]*$/i.test(name)
     ? name
     : name.replace(/[^\w.-]+/g, '-').replace(/^[^a-z0-9]+|[^a-z0-9]+$/gi, '') || 'topology';
 
-type NodePlace = Pick<BlueprintNode, 'name' | 'port' | 'published'>;
+type NodeNameAndPorts = Pick<BlueprintNode, 'name' | 'port' | 'publishedPort'>;
 
 /**
  * Chooses each node's name and ports. Every node gets its own container, even if several shared one before. A server
  * published under its own port stays that way. In a cluster it must, because the nodes send clients to that port.
  */
-function placesOf(
-  { name: original, shape, nodes }: TopologySnapshot,
+function chooseNamesAndPorts(
+  { name: originalName, shape, nodes }: TopologySnapshot,
   name: string,
   ports: ReadonlyMap<number, number> = new Map(),
-): ReadonlyMap<NodeSnapshot, NodePlace> {
-  const taken: string[] = [];
-  const oldName = plainName(original);
+): ReadonlyMap<NodeSnapshot, NodeNameAndPorts> {
+  const usedNames: string[] = [];
+  const oldName = toDockerName(originalName);
   return new Map(
     nodes.map((node) => {
-      const container = plainName(containerOf(node).name);
-      const before = publishedPort(node);
-      const published = before === undefined ? undefined : (ports.get(before) ?? before);
-      const port = published && (shape === 'cluster' || before === node.port) ? published : node.port;
-      const stem = container.replace(new RegExp(`-${node.port}$`), '');
-      const isShared = nodes.some((other) => other !== node && other.container?.id === containerOf(node).id);
-      const called = isShared || stem !== container ? `${stem}-${port}` : container;
-      const own = freeName(name === oldName ? called : renamed(called, oldName, name), taken);
-      taken.push(own);
-      return [node, { name: own, port, published }];
+      const containerName = toDockerName(requireContainer(node).name);
+      const oldPublishedPort = hostPortOf(node);
+      const newPublishedPort =
+        oldPublishedPort === undefined ? undefined : (ports.get(oldPublishedPort) ?? oldPublishedPort);
+      const port =
+        newPublishedPort && (shape === 'cluster' || oldPublishedPort === node.port)
+          ? newPublishedPort
+          : node.port;
+      const stem = containerName.replace(new RegExp(`-${node.port}$`), '');
+      const isShared = nodes.some(
+        (other) => other !== node && other.container?.id === requireContainer(node).id,
+      );
+      const baseName = isShared || stem !== containerName ? `${stem}-${port}` : containerName;
+      const uniqueName = findFreeName(
+        name === oldName ? baseName : replaceNamePrefix(baseName, oldName, name),
+        usedNames,
+      );
+      usedNames.push(uniqueName);
+      return [node, { name: uniqueName, port, publishedPort: newPublishedPort }];
     }),
   );
 }
 
 /** Replaces the old topology name at the start of a container name with the new one. */
-const renamed = (container: string, from: string, to: string): string =>
+const replaceNamePrefix = (container: string, from: string, to: string): string =>
   `${to}-${container.startsWith(`${from}-`) ? container.slice(from.length + 1) : container}`;
 
 /** A server in its machine's own network is reachable there under its own port. */
-export const publishedPort = ({ port, container }: NodeSnapshot): number | undefined =>
+export const hostPortOf = ({ port, container }: NodeSnapshot): number | undefined =>
   container?.publishedPort ?? (container?.networkName === 'host' ? port : undefined);
 
 export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): SentinelSettings {
-  const view = sentinelViews(snapshot)[0]?.view;
-  const made = spec.shape === 'sentinel' ? spec : undefined;
+  const view = allSentinelViews(snapshot)[0]?.view;
+  const sentinelSpec = spec.shape === 'sentinel' ? spec : undefined;
   return {
-    masterName: monitoredName(snapshot),
-    quorum: view?.quorum ?? made?.quorum ?? 2,
-    downAfterMs: view?.downAfterMs ?? made?.downAfterMs ?? 5000,
-    failoverTimeoutMs: made?.failoverTimeoutMs ?? 60_000,
-    parallelSyncs: made?.parallelSyncs ?? 1,
+    masterName: monitoredMasterName(snapshot),
+    quorum: view?.quorum ?? sentinelSpec?.quorum ?? 2,
+    downAfterMs: view?.downAfterMs ?? sentinelSpec?.downAfterMs ?? 5000,
+    failoverTimeoutMs: sentinelSpec?.failoverTimeoutMs ?? 60_000,
+    parallelSyncs: sentinelSpec?.parallelSyncs ?? 1,
   };
 }
 
@@ -198,7 +214,7 @@ export function sentinelSettings(snapshot: TopologySnapshot, spec: Spec): Sentin
  * sentinels their master and its settings, cluster nodes each other and their slots.
  * @param randomId returns 40 new random hex digits on each call
  */
-export function nodeFiles(blueprint: Blueprint, randomId: () => string): ExportedFile[] {
+export function nodeConfigFiles(blueprint: Blueprint, randomId: () => string): ExportedFile[] {
   const lines = blueprint.shape === 'cluster' ? clusterLines(blueprint, randomId) : [];
   return blueprint.nodes.flatMap((node): ExportedFile[] => {
     const file = (name: string, content: string) => ({
@@ -206,10 +222,10 @@ export function nodeFiles(blueprint: Blueprint, randomId: () => string): Exporte
       content,
       mode: 0o644,
     });
-    if (node.role === 'sentinel') return [file('sentinel.conf', sentinelConf(blueprint, node))];
+    if (node.role === 'sentinel') return [file('sentinel.conf', exportedSentinelConf(blueprint, node))];
     const line = lines.find((l) => l.address === node.address && l.port === node.port);
     return [
-      file('redis.conf', `${node.conf}${replicaOf(blueprint, node)}`),
+      file('redis.conf', `${node.conf}${replicaOfLine(blueprint, node)}`),
       ...(line ? [file('nodes.conf', nodesConfText(lines, line.id, blueprint.server, blueprint.tls))] : []),
     ];
   });
@@ -218,17 +234,17 @@ export function nodeFiles(blueprint: Blueprint, randomId: () => string): Exporte
 export const blueprintMaster = ({ nodes }: Blueprint): BlueprintNode | undefined =>
   nodes.find((n) => n.role === 'master');
 
-function replicaOf(blueprint: Blueprint, node: BlueprintNode): string {
+function replicaOfLine(blueprint: Blueprint, node: BlueprintNode): string {
   const master = blueprint.nodes.find((n) => n.name === node.master);
   return blueprint.shape === 'cluster' || !master ? '' : `replicaof ${master.address} ${master.port}\n`;
 }
 
-export function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
+export function exportedSentinelConf(blueprint: Blueprint, node: BlueprintNode): string {
   const { sentinel } = blueprint;
-  const masterName = configWord(sentinel.masterName);
+  const masterName = quoteConfigArg(sentinel.masterName);
   const master = blueprintMaster(blueprint);
   return [
-    ...listening(blueprint, node.port),
+    ...portConfigLines(blueprint, node.port),
     'protected-mode no',
     'dir /data',
     `sentinel monitor ${masterName} ${master?.address} ${master?.port} ${sentinel.quorum}`,
@@ -238,7 +254,7 @@ export function sentinelConf(blueprint: Blueprint, node: BlueprintNode): string 
 }
 
 /** The configuration lines of a node in a topology with users. @param masterName as it is to be written */
-export function userLines(users: Users, isSentinel: boolean, masterName: string): string[] {
+export function userConfigLines(users: AclUserOptions, isSentinel: boolean, masterName: string): string[] {
   if (!isSentinel) return dataUserLines(users);
   return [
     ...sentinelUserLines(users),
@@ -250,16 +266,16 @@ export function userLines(users: Users, isSentinel: boolean, masterName: string)
 function clusterLines({ nodes }: Blueprint, randomId: () => string): NodesConfLine[] {
   const ids = new Map(nodes.map((n) => [n.name, { id: randomId(), shardId: randomId() }]));
   const masters = nodes.filter((n) => n.role === 'master');
-  return nodes.map((n) => {
-    const master = n.role === 'master' ? n : nodes.find((m) => m.name === n.master);
+  return nodes.map((node) => {
+    const master = node.role === 'master' ? node : nodes.find((m) => m.name === node.master);
     return {
-      id: ids.get(n.name)?.id ?? '',
-      address: n.address,
-      port: n.port,
-      shardId: ids.get(master?.name ?? n.name)?.shardId ?? '',
-      ...(n.role === 'master' ? {} : { masterId: ids.get(master?.name ?? '')?.id ?? '-' }),
-      epoch: Math.max(1, masters.indexOf(master ?? n) + 1),
-      slots: n.slots,
+      id: ids.get(node.name)?.id ?? '',
+      address: node.address,
+      port: node.port,
+      shardId: ids.get(master?.name ?? node.name)?.shardId ?? '',
+      ...(node.role === 'master' ? {} : { masterId: ids.get(master?.name ?? '')?.id ?? '-' }),
+      epoch: Math.max(1, masters.indexOf(master ?? node) + 1),
+      slots: node.slots,
     };
   });
 }
@@ -278,7 +294,7 @@ export interface ExportedFile {
  * network of the original, which may still exist.
  * @returns `address` takes the index of a node, from 0. There is room for 240
  */
-function ownSubnet(name: string): { subnet: string; address(index: number): string } {
+function subnetForName(name: string): { subnet: string; address(index: number): string } {
   let hash = 0;
   for (const char of name) hash = (hash * 31 + (char.codePointAt(0) ?? 0)) >>> 0;
   const prefix = `10.${64 + (hash % 64)}.${(hash >>> 8) % 256}`;
@@ -294,10 +310,10 @@ export interface WiredShard {
 /** The roles and slots that the nodes were created for. */
 export function intendedShards(topology: TopologySnapshot): WiredShard[] {
   const nodes = dataNodes(topology);
-  const numbers = [...new Set(nodes.map(({ shard }) => shard))];
-  return allotSlots(numbers.length).flatMap((slots, i) => {
-    const members = nodes.filter(({ shard }) => shard === numbers[i]);
-    const master = members.find(({ intended }) => intended === 'master') ?? members[0];
-    return master ? [{ master, replicas: members.filter((node) => node !== master), slots: [slots] }] : [];
+  const shardNumbers = [...new Set(nodes.map(({ shard }) => shard))];
+  return allotSlots(shardNumbers.length).flatMap((slots, i) => {
+    const shardNodes = nodes.filter(({ shard }) => shard === shardNumbers[i]);
+    const master = shardNodes.find(({ intended }) => intended === 'master') ?? shardNodes[0];
+    return master ? [{ master, replicas: shardNodes.filter((node) => node !== master), slots: [slots] }] : [];
   });
 }

@@ -1,8 +1,8 @@
-import { announcedFor } from '../../core/model/connection-info';
+import { announcedClientLocation } from '../../core/model/connection-info';
 import { isBeingWired } from '../../core/model/exercise-steps';
-import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type ClusterSpec, defaultSpec, inShape, type Spec } from '../../core/model/spec';
+import { type ClusterSpec, convertToShape, defaultSpec, type Spec } from '../../core/model/spec';
 import { topologyStructure, usesTls } from '../../core/model/topology';
 import { masterNameProblem } from '../../core/model/validate-spec';
 
@@ -10,29 +10,35 @@ import { masterNameProblem } from '../../core/model/validate-spec';
  * A spec that re-creates a topology in its current state: its current size and the sentinels' current settings.
  * Everything else is as in the original spec or, if that is unknown, the wizard's defaults.
  */
-export function specToRepeat(snapshot: TopologySnapshot): Spec {
+export function currentSpecOf(snapshot: TopologySnapshot): Spec {
   const { shards, sentinels } = topologyStructure(snapshot);
-  const made = originalSpec(snapshot);
+  const baseSpec = originalSpec(snapshot);
   // A master that does not respond is listed among the replicas of its shard.
-  const perShard = shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1));
+  const replicasPerShard = shards.map((shard) => shard.replicas.length - (shard.master ? 0 : 1));
   // Outside a cluster, a second master is a replica that has left, or an old master that has just returned.
   const replicas = Math.max(snapshot.nodes.length - sentinels.length - 1, 0);
-  switch (made.shape) {
+  switch (baseSpec.shape) {
     case 'replication':
-      return { ...made, replicas };
+      return { ...baseSpec, replicas };
     case 'cluster':
       return {
-        ...made,
+        ...baseSpec,
         masters: shards.length,
-        replicasPerMaster: Math.max(...perShard, 0),
-        ...clientsNow(snapshot, made),
+        replicasPerMaster: Math.max(...replicasPerShard, 0),
+        ...changedClientsField(snapshot, baseSpec),
       };
     case 'sentinel': {
-      const view = sentinelViews(snapshot)[0]?.view;
-      const said = view ? { quorum: view.quorum, downAfterMs: view.downAfterMs } : {};
-      const masterName = monitoredName(snapshot);
-      const isOwnName = masterName !== made.name && masterNameProblem(masterName) === undefined;
-      return { ...made, replicas, sentinels: sentinels.length, ...said, ...(isOwnName && { masterName }) };
+      const view = allSentinelViews(snapshot)[0]?.view;
+      const reportedSettings = view ? { quorum: view.quorum, downAfterMs: view.downAfterMs } : {};
+      const masterName = monitoredMasterName(snapshot);
+      const hasCustomMasterName = masterName !== baseSpec.name && masterNameProblem(masterName) === undefined;
+      return {
+        ...baseSpec,
+        replicas,
+        sentinels: sentinels.length,
+        ...reportedSettings,
+        ...(hasCustomMasterName && { masterName }),
+      };
     }
   }
 }
@@ -44,23 +50,27 @@ export const withMissingNodes = (snapshot: TopologySnapshot): TopologySnapshot =
     : snapshot;
 
 /** Until its nodes exist and are connected, they do not show what a topology is meant to be. */
-export const isConnected = (snapshot: TopologySnapshot): boolean =>
+export const isFullyWired = (snapshot: TopologySnapshot): boolean =>
   snapshot.state === 'complete' && !isBeingWired(snapshot);
 
-/** Like {@link specToRepeat}, but for what a topology is meant to be, also if only a part of it is there. */
+/** Like {@link currentSpecOf}, but for what a topology is meant to be, also if only a part of it is there. */
 export const intendedSpec = (snapshot: TopologySnapshot): Spec =>
-  (!isConnected(snapshot) && snapshot.spec) || specToRepeat(withMissingNodes(snapshot));
+  (!isFullyWired(snapshot) && snapshot.spec) || currentSpecOf(withMissingNodes(snapshot));
 
 /** Whether nodes announce themselves to clients on the host may have changed since creation. Empty if not. */
-function clientsNow(snapshot: TopologySnapshot, { clients = 'containers' }: Pick<ClusterSpec, 'clients'>) {
-  const now = announcedFor(snapshot);
-  return now === undefined || now === clients ? {} : { clients: now };
+function changedClientsField(
+  snapshot: TopologySnapshot,
+  { clients = 'containers' }: Pick<ClusterSpec, 'clients'>,
+) {
+  const currentClients = announcedClientLocation(snapshot);
+  return currentClients === undefined || currentClients === clients ? {} : { clients: currentClients };
 }
 
 /** A replication topology that was given sentinels has no sentinel settings in its spec. */
 function originalSpec(snapshot: TopologySnapshot): Spec {
   const { spec, shape, name, nodes } = snapshot;
-  if (spec) return spec.shape === shape ? spec : { ...inShape(spec, shape), firstPort: spec.firstPort };
+  if (spec)
+    return spec.shape === shape ? spec : { ...convertToShape(spec, shape), firstPort: spec.firstPort };
   const image = nodes[0]?.container?.image ?? '';
   return { ...defaultSpec(shape, name, image), ...(usesTls(snapshot) && { tls: true }) };
 }

@@ -1,5 +1,5 @@
 import type { ServerVersion } from '../../core/model/images/server-version';
-import { shellWord } from '../../core/model/quoting';
+import { quoteShellArg } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer } from '../../core/model/topology';
 import { ALLOW_PLAIN_BUS, protectsBus } from '../create/cluster-bus';
@@ -14,18 +14,18 @@ export function dockerRunLines(
   server: ServerVersion,
   subnet: string | undefined,
 ): string[] {
-  const line = (...words: string[]): string => words.map(shellWord).join(' ');
+  const commandLine = (...args: string[]): string => args.map(quoteShellArg).join(' ');
   const { product } = server;
-  const bus = protectsBus(server) ? ` --${ALLOW_PLAIN_BUS}` : '';
-  const cluster =
+  const busOption = protectsBus(server) ? ` --${ALLOW_PLAIN_BUS}` : '';
+  const clusterOptions =
     spec?.shape === 'cluster'
-      ? ` --cluster-enabled yes --cluster-node-timeout ${spec.nodeTimeoutMs}${bus}`
+      ? ` --cluster-enabled yes --cluster-node-timeout ${spec.nodeTimeoutMs}${busOption}`
       : '';
   return [
-    line('docker', 'network', 'create', ...(subnet ? ['--subnet', subnet] : []), name),
+    commandLine('docker', 'network', 'create', ...(subnet ? ['--subnet', subnet] : []), name),
     ...nodes.filter(hasContainer).map(({ container, port, intended }) => {
       const { ip, image, publishedPort = port } = container;
-      const place = [
+      const networkArgs = [
         '--network',
         name,
         ...(subnet && ip ? ['--ip', ip] : []),
@@ -37,8 +37,8 @@ export function dockerRunLines(
       const command =
         intended === 'sentinel'
           ? `sh -c "touch /data/sentinel.conf && exec ${product}-sentinel /data/sentinel.conf ${options}"`
-          : `${product}-server ${options}${cluster}`;
-      return `${line('docker', 'run', '-d', '--name', container.name, ...place, image)} ${command}`;
+          : `${product}-server ${options}${clusterOptions}`;
+      return `${commandLine('docker', 'run', '-d', '--name', container.name, ...networkArgs, image)} ${command}`;
     }),
   ];
 }

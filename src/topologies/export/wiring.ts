@@ -1,12 +1,12 @@
 import { ownSlots } from '../../core/model/cluster-facts';
 import { isBeingWired } from '../../core/model/exercise-steps';
-import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
-import { configWord } from '../../core/model/quoting';
+import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { quoteConfigArg } from '../../core/model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, rightfulMaster, topologyStructure } from '../../core/model/topology';
-import { SENTINEL_TIMINGS, setLogin } from '../create/server-config';
+import { authoritativeMaster, dataNodes, topologyStructure } from '../../core/model/topology';
+import { SENTINEL_TIMINGS, sentinelAuthCommand } from '../create/server-config';
 import { intendedShards, type SentinelSettings, type WiredShard } from './blueprint';
 
 /** One step in connecting servers by hand. */
@@ -16,7 +16,7 @@ export interface WiringStep {
   /** Lines for redis-cli, and the nodes to type them on. Words in angle brackets are for the reader to fill in. */
   readonly commands: readonly { readonly on: readonly string[]; readonly lines: readonly string[] }[];
   /** How to tell that the step is done, if that takes a while. */
-  readonly until?: Text;
+  readonly doneWhen?: Text;
 }
 
 export interface Wiring {
@@ -48,20 +48,22 @@ export function wiringOf(
 /** Undefined if what the nodes report does not add up to a working topology. */
 function currentShards(topology: TopologySnapshot): WiredShard[] | undefined {
   if (topology.shape !== 'cluster') {
-    const master = rightfulMaster(topology);
+    const master = authoritativeMaster(topology);
     return master && [{ master, replicas: dataNodes(topology).filter((node) => node !== master), slots: [] }];
   }
   const { shards } = topologyStructure(topology);
-  const led = shards.flatMap(({ master, replicas }) =>
+  const shardsWithMaster = shards.flatMap(({ master, replicas }) =>
     master ? [{ master, replicas, slots: ownSlots(master) }] : [],
   );
-  const covered = led.reduce((sum, { slots }) => sum + countSlots(slots), 0);
-  return led.length === shards.length && covered === SLOT_COUNT ? led : undefined;
+  const coveredSlotCount = shardsWithMaster.reduce((sum, { slots }) => sum + countSlots(slots), 0);
+  return shardsWithMaster.length === shards.length && coveredSlotCount === SLOT_COUNT
+    ? shardsWithMaster
+    : undefined;
 }
 
 const namesOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ name }) => name);
 
-const addressOf = ({ name, container, port }: NodeSnapshot): string =>
+const addressArgsOf = ({ name, container, port }: NodeSnapshot): string =>
   `${container?.ip || `<address-of-${name}>`} ${port}`;
 
 function replicationStep({ master, replicas }: WiredShard): WiringStep {
@@ -72,8 +74,8 @@ function replicationStep({ master, replicas }: WiredShard): WiringStep {
         'Every server starts as a master. REPLICAOF (formerly SLAVEOF) makes a server a replica: its data is replaced with a copy of another server’s data, and is then kept up to date. CONFIG REWRITE saves that role for the next start.',
       ),
     ],
-    commands: [{ on: namesOf(replicas), lines: [`REPLICAOF ${addressOf(master)}`, 'CONFIG REWRITE'] }],
-    until: text('Wait until {0} shows {1} on these nodes.', 'INFO replication', 'master_link_status:up'),
+    commands: [{ on: namesOf(replicas), lines: [`REPLICAOF ${addressArgsOf(master)}`, 'CONFIG REWRITE'] }],
+    doneWhen: text('Wait until {0} shows {1} on these nodes.', 'INFO replication', 'master_link_status:up'),
   };
 }
 
@@ -83,12 +85,12 @@ function sentinelStep(
   settings: SentinelSettings,
 ): WiringStep {
   const sentinels = nodes.filter(({ intended }) => intended === 'sentinel');
-  const name = configWord(settings.masterName);
+  const name = quoteConfigArg(settings.masterName);
   const auth = spec?.auth ?? 'none';
   const login = { ...(auth === 'users' && { user: 'sentinel' }), password: '<password>' };
   const lines = [
-    `SENTINEL MONITOR ${name} ${addressOf(master)} ${settings.quorum}`,
-    ...(auth === 'none' ? [] : [setLogin(name, login).join(' ')]),
+    `SENTINEL MONITOR ${name} ${addressArgsOf(master)} ${settings.quorum}`,
+    ...(auth === 'none' ? [] : [sentinelAuthCommand(name, login).join(' ')]),
     ...SENTINEL_TIMINGS.map(([field, option]) => `SENTINEL SET ${name} ${option} ${settings[field]}`),
   ];
   return {
@@ -97,10 +99,10 @@ function sentinelStep(
       text(
         'A sentinel only needs the master’s address, because it discovers the replicas and the other sentinels through the master. All sentinels must use the same name for the master. The last number is the quorum: how many sentinels must agree that the master is down.',
       ),
-      ...(auth === 'none' ? [] : [PASSWORD_NOTES[auth]]),
+      ...(auth === 'none' ? [] : [PASSWORD_HINTS[auth]]),
     ],
     commands: [{ on: namesOf(sentinels), lines }],
-    until: text(
+    doneWhen: text(
       'Wait until {0} shows {1} on these nodes.',
       `SENTINEL CKQUORUM ${name}`,
       `OK ${sentinels.length} usable Sentinels`,
@@ -108,7 +110,7 @@ function sentinelStep(
   };
 }
 
-const PASSWORD_NOTES = {
+const PASSWORD_HINTS = {
   password: text(
     'Fill in the topology’s password. If it contains spaces, quotes or non-ASCII characters, write its bytes as lowercase hex digits instead. A sentinel can store that form, and these data nodes accept it too.',
   ),
@@ -124,10 +126,10 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
       commands: [
         {
           on: namesOf(nodes.slice(0, 1)),
-          lines: nodes.slice(1).map((node) => `CLUSTER MEET ${addressOf(node)}`),
+          lines: nodes.slice(1).map((node) => `CLUSTER MEET ${addressArgsOf(node)}`),
         },
       ],
-      until: text(
+      doneWhen: text(
         'Wait until {0} shows {1} on all nodes.',
         'CLUSTER INFO',
         `cluster_known_nodes:${nodes.length}`,
@@ -146,13 +148,15 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
           { on: [master.name], lines: ['CLUSTER MYID'] },
           { on: namesOf(replicas), lines: [`CLUSTER REPLICATE <id-of-${master.name}>`] },
         ]),
-      until: text('If the reply is “Unknown node”, the replica has not heard of its master yet: try again.'),
+      doneWhen: text(
+        'If the reply is “Unknown node”, the replica has not heard of its master yet: try again.',
+      ),
     },
     {
       title: text('Assign the slots'),
       why: [
         text('Every key belongs to one of 16384 slots, and every slot needs a master.'),
-        ...(atLeast(server, 7, 0)
+        ...(isVersionAtLeast(server, 7, 0)
           ? []
           : [
               text(
@@ -162,14 +166,14 @@ function clusterSteps(shards: readonly WiredShard[], server: ServerVersion): Wir
       ],
       commands: shards
         .filter(({ slots }) => slots.length > 0)
-        .map(({ master, slots }) => ({ on: [master.name], lines: [addSlots(server, slots)] })),
-      until: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
+        .map(({ master, slots }) => ({ on: [master.name], lines: [addSlotsCommand(server, slots)] })),
+      doneWhen: text('Wait until {0} shows {1} on all nodes.', 'CLUSTER INFO', 'cluster_state:ok'),
     },
   ];
 }
 
-function addSlots(server: ServerVersion, slots: readonly SlotRange[]): string {
-  return atLeast(server, 7, 0)
+function addSlotsCommand(server: ServerVersion, slots: readonly SlotRange[]): string {
+  return isVersionAtLeast(server, 7, 0)
     ? `CLUSTER ADDSLOTSRANGE ${slots.flat().join(' ')}`
     : `CLUSTER ADDSLOTS ${slots.map(([first, last]) => `{${first}..${last}}`).join(' ')}`;
 }

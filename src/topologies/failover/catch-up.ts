@@ -3,51 +3,51 @@ import { errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../c
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
-import { poll, rest } from '../../core/wait';
+import { cancelableDelay, poll } from '../../core/wait';
 import type { FailoverNode } from '../nodes/node-handle';
-import { type Pausing, pauseWrites, type WritePause } from '../nodes/pause-writes';
-import { positionIn } from '../start-stop/master-data';
+import { type PauseStrategy, pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { positionFromInfo } from '../start-stop/master-data';
 
 /**
  * Waits until a replica has applied its master's replication stream up to an offset. Never throws.
- * @param forMs how long to wait, in ms; a replica that does not respond within this time has not caught up
+ * @param waitMs how long to wait, in ms; a replica that does not respond within this time has not caught up
  * @returns undefined when it has caught up, else what it lacks, worded for a failure's cause
  */
 async function waitUntilCaughtUp(
   replica: FailoverNode,
   goal: { readonly offset: number; readonly replicationId: string },
-  forMs: number,
+  waitMs: number,
 ): Promise<string | undefined> {
-  const end = performance.now() + forMs;
-  let last = `${replica.name} was not asked`;
-  while (performance.now() < end) {
+  const deadline = performance.now() + waitMs;
+  let lastReason = `${replica.name} was not asked`;
+  while (performance.now() < deadline) {
     try {
-      const timeoutMs = Math.max(5, end - performance.now());
+      const timeoutMs = Math.max(5, deadline - performance.now());
       const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], timeoutMs)));
       const isLinked = info.get('role') === 'slave' && info.get('master_link_status') === 'up';
       const offset = Number(info.get('slave_repl_offset') ?? 0);
-      if (isLinked && positionIn(info).replicationId === goal.replicationId && offset >= goal.offset)
+      if (isLinked && positionFromInfo(info).replicationId === goal.replicationId && offset >= goal.offset)
         return undefined;
-      last = isLinked
+      lastReason = isLinked
         ? `${replica.name} lacks ${goal.offset - offset} bytes`
         : `${replica.name}: its link to the master is down`;
     } catch (error) {
-      last = `${replica.name}: ${errorMessage(error)}`;
+      lastReason = `${replica.name}: ${errorMessage(error)}`;
     }
     await sleep(1);
   }
-  return last;
+  return lastReason;
 }
 
 /** How long a replica may take to get close to its master while clients keep writing, in ms. */
-const NEAR_MS = 8000;
+const NEARLY_SYNCED_TIMEOUT_MS = 8000;
 
 /**
  * Waits, while clients keep writing, until the replica needs at most `withinMs` to reach the master's current offset.
  * Only then is it worth pausing writes.
  * @throws Failure saying what the replica lacks; Cancelled
  */
-export async function waitUntilNear(
+export async function waitUntilNearlySynced(
   master: FailoverNode,
   replica: FailoverNode,
   withinMs: number,
@@ -55,23 +55,26 @@ export async function waitUntilNear(
 ): Promise<void> {
   const catchUp = async (): Promise<string | undefined> => {
     throwIfCancelled(signal);
-    const goal = positionIn(parseInfo(String(await master.connection.run(['INFO', 'replication']))));
+    const goal = positionFromInfo(parseInfo(String(await master.connection.run(['INFO', 'replication']))));
     return waitUntilCaughtUp(replica, goal, withinMs);
   };
-  const lacks = await poll(catchUp, (found) => found === undefined, { timeoutMs: NEAR_MS, everyMs: 50 });
-  if (lacks === undefined) return;
-  throw stillMaster(
+  const lagReason = await poll(catchUp, (reason) => reason === undefined, {
+    timeoutMs: NEARLY_SYNCED_TIMEOUT_MS,
+    everyMs: 50,
+  });
+  if (lagReason === undefined) return;
+  throw stillMasterFailure(
     master,
     text('{0} cannot take over: it cannot keep up with {1}', replica.name, master.name),
-    lacks,
+    lagReason,
   );
 }
 
 /** How often to try again when the replica did not catch up in time. */
-const TRIES = 5;
+const MAX_PAUSE_ATTEMPTS = 5;
 
 /** How long clients can write between two attempts, in ms. */
-const PAUSE_BETWEEN_MS = 250;
+const PAUSE_RETRY_DELAY_MS = 250;
 
 /**
  * Pauses writes on the master and waits until the replica has caught up. If that takes longer than `withinMs`, writes
@@ -82,28 +85,28 @@ const PAUSE_BETWEEN_MS = 250;
 export async function pauseUntilSynced(
   master: FailoverNode,
   replica: FailoverNode,
-  how: Pausing,
+  pauseOptions: PauseStrategy,
   withinMs: number,
   signal: AbortSignal,
   log: Log,
 ): Promise<WritePause> {
   for (let attempt = 1; ; attempt++) {
-    await waitUntilNear(master, replica, withinMs / 2, signal);
-    const pause = await pauseWrites(master, how, log);
-    const lacks = await waitUntilCaughtUp(replica, pause, withinMs);
-    if (lacks === undefined && !signal.aborted) return pause;
+    await waitUntilNearlySynced(master, replica, withinMs / 2, signal);
+    const pause = await pauseWrites(master, pauseOptions, log);
+    const lagReason = await waitUntilCaughtUp(replica, pause, withinMs);
+    if (lagReason === undefined && !signal.aborted) return pause;
     await pause.release();
     throwIfCancelled(signal);
-    log.info(`paused writes for ${withinMs} ms without success: ${lacks}`);
-    if (attempt >= TRIES) {
+    log.info(`paused writes for ${withinMs} ms without success: ${lagReason}`);
+    if (attempt >= MAX_PAUSE_ATTEMPTS) {
       const what = text('{0} did not catch up within {1} ms, so it was not promoted', replica.name, withinMs);
-      throw stillMaster(master, what, lacks);
+      throw stillMasterFailure(master, what, lagReason);
     }
-    await rest(PAUSE_BETWEEN_MS, signal);
+    await cancelableDelay(PAUSE_RETRY_DELAY_MS, signal);
   }
 }
 
-export const stillMaster = (
+export const stillMasterFailure = (
   master: FailoverNode,
   what: Text,
   why: string | undefined,

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assertChecks, type Check } from '../../core/model/checks';
+import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
 import {
   errorMessage,
   Failure,
-  ignoring,
-  isA,
+  ignoreErrors,
+  isInstanceOf,
   nothingChanged,
   throwIfCancelled,
 } from '../../core/model/failure';
@@ -12,15 +12,15 @@ import { configSignature } from '../../core/model/parse/cluster-nodes';
 import { majorityOf } from '../../core/model/sizes';
 import type { ClusterView } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { isReached } from '../../core/model/topology';
+import { isPeerReachable } from '../../core/model/topology';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import { type FailoverNode, type NodeHandle, readClusterView, roleOf } from '../nodes/node-handle';
+import { type FailoverNode, type NodeHandle, readClusterView, readRole } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { checkUntil, proveLinks, proveWrite } from '../verify/checks';
-import { pauseUntilSynced, waitUntilNear } from './catch-up';
-import { RELEASE } from './failover-plan';
-import { type FailoverContext, SETTLING, type StepLog, type Switched } from './switch-roles';
+import { checkUntilPassed, verifyReplicationLinks, verifyWriteReplicates } from '../verify/checks';
+import { pauseUntilSynced, waitUntilNearlySynced } from './catch-up';
+import { UNPAUSE_COMMAND } from './failover-plan';
+import { type FailoverContext, SETTLE_WAIT_OPTIONS, type StepLog, type SwitchResult } from './switch-roles';
 
 /**
  * Waits until cluster nodes that are about to change roles have no ping under way. A link to a node that has just
@@ -30,37 +30,37 @@ import { type FailoverContext, SETTLING, type StepLog, type Switched } from './s
  * @param receivers the nodes that can be expected to answer
  * @throws Cancelled
  */
-export function provePingsAnswered(
+export function verifyPingsAnswered(
   senders: readonly Pick<NodeHandle, 'name' | 'connection'>[],
   receivers: readonly Pick<NodeHandle, 'connection'>[],
-  patienceMs: number,
+  timeoutMs: number,
   signal: AbortSignal,
-): Promise<Check> {
+): Promise<ReadinessCheck> {
   // Once for each link is enough: in a large cluster, some ping is always under way.
-  const answered = new Set<string>();
-  let ids: unknown[] | undefined;
+  const answeredLinks = new Set<string>();
+  let receiverIds: unknown[] | undefined;
   const what = text('The nodes answer each other on the cluster bus');
-  return checkUntil(what, { timeoutMs: patienceMs, signal }, async () => {
-    ids ??= await Promise.all(receivers.map(({ connection }) => connection.run(['CLUSTER', 'MYID'])));
+  return checkUntilPassed(what, { timeoutMs, signal }, async () => {
+    receiverIds ??= await Promise.all(receivers.map(({ connection }) => connection.run(['CLUSTER', 'MYID'])));
     const evidence: string[] = [];
     for (const { name, connection } of senders)
       for (const line of String(await connection.run(['CLUSTER', 'NODES'])).split('\n')) {
         const [id, address, flags, , pingSent, , , state] = line.split(' ');
-        if (!ids.includes(id) || flags?.includes('myself')) continue;
+        if (!receiverIds.includes(id) || flags?.includes('myself')) continue;
         const link = `${name} to ${address}`;
-        if (pingSent === '0' && state === 'connected') answered.add(link);
-        if (!answered.has(link)) evidence.push(`${link}: no pong`);
+        if (pingSent === '0' && state === 'connected') answeredLinks.add(link);
+        if (!answeredLinks.has(link)) evidence.push(`${link}: no pong`);
       }
     return { passed: evidence.length === 0, evidence };
   });
 }
 
 /** The server aborts a manual failover after 5 s and resumes writes (cluster_legacy.c, CLUSTER_MF_TIMEOUT). */
-const SERVER_MS = 6000;
+const MANUAL_FAILOVER_TIMEOUT_MS = 6000;
 
-const EQUAL_WITHIN_MS = 50;
+const CATCH_UP_TIMEOUT_MS = 50;
 
-const VETTED_WITHIN_MS = 250;
+const PAUSED_CATCH_UP_TIMEOUT_MS = 250;
 
 /**
  * Fails over the master of a shard with CLUSTER FAILOVER, which pauses writes, waits for the replica, and has it
@@ -70,31 +70,33 @@ const VETTED_WITHIN_MS = 250;
  */
 export async function failOverCluster(
   context: FailoverContext,
-  everyone: readonly FailoverNode[],
+  allNodes: readonly FailoverNode[],
   voters: readonly FailoverNode[],
-): Promise<Switched> {
+): Promise<SwitchResult> {
   const { master, to, others, steps, signal, isWritable, vet } = context;
   const { log } = steps;
-  await untilBusConnected(context);
-  await untilKnownAsReplica(context, voters);
+  await waitForBusLink(context);
+  await waitUntilKnownAsReplica(context, voters);
   // A broken link to a bystander must not prevent a failover.
-  const { evidence } = await provePingsAnswered([to, master], everyone, GOSSIP_MS, signal);
+  const { evidence } = await verifyPingsAnswered([to, master], allNodes, GOSSIP_TIMEOUT_MS, signal);
   for (const line of evidence) log.warn(line);
-  await waitUntilNear(master, to, EQUAL_WITHIN_MS, signal);
+  await waitUntilNearlySynced(master, to, CATCH_UP_TIMEOUT_MS, signal);
   throwIfCancelled(signal);
   // The servers' own pause leaves no moment for a check, so ours begins before it.
-  const pause = vet && (await pauseUntilSynced(master, to, 'pause', VETTED_WITHIN_MS, signal, log));
+  const pause = vet && (await pauseUntilSynced(master, to, 'pause', PAUSED_CATCH_UP_TIMEOUT_MS, signal, log));
   let heldMs: number;
   try {
     await vet?.();
-    const vettedMs = pause ? performance.now() - pause.since : 0;
-    heldMs = vettedMs + (await clusterFailover(to, master, ['CLUSTER', 'FAILOVER'], SERVER_MS, steps));
+    const checkDurationMs = pause ? performance.now() - pause.since : 0;
+    heldMs =
+      checkDurationMs +
+      (await sendClusterFailover(to, master, ['CLUSTER', 'FAILOVER'], MANUAL_FAILOVER_TIMEOUT_MS, steps));
   } finally {
     await pause?.release();
   }
-  const checks = await proveClusterAgrees(to, [master, ...others], everyone, isWritable);
+  const checks = await verifyClusterAgrees(to, [master, ...others], allNodes, isWritable);
   assertChecks(checks);
-  steps.note(text('Every node of the cluster knows {0} as master', to.name));
+  steps.report(text('Every node of the cluster knows {0} as master', to.name));
   // The server starts the election only once the replica has the master's offset, so no byte is lost.
   return { heldMs, lostBytes: 0, checks };
 }
@@ -106,34 +108,39 @@ export async function failOverCluster(
  * @returns ms from sending the command until both roles have changed: the longest that writes can have been paused
  * @throws Failure
  */
-async function clusterFailover(
+async function sendClusterFailover(
   to: FailoverNode,
-  old: FailoverNode | undefined,
+  oldMaster: FailoverNode | undefined,
   command: readonly string[],
-  withinMs: number,
+  timeoutMs: number,
   steps: StepLog,
 ): Promise<number> {
-  const began = performance.now();
+  const startedAt = performance.now();
   // A command whose reply is late may still be executed, so the roles decide.
-  const [reply] = (await to.order([command], 1000).catch(ignoring(isA(NoReply)))) ?? [];
+  const [reply] = (await to.sendUnderLock([command], 1000).catch(ignoreErrors(isInstanceOf(NoReply)))) ?? [];
   if (reply instanceof ServerError)
     throw new Failure(text('{0} refuses to become master', to.name), { why: reply.message });
-  let now = 'no reply';
-  let before = 'no reply';
-  while (performance.now() - began < withinMs) {
-    [now, before] = await Promise.all([saysItIs(to), old ? saysItIs(old) : 'slave']);
-    if (now === 'master' && before === 'slave') {
-      const took = performance.now() - began;
-      steps.note(text('{0} is master', to.name));
+  let newMasterRole = 'no reply';
+  let oldMasterRole = 'no reply';
+  while (performance.now() - startedAt < timeoutMs) {
+    [newMasterRole, oldMasterRole] = await Promise.all([
+      readRoleOrError(to),
+      oldMaster ? readRoleOrError(oldMaster) : 'slave',
+    ]);
+    if (newMasterRole === 'master' && oldMasterRole === 'slave') {
+      const elapsedMs = performance.now() - startedAt;
+      steps.report(text('{0} is master', to.name));
       // Before Redis 7.0, the old master keeps writers waiting for 10 s (redis/redis#9618). If it does not respond, that
       // ends by itself.
-      await old?.order([RELEASE], 1000).catch(() => {});
-      return took;
+      await oldMaster?.sendUnderLock([UNPAUSE_COMMAND], 1000).catch(() => {});
+      return elapsedMs;
     }
     await sleep(2);
   }
-  throw new Failure(text('{0} did not become master within {1} s', to.name, withinMs / 1000), {
-    why: old ? `${to.name}: ${now}; ${old.name}: ${before}` : `${to.name}: ${now}`,
+  throw new Failure(text('{0} did not become master within {1} s', to.name, timeoutMs / 1000), {
+    why: oldMaster
+      ? `${to.name}: ${newMasterRole}; ${oldMaster.name}: ${oldMasterRole}`
+      : `${to.name}: ${newMasterRole}`,
     next: text(
       'The old master is still the master. A replica cannot be elected again within seconds of its last election.',
     ),
@@ -142,7 +149,7 @@ async function clusterFailover(
 }
 
 /** An election takes two rounds of messages, and votes may be delayed. In ms. */
-const ELECTED_MS = 15_000;
+const ELECTION_TIMEOUT_MS = 15_000;
 
 /**
  * Promotes the replica of a master that is gone. If it was elected a moment ago, it wins with its old epoch (see
@@ -151,63 +158,76 @@ const ELECTED_MS = 15_000;
  */
 export async function electReplica(
   { to, others, steps, isWritable }: Pick<FailoverContext, 'to' | 'others' | 'steps' | 'isWritable'>,
-  everyone: readonly FailoverNode[],
+  allNodes: readonly FailoverNode[],
   method: 'force' | 'takeover',
-): Promise<Check[]> {
+): Promise<ReadinessCheck[]> {
   const selfIn = ({ peers, myId }: ClusterView) => peers.find(({ id }) => id === myId);
-  const before = await readClusterView(to);
-  const old = before.peers.find(({ id }) => id === selfIn(before)?.masterId);
-  await clusterFailover(to, undefined, ['CLUSTER', 'FAILOVER', method.toUpperCase()], ELECTED_MS, steps);
-  const now = selfIn(await readClusterView(to));
-  if (old && now?.flags.includes('master') && now.configEpoch <= old.configEpoch)
+  const viewBefore = await readClusterView(to);
+  const oldMaster = viewBefore.peers.find(({ id }) => id === selfIn(viewBefore)?.masterId);
+  await sendClusterFailover(
+    to,
+    undefined,
+    ['CLUSTER', 'FAILOVER', method.toUpperCase()],
+    ELECTION_TIMEOUT_MS,
+    steps,
+  );
+  const selfAfter = selfIn(await readClusterView(to));
+  if (oldMaster && selfAfter?.flags.includes('master') && selfAfter.configEpoch <= oldMaster.configEpoch)
     await to.connection.run(['CLUSTER', 'BUMPEPOCH']);
-  const checks = await proveClusterAgrees(to, others, everyone, isWritable, method === 'force');
+  const checks = await verifyClusterAgrees(to, others, allNodes, isWritable, method === 'force');
   assertChecks(checks);
-  steps.note(text('Every responding node knows {0} as master', to.name));
+  steps.report(text('Every responding node knows {0} as master', to.name));
   return checks;
 }
 
-const saysItIs = (node: FailoverNode) => roleOf(node, 500).catch(errorMessage);
+const readRoleOrError = (node: FailoverNode) => readRole(node, 500).catch(errorMessage);
 
 /**
  * Checks that every responding node knows the new master, and that the shard's replicas follow it and receive its
  * writes.
- * @param whole whether the cluster as a whole works; without most of its masters it cannot
+ * @param isClusterUp whether the cluster as a whole works; without most of its masters it cannot
  */
-async function proveClusterAgrees(
+async function verifyClusterAgrees(
   master: FailoverNode,
   replicas: readonly FailoverNode[],
-  everyone: readonly FailoverNode[],
+  allNodes: readonly FailoverNode[],
   isWritable: boolean,
-  whole = true,
-): Promise<Check[]> {
-  let own: ClusterView | undefined;
-  let announceAt = performance.now() + GOSSIP_MS;
-  const agree = checkUntil(text('Every node knows {0} as master', master.name), SETTLING, async () => {
-    const at = await readClusterView(master);
-    own = at;
-    const followers = await Promise.all(replicas.map((r) => readClusterView(r)));
-    const shard = followers.map((v) => v.myId);
-    const views = await Promise.all(everyone.map((n) => readClusterView(n)));
-    const doubts = views.map((v) => doubt(v, at, shard, whole));
-    if (performance.now() > announceAt) {
-      announceAt = performance.now() + GOSSIP_MS;
-      await Promise.all(replicas.map((replica) => announceRole(replica, views)));
-    }
-    return {
-      passed: doubts.every((d) => d === undefined),
-      evidence: everyone.map((n, i) => `${n.name}: ${doubts[i] ?? 'agrees'}`),
-    };
-  });
-  const checks = await Promise.all([agree, proveLinks(master, replicas, SETTLING)]);
-  const slots = own?.peers.find((p) => p.id === own?.myId)?.slots[0];
-  return slots && whole && isWritable
-    ? [...checks, await proveWrite(master, replicas, slots, SETTLING)]
+  isClusterUp = true,
+): Promise<ReadinessCheck[]> {
+  let lastMasterView: ClusterView | undefined;
+  let announceAt = performance.now() + GOSSIP_TIMEOUT_MS;
+  const agreementCheck = checkUntilPassed(
+    text('Every node knows {0} as master', master.name),
+    SETTLE_WAIT_OPTIONS,
+    async () => {
+      const masterView = await readClusterView(master);
+      lastMasterView = masterView;
+      const replicaViews = await Promise.all(replicas.map((r) => readClusterView(r)));
+      const replicaIds = replicaViews.map((v) => v.myId);
+      const views = await Promise.all(allNodes.map((n) => readClusterView(n)));
+      const disagreements = views.map((v) => describeDisagreement(v, masterView, replicaIds, isClusterUp));
+      if (performance.now() > announceAt) {
+        announceAt = performance.now() + GOSSIP_TIMEOUT_MS;
+        await Promise.all(replicas.map((replica) => announceRole(replica, views)));
+      }
+      return {
+        passed: disagreements.every((d) => d === undefined),
+        evidence: allNodes.map((n, i) => `${n.name}: ${disagreements[i] ?? 'agrees'}`),
+      };
+    },
+  );
+  const checks = await Promise.all([
+    agreementCheck,
+    verifyReplicationLinks(master, replicas, SETTLE_WAIT_OPTIONS),
+  ]);
+  const slotRange = lastMasterView?.peers.find((p) => p.id === lastMasterView?.myId)?.slots[0];
+  return slotRange && isClusterUp && isWritable
+    ? [...checks, await verifyWriteReplicates(master, replicas, slotRange, SETTLE_WAIT_OPTIONS)]
     : checks;
 }
 
 /** How long nodes are left to learn of new roles by themselves, in ms. */
-const GOSSIP_MS = 5000;
+const GOSSIP_TIMEOUT_MS = 5000;
 
 /**
  * Makes a replica contact the nodes that do not know its master yet. They learn that only from the replica itself, and two
@@ -215,34 +235,36 @@ const GOSSIP_MS = 5000;
  * Among twelve nodes, that was seen to last 20 s. If the command is refused, they still learn it in the end.
  */
 async function announceRole(replica: FailoverNode, views: readonly ClusterView[]): Promise<void> {
-  const own = await readClusterView(replica);
-  const masterIn = ({ peers }: ClusterView) => peers.find(({ id }) => id === own.myId)?.masterId;
-  const meetings = own.peers
+  const replicaView = await readClusterView(replica);
+  const masterIn = ({ peers }: ClusterView) => peers.find(({ id }) => id === replicaView.myId)?.masterId;
+  const meetCommands = replicaView.peers
     .filter(({ id }) =>
-      views.some((view) => view.myId === id && id !== own.myId && masterIn(view) !== masterIn(own)),
+      views.some(
+        (view) => view.myId === id && id !== replicaView.myId && masterIn(view) !== masterIn(replicaView),
+      ),
     )
     .map(({ ip, port, busPort }) => ['CLUSTER', 'MEET', ip, String(port), String(busPort)]);
-  if (meetings.length > 0) await replica.connection.batch(meetings);
+  if (meetCommands.length > 0) await replica.connection.batch(meetCommands);
 }
 
-function doubt(
+function describeDisagreement(
   view: ClusterView,
-  master: ClusterView,
-  shard: readonly string[],
-  whole: boolean,
+  masterView: ClusterView,
+  replicaIds: readonly string[],
+  isClusterUp: boolean,
 ): string | undefined {
-  if (configSignature(view) !== configSignature(master)) return 'another owner of slots';
-  const seen = view.peers.find((p) => p.id === master.myId);
-  if (!seen?.flags.includes('master') || seen.slots.length === 0) return 'not known as master';
-  const stray = view.peers.find((p) => shard.includes(p.id) && p.masterId !== master.myId);
-  if (stray) return `${stray.id.slice(0, 8)} does not follow it`;
-  return view.state === 'ok' || !whole ? undefined : 'cluster_state fail';
+  if (configSignature(view) !== configSignature(masterView)) return 'another owner of slots';
+  const masterEntry = view.peers.find((p) => p.id === masterView.myId);
+  if (!masterEntry?.flags.includes('master') || masterEntry.slots.length === 0) return 'not known as master';
+  const strayReplica = view.peers.find((p) => replicaIds.includes(p.id) && p.masterId !== masterView.myId);
+  if (strayReplica) return `${strayReplica.id.slice(0, 8)} does not follow it`;
+  return view.state === 'ok' || !isClusterUp ? undefined : 'cluster_state fail';
 }
 
 /** The options of a wait for the nodes to hear of each other, before anything has changed. */
-const gossipWait = ({ master, signal }: FailoverContext) => ({
+const gossipWaitOptions = ({ master, signal }: FailoverContext) => ({
   signal,
-  timeoutMs: GOSSIP_MS,
+  timeoutMs: GOSSIP_TIMEOUT_MS,
   next: nothingChanged(text('{0} is still the master.', master.name)),
 });
 
@@ -251,15 +273,15 @@ const gossipWait = ({ master, signal }: FailoverContext) => ({
  * come later than its replication link.
  * @throws Failure, Cancelled, and connection errors
  */
-async function untilBusConnected(context: FailoverContext): Promise<void> {
+async function waitForBusLink(context: FailoverContext): Promise<void> {
   const { master, to: replica } = context;
   const { myId } = await readClusterView(master);
   await waitUntil(
     text('{0}: waiting for the link to its master', replica.name),
     async () =>
-      (await readClusterView(replica)).peers.some((peer) => peer.id === myId && isReached(peer)) ||
+      (await readClusterView(replica)).peers.some((peer) => peer.id === myId && isPeerReachable(peer)) ||
       new NotYet(`it does not reach ${master.name} on the cluster bus`),
-    gossipWait(context),
+    gossipWaitOptions(context),
   );
 }
 
@@ -268,31 +290,36 @@ async function untilBusConnected(context: FailoverContext): Promise<void> {
  * (cluster_legacy.c, CLUSTERMSG_TYPE_MFSTART). That is so for some seconds after the node was master itself.
  * @throws Failure, Cancelled, and connection errors
  */
-async function untilKnownAsReplica(context: FailoverContext, voters: readonly FailoverNode[]): Promise<void> {
+async function waitUntilKnownAsReplica(
+  context: FailoverContext,
+  voters: readonly FailoverNode[],
+): Promise<void> {
   const { master, to: replica } = context;
   const { myId } = await readClusterView(replica);
   // A broken bystander must not prevent a failover.
   const viewOf = (voter: FailoverNode): Promise<ClusterView | undefined> =>
-    readClusterView(voter).catch(ignoring(isA(NoRoute, NoReply, ServerError)));
+    readClusterView(voter).catch(ignoreErrors(isInstanceOf(NoRoute, NoReply, ServerError)));
   let isAnnounced = false;
-  const look = async (): Promise<true | NotYet> => {
-    const [own, ...others] = await Promise.all([
+  const check = async (): Promise<true | NotYet> => {
+    const [masterView, ...voterViews] = await Promise.all([
       readClusterView(master),
       ...voters.filter(({ name }) => name !== master.name).map(viewOf),
     ]);
-    const views = [own, ...others.filter((view) => view !== undefined)];
-    const unaware = views.filter(({ peers }) => peers.find(({ id }) => id === myId)?.masterId !== own.myId);
-    const needed = Math.min(
-      views.length,
-      majorityOf(own.peers.filter(({ slots }) => slots.length > 0).length),
+    const views = [masterView, ...voterViews.filter((view) => view !== undefined)];
+    const unawareViews = views.filter(
+      ({ peers }) => peers.find(({ id }) => id === myId)?.masterId !== masterView.myId,
     );
-    if (!unaware.includes(own) && views.length - unaware.length >= needed) return true;
-    if (!isAnnounced) await announceRole(replica, unaware);
+    const neededVotes = Math.min(
+      views.length,
+      majorityOf(masterView.peers.filter(({ slots }) => slots.length > 0).length),
+    );
+    if (!unawareViews.includes(masterView) && views.length - unawareViews.length >= neededVotes) return true;
+    if (!isAnnounced) await announceRole(replica, unawareViews);
     isAnnounced = true;
     return new NotYet(
-      `${unaware.length} of ${views.length} masters do not know it as a replica of ${master.name}`,
+      `${unawareViews.length} of ${views.length} masters do not know it as a replica of ${master.name}`,
     );
   };
   const what = text('{0}: waiting until the masters know it as a replica', replica.name);
-  await waitUntil(what, look, gossipWait(context));
+  await waitUntil(what, check, gossipWaitOptions(context));
 }

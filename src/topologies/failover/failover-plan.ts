@@ -1,6 +1,6 @@
-import type { Check } from '../../core/model/checks';
-import type { Overwrite } from '../../core/model/copies/compare-replies';
-import { atLeast } from '../../core/model/images/server-version';
+import type { ReadinessCheck } from '../../core/model/checks';
+import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
+import { isVersionAtLeast } from '../../core/model/images/server-version';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -47,7 +47,7 @@ export const stepOn = (
   commands: commands.map((command) => (typeof command === 'string' ? command : command.join(' '))),
 });
 
-export const settingQuorum = (sentinel: NodeSnapshot, masterName: string, quorum: number): FailoverStep =>
+export const setQuorumStep = (sentinel: NodeSnapshot, masterName: string, quorum: number): FailoverStep =>
   stepOn(
     sentinel,
     text('{0} sets its quorum to {1}', sentinel.name, quorum),
@@ -57,11 +57,11 @@ export const settingQuorum = (sentinel: NodeSnapshot, masterName: string, quorum
 /** Renders a plan's steps for confirmation. Nodes that are sent the same commands share a line. */
 export function stepLines(steps: readonly FailoverStep[]): Text[] {
   const distinct = steps.filter((step, i) => steps.findIndex((known) => deepEqual(known, step)) === i);
-  const alike = groupBy(distinct, ({ what, commands }) => [what.key, ...commands].join('\n'));
-  return alike.map(([{ what, commands }, ...others]) => {
+  const stepGroups = groupBy(distinct, ({ what, commands }) => [what.key, ...commands].join('\n'));
+  return stepGroups.map(([{ what, commands }, ...others]) => {
     const names = others.map((step) => step.node).join(', ');
-    const whole = names === '' ? what : text('{0} (same for {1})', what, names);
-    return commands.length === 0 ? whole : text('{0}: {1}', whole, commands.join('; '));
+    const description = names === '' ? what : text('{0} (same for {1})', what, names);
+    return commands.length === 0 ? description : text('{0}: {1}', description, commands.join('; '));
   });
 }
 
@@ -79,7 +79,7 @@ export interface SwitchPlan {
   readonly absent: readonly NodeRef[];
   readonly steps: readonly FailoverStep[];
   /** What the failover costs, one sentence each. */
-  readonly cost: readonly Text[];
+  readonly consequences: readonly Text[];
 }
 
 /** One way to make a replica master without its old master. */
@@ -96,28 +96,28 @@ export interface Promotion {
   /** Bytes that this replica lacks compared with the most advanced responding replica of the same history. */
   readonly behindBytes: number;
   /** The other replicas that may have writes that this one lacks. */
-  readonly overwrites: readonly Overwrite[];
+  readonly overwrites: readonly PlannedOverwrite[];
   readonly steps: readonly FailoverStep[];
   /** What is given up, one sentence each. */
-  readonly givesUp: readonly Text[];
+  readonly losses: readonly Text[];
 }
 
 /** A regular failover is not possible. `promotions` are the alternatives, least costly first. */
-interface NoFailover {
+interface ImpossibleFailover {
   readonly kind: 'cannot';
   readonly why: Text;
   readonly promotions: readonly Promotion[];
 }
 
-export type FailoverPlan = SwitchPlan | NoFailover;
+export type FailoverPlan = SwitchPlan | ImpossibleFailover;
 
 /** A replica that could become master. */
-export interface Candidate {
+export interface FailoverCandidate {
   readonly node: NodeSnapshot;
   /** Bytes behind its master as the master sees it (acknowledged once a second); undefined if unknown. */
   readonly lagBytes: number | undefined;
   /** Why it cannot take over; undefined if it can. */
-  readonly unfit: Text | undefined;
+  readonly unfitReason: Text | undefined;
 }
 
 export const nodeRef = (node: NodeSnapshot): NodeRef => ({
@@ -138,28 +138,33 @@ export type RedisCommand = readonly string[];
  * The server releases writes by itself after this time, even if this process is gone. Much longer than a switch takes.
  * ms
  */
-export const WRITE_PAUSE_MS = 2000;
+export const WRITE_PAUSE_DURATION_MS = 2000;
 
 /** A master refuses writes without this many replicas, which is more than any has. A lag of 0 s would disable the rule. */
-export const REFUSING_WRITES = { 'min-replicas-max-lag': '10', 'min-replicas-to-write': '1000' } as const;
+export const REFUSE_WRITES_SETTINGS = {
+  'min-replicas-max-lag': '10',
+  'min-replicas-to-write': '1000',
+} as const;
 
-/** Holds writes on a master. @param ms after which a pause expires by itself */
-export function pauseCommands(how: PauseMethod, ms = WRITE_PAUSE_MS): RedisCommand[] {
-  if (how === 'pause') return [['CLIENT', 'PAUSE', String(ms), 'WRITE']];
-  return how === 'refuse' ? Object.entries(REFUSING_WRITES).map((one) => ['CONFIG', 'SET', ...one]) : [];
+/** Holds writes on a master. @param durationMs after which a pause expires by itself */
+export function pauseCommands(method: PauseMethod, durationMs = WRITE_PAUSE_DURATION_MS): RedisCommand[] {
+  if (method === 'pause') return [['CLIENT', 'PAUSE', String(durationMs), 'WRITE']];
+  return method === 'refuse'
+    ? Object.entries(REFUSE_WRITES_SETTINGS).map((one) => ['CONFIG', 'SET', ...one])
+    : [];
 }
 
-export const RELEASE: RedisCommand = ['CLIENT', 'UNPAUSE'];
+export const UNPAUSE_COMMAND: RedisCommand = ['CLIENT', 'UNPAUSE'];
 
-export const PROMOTE: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
+export const PROMOTE_COMMAND: RedisCommand = ['REPLICAOF', 'NO', 'ONE'];
 
 /** Nothing can listen on port 0, so a replica of this address keeps its data. */
-export const FOLLOW_NOBODY: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
+export const FOLLOW_NOBODY_COMMAND: RedisCommand = ['REPLICAOF', '127.0.0.1', '0'];
 
-export const REWRITE: RedisCommand = ['CONFIG', 'REWRITE'];
+export const REWRITE_COMMAND: RedisCommand = ['CONFIG', 'REWRITE'];
 
 /** Normal clients only. Replicas, subscribers and the connection that sends this stay. */
-export const DROP_CLIENTS: RedisCommand = ['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes'];
+export const DROP_CLIENTS_COMMAND: RedisCommand = ['CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes'];
 
 export const replicaOfCommand = (master: NodeRef): RedisCommand => [
   'REPLICAOF',
@@ -170,7 +175,11 @@ export const replicaOfCommand = (master: NodeRef): RedisCommand => [
 /**
  * Asks a sentinel for its vote the way sentinels ask each other (sentinel.c, sentinelAskMasterStateToOtherSentinels).
  */
-export const voteFor = (runId: string, master: Pick<NodeRef, 'ip' | 'port'>, epoch: number): RedisCommand => [
+export const voteRequestCommand = (
+  runId: string,
+  master: Pick<NodeRef, 'ip' | 'port'>,
+  epoch: number,
+): RedisCommand => [
   'SENTINEL',
   'IS-MASTER-DOWN-BY-ADDR',
   master.ip,
@@ -187,21 +196,26 @@ export interface HelloSender {
 }
 
 /** The hello message with which a sentinel tells another about a new master (sentinel.c, sentinelSendHello). */
-export const announce = (sender: HelloSender, name: string, master: NodeRef, epoch: number): RedisCommand => [
+export const helloCommand = (
+  sender: HelloSender,
+  masterName: string,
+  master: NodeRef,
+  epoch: number,
+): RedisCommand => [
   'PUBLISH',
   '__sentinel__:hello',
-  [sender.ip, sender.port, sender.runId, epoch, name, master.ip, master.port, epoch].join(','),
+  [sender.ip, sender.port, sender.runId, epoch, masterName, master.ip, master.port, epoch].join(','),
 ];
 
 /** How a role is saved, for display. In the user's own files, only that line is changed. */
 export const saveRoleCommand = ({ origin }: TopologySnapshot): RedisCommand =>
-  origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : REWRITE;
+  origin === 'discovered' ? ['sed', '-i', "'/^replicaof/…'"] : REWRITE_COMMAND;
 
 /** The commands of a failover, in the order in which they are sent. */
 export function switchSteps(
-  { method, master, to, others, sentinels, pauseMethod }: Omit<SwitchPlan, 'kind' | 'steps' | 'cost'>,
-  name: string,
-  save: RedisCommand,
+  { method, master, to, others, sentinels, pauseMethod }: Omit<SwitchPlan, 'kind' | 'steps' | 'consequences'>,
+  masterName: string,
+  saveCommand: RedisCommand,
 ): FailoverStep[] {
   if (method === 'clusterFailover') {
     const what = text(
@@ -211,40 +225,50 @@ export function switchSteps(
     );
     return [stepOn(to, what, 'CLUSTER FAILOVER')];
   }
-  const pausing =
+  const pauseDescription =
     pauseMethod === 'pause'
       ? text(
           '{0} pauses writes; if the failover is interrupted, writes resume after {1} ms',
           master.name,
-          WRITE_PAUSE_MS,
+          WRITE_PAUSE_DURATION_MS,
         )
       : text('{0} pauses writes', master.name);
   // Values known only during the failover are shown as placeholder words.
   const sender = { ip: 'IP', port: 0, runId: 'ID' };
-  const numbered = (command: readonly string[]) => command.join(' ').replaceAll('NaN', 'EPOCH');
-  const vote = numbered(voteFor('ID', master, Number.NaN));
+  const withEpochPlaceholder = (command: readonly string[]) => command.join(' ').replaceAll('NaN', 'EPOCH');
+  const vote = withEpochPlaceholder(voteRequestCommand('ID', master, Number.NaN));
   const voters = method === 'announce' ? sentinels : [];
-  const inform =
+  const informCommands =
     method === 'announce'
-      ? [numbered(announce(sender, name, to, Number.NaN)).replace('IP,0,ID', 'IP,PORT,ID')]
-      : [`SENTINEL REMOVE ${name}`, `SENTINEL MONITOR ${name} ${to.ip} ${to.port} 1`];
-  const following = (node: NodeRef): FailoverStep =>
+      ? [
+          withEpochPlaceholder(helloCommand(sender, masterName, to, Number.NaN)).replace(
+            'IP,0,ID',
+            'IP,PORT,ID',
+          ),
+        ]
+      : [`SENTINEL REMOVE ${masterName}`, `SENTINEL MONITOR ${masterName} ${to.ip} ${to.port} 1`];
+  const followStep = (node: NodeRef): FailoverStep =>
     stepOn(node, text('{0} follows {1}', node.name, to.name), replicaOfCommand(to));
-  const release = pauseMethod === 'pause' ? [RELEASE] : [];
-  const saving = (node: NodeRef): Text =>
-    save === REWRITE
+  const unpauseCommands = pauseMethod === 'pause' ? [UNPAUSE_COMMAND] : [];
+  const describeSave = (node: NodeRef): Text =>
+    saveCommand === REWRITE_COMMAND
       ? text('{0} saves its configuration', node.name)
       : text('The new role of {0} is written to its configuration file, if possible', node.name);
   return [
-    stepOn(master, pausing, ...pauseCommands(pauseMethod)),
+    stepOn(master, pauseDescription, ...pauseCommands(pauseMethod)),
     stepOn(to, text('Wait until {0} has caught up', to.name), 'INFO replication'),
     ...voters.map((s) => stepOn(s, text('{0} votes in a new election round (epoch)', s.name), vote)),
-    following(master),
-    stepOn(to, text('{0} becomes master', to.name), PROMOTE),
-    ...sentinels.map((s) => stepOn(s, text('{0} is informed of the new master', s.name), ...inform)),
-    stepOn(master, text('Disconnect the clients of {0}', master.name), DROP_CLIENTS, ...release),
-    ...others.map(following),
-    ...[to, master, ...others].map((node) => stepOn(node, saving(node), save)),
+    followStep(master),
+    stepOn(to, text('{0} becomes master', to.name), PROMOTE_COMMAND),
+    ...sentinels.map((s) => stepOn(s, text('{0} is informed of the new master', s.name), ...informCommands)),
+    stepOn(
+      master,
+      text('Disconnect the clients of {0}', master.name),
+      DROP_CLIENTS_COMMAND,
+      ...unpauseCommands,
+    ),
+    ...others.map(followStep),
+    ...[to, master, ...others].map((node) => stepOn(node, describeSave(node), saveCommand)),
   ];
 }
 
@@ -256,8 +280,8 @@ export function pauseMethodOf({ answer }: Pick<NodeSnapshot, 'answer'>): PauseMe
   const { product, version } = answer.kind === 'data' ? answer.server : {};
   const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
   const server = { product: product ?? 'redis', major, minor, full: version ?? '' };
-  if (atLeast(server, 6, 2)) return 'pause';
-  return atLeast(server, 5, 0) ? 'refuse' : undefined;
+  if (isVersionAtLeast(server, 6, 2)) return 'pause';
+  return isVersionAtLeast(server, 5, 0) ? 'refuse' : undefined;
 }
 
 /** How a handover went, as measured. */
@@ -273,7 +297,7 @@ export interface FailoverOutcome {
   /** What else the user should know, in whole sentences. */
   readonly remarks?: readonly Text[];
   /** The old master if it is stopped and could not be reconfigured. It would come back as a second master. */
-  readonly untold?: string | undefined;
+  readonly unreconfiguredMaster?: string | undefined;
   /** The final checks that all nodes agree, with evidence. */
-  readonly checks: readonly Check[];
+  readonly checks: readonly ReadinessCheck[];
 }

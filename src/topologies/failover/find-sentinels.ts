@@ -3,19 +3,22 @@ import { Failure, nothingChanged } from '../../core/model/failure';
 import { parseClientList } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { hostOf, isLocked, sentinelNodes } from '../../core/model/topology';
+import { hostOf, refusesOurPassword, sentinelNodes } from '../../core/model/topology';
 import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { settleAll } from '../nodes/wait';
 import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentinels } from './unaccounted';
 
-interface Watchers {
+interface ConnectedSentinels {
   readonly clients: readonly SentinelClient[];
   /** Whether anybody listens where sentinels meet. That also shows those that may not name their connections. */
-  readonly hasListeners: boolean;
+  readonly hasHelloSubscribers: boolean;
 }
 
 /** Asks the data nodes who monitors them, because discovery may not have found or placed every sentinel. */
-async function watchersOf(monitor: ServerAccess, { shape, nodes }: TopologySnapshot): Promise<Watchers> {
+async function readConnectedSentinels(
+  monitor: ServerAccess,
+  { shape, nodes }: TopologySnapshot,
+): Promise<ConnectedSentinels> {
   const replies = await settleAll(
     nodes
       .filter(({ answer }) => shape !== 'cluster' && answer.kind === 'data')
@@ -26,11 +29,11 @@ async function watchersOf(monitor: ServerAccess, { shape, nodes }: TopologySnaps
         ]),
       ),
   );
-  const listed = replies.flatMap(([list]) => (typeof list === 'string' ? parseClientList(list) : []));
+  const clientList = replies.flatMap(([list]) => (typeof list === 'string' ? parseClientList(list) : []));
   return {
-    clients: sentinelClients(listed),
-    hasListeners:
-      !listed.some(({ name }) => name.startsWith('sentinel-')) &&
+    clients: sentinelClients(clientList),
+    hasHelloSubscribers:
+      !clientList.some(({ name }) => name.startsWith('sentinel-')) &&
       replies.some(([, count]) => Array.isArray(count) && Number(count[1]) > 0),
   };
 }
@@ -41,29 +44,34 @@ const serversAt = ({ store }: TopologyReader, { host }: SentinelClient): NodeSna
     .flatMap(({ nodes }) => nodes)
     .filter(
       (node) =>
-        node.container && hostOf(node) === host && (isLocked(node) || node.answer.kind === 'sentinel'),
+        node.container &&
+        hostOf(node) === host &&
+        (refusesOurPassword(node) || node.answer.kind === 'sentinel'),
     );
 
 /** The locked servers that are connected to a topology as its sentinels. @throws Failure, NoRoute, NoReply */
-export async function lockedSentinels(
+export async function findLockedSentinels(
   monitor: ServerAccess,
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot[]> {
-  if (!monitor.store.topologies.some(({ nodes }) => nodes.some(isLocked))) return [];
-  const { clients } = await watchersOf(monitor, topology);
-  return clients.flatMap((client) => serversAt(monitor, client)).filter(isLocked);
+  if (!monitor.store.topologies.some(({ nodes }) => nodes.some(refusesOurPassword))) return [];
+  const { clients } = await readConnectedSentinels(monitor, topology);
+  return clients.flatMap((client) => serversAt(monitor, client)).filter(refusesOurPassword);
 }
 
 /**
  * Sentinels that are not told of new roles send clients to the old master, and later undo the change.
  * @throws Failure naming such sentinels; NoRoute, NoReply
  */
-export async function assertAllSentinels(monitor: ServerAccess, topology: TopologySnapshot): Promise<void> {
-  const { clients, hasListeners } = await watchersOf(monitor, topology);
+export async function assertAllSentinelsKnown(
+  monitor: ServerAccess,
+  topology: TopologySnapshot,
+): Promise<void> {
+  const { clients, hasHelloSubscribers } = await readConnectedSentinels(monitor, topology);
   const sentinels = sentinelNodes(topology);
-  if (sentinels.filter(isLocked).length * 2 >= sentinels.length) assertUnlocked(sentinels);
+  if (sentinels.filter(refusesOurPassword).length * 2 >= sentinels.length) assertUnlocked(sentinels);
   const uninformed = uninformedSentinels(clients, topology);
-  if (uninformed.length === 0 && !(hasListeners && sentinels.length === 0)) return;
+  if (uninformed.length === 0 && !(hasHelloSubscribers && sentinels.length === 0)) return;
   assertUnlocked([...new Set(uninformed.flatMap((client) => serversAt(monitor, client)))]);
   const names = new Set(uninformed.map((client) => serversAt(monitor, client)[0]?.name ?? client.host));
   throw new Failure(

@@ -1,4 +1,4 @@
-import type { Overwrite } from '../../core/model/copies/compare-replies';
+import type { PlannedOverwrite } from '../../core/model/copies/compare-replies';
 import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { refuseLoss } from '../../core/model/operation-context';
@@ -7,8 +7,8 @@ import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
-import { countOwnKeys, reading } from '../compare-data/compare-contents';
-import { explained, type Task } from '../nodes/node-handle';
+import { countUnmatchedKeys, withReadAccess } from '../compare-data/compare-contents';
+import { type Task, wrapServerError } from '../nodes/node-handle';
 import type { WriteBlocks } from '../nodes/write-blocks';
 import { ShardReader } from '../start-stop/newest-copy/shard-reader';
 
@@ -18,9 +18,9 @@ import { ShardReader } from '../start-stop/newest-copy/shard-reader';
  * @returns a remark about each of those
  * @throws LossRefused, Failure, Cancelled
  */
-export async function keepOverwritten(
+export async function backUpOverwrittenNodes(
   task: Task,
-  overwrites: readonly Overwrite[],
+  overwrites: readonly PlannedOverwrite[],
   blocks: WriteBlocks,
 ): Promise<Text[]> {
   const nodes = overwrites.map(({ node }) => findNodeByName(task.topology, node));
@@ -29,32 +29,38 @@ export async function keepOverwritten(
     ({ node, needsConsent }) =>
       needsConsent && observedRole(findNodeByName(task.topology, node)) === 'master',
   );
-  if (mayBeRefused && !task.operation.acceptLoss) await compare(task, overwrites);
+  if (mayBeRefused && !task.operation.acceptLoss) await findDifferingNodes(task, overwrites);
   for (const node of nodes) if (node.answer.kind === 'data') await blocks.add(node);
-  const { differing, hasLosses } = await compare(task, overwrites);
+  const { differing, hasLosses } = await findDifferingNodes(task, overwrites);
   const remarks: Text[] = [];
-  for (const node of differing) remarks.push(await backUp(task, node, blocks.has(node), hasLosses));
-  blocks.confirm();
+  for (const node of differing)
+    remarks.push(await backUpAndDescribe(task, node, blocks.has(node), hasLosses));
+  blocks.assertUnbroken();
   return remarks;
 }
 
 /** Finds the nodes that need a backup. @throws LossRefused, Failure, Cancelled */
-async function compare(
+async function findDifferingNodes(
   { monitor, topology, operation }: Task,
-  overwrites: readonly Overwrite[],
+  overwrites: readonly PlannedOverwrite[],
 ): Promise<{ differing: ReadonlySet<NodeSnapshot>; hasLosses: boolean }> {
   const differing = new Set<NodeSnapshot>();
   const losses: Text[] = [];
   for (const overwrite of overwrites) {
     const node = findNodeByName(topology, overwrite.node);
-    const by = findNodeByName(topology, overwrite.by);
-    const reader = new ShardReader(monitor, topology, { nodes: [node, by], named: undefined }, operation);
+    const source = findNodeByName(topology, overwrite.by);
+    const reader = new ShardReader(
+      monitor,
+      topology,
+      { nodes: [node, source], namedMasterId: undefined },
+      operation,
+    );
     try {
-      if (await reader.mayOverwrite(by.id, node.id)) continue;
+      if (await reader.mayOverwrite(source.id, node.id)) continue;
       differing.add(node);
-      if (overwrite.needsConsent) losses.push(...(await lossOf(reader, node, by)));
+      if (overwrite.needsConsent) losses.push(...(await describeKeyLoss(reader, node, source)));
     } catch (error) {
-      throw explained(text('{0} could not be checked', node.name), error);
+      throw wrapServerError(text('{0} could not be checked', node.name), error);
     } finally {
       await reader.close();
     }
@@ -70,15 +76,21 @@ async function compare(
 }
 
 /** None if the other node has all of its keys. Whether its further keys were deleted here, only the backup can show. */
-async function lossOf({ monitor, operation }: Task, node: NodeSnapshot, by: NodeSnapshot): Promise<Text[]> {
+async function describeKeyLoss(
+  { monitor, operation }: Task,
+  node: NodeSnapshot,
+  source: NodeSnapshot,
+): Promise<Text[]> {
   try {
-    const count = await reading(monitor, node, (own) =>
-      reading(monitor, by, (other) => countOwnKeys(own, other, operation.signal)),
+    const count = await withReadAccess(monitor, node, (nodeReader) =>
+      withReadAccess(monitor, source, (sourceReader) =>
+        countUnmatchedKeys(nodeReader, sourceReader, operation.signal),
+      ),
     );
     const loss = text(
       '{0} would discard data that {1} does not have (keys: {2}).',
       node.name,
-      by.name,
+      source.name,
       formatCount(count),
     );
     return count > 0 ? [loss] : [];
@@ -89,15 +101,20 @@ async function lossOf({ monitor, operation }: Task, node: NodeSnapshot, by: Node
       text(
         '{0} would discard its data, which could not be compared with that of {1} ({2}).',
         node.name,
-        by.name,
+        source.name,
         why,
       ),
     ];
   }
 }
 
-/** @param isPromised whether the user has accepted the loss because there would be a backup */
-async function backUp(task: Task, node: NodeSnapshot, isPaused: boolean, isPromised: boolean): Promise<Text> {
+/** @param isBackupPromised whether the user has accepted the loss because there would be a backup */
+async function backUpAndDescribe(
+  task: Task,
+  node: NodeSnapshot,
+  isPaused: boolean,
+  isBackupPromised: boolean,
+): Promise<Text> {
   const { monitor, topology, operation } = task;
   try {
     const { name } = await backUpNode(monitor, topology, node, operation, { isPaused });
@@ -105,7 +122,7 @@ async function backUp(task: Task, node: NodeSnapshot, isPaused: boolean, isPromi
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
-    if (isPromised)
+    if (isBackupPromised)
       throw new Failure(loss, {
         next: nothingChanged(text('To go on without {0}, stop it.', node.name)),
       });

@@ -1,29 +1,29 @@
 import { killContainer } from '../../core/docker/containers/containers';
-import { startServer } from '../../core/docker/containers/start-server';
-import { assertChecks, type Check } from '../../core/model/checks';
+import { startServerContainer } from '../../core/docker/containers/start-server';
+import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
 import { causedBy, errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
-import { monitoredName } from '../../core/model/health/node-health';
-import { namesOf } from '../../core/model/node-names';
+import { monitoredMasterName } from '../../core/model/health/node-health';
+import { joinNames } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, masterOf, observedRole } from '../../core/model/topology';
+import { masterOf, observedRole, requireContainer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import {
-  connectNodes,
-  explained,
+  connectFailoverNodes,
   type FailoverNode,
   failWith,
-  roleOf,
+  readRole,
   type Task,
+  wrapServerError,
 } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { WriteBlocks } from '../nodes/write-blocks';
 import { recordConsent } from '../start-stop/newest-copy/record-stop';
 import { releaseHolds } from '../start-stop/release-holds';
-import { checkReadiness, readConsequences, replicaOfRefusal } from './check-readiness';
+import { checkFailoverReadiness, probeReplicaOfRefusal, readConsequences } from './check-readiness';
 import { electReplica } from './cluster-failover';
 import {
   type FailoverOutcome,
@@ -32,18 +32,18 @@ import {
   type PromoteMethod,
   type Promotion,
 } from './failover-plan';
-import { keepOverwritten } from './keep-overwritten';
-import { failingOver, promotions, shardFor } from './plan-failover';
-import { leftLoading, rejoinAsReplicas } from './rejoin-as-replica';
+import { backUpOverwrittenNodes } from './keep-overwritten';
+import { findFailingOverSentinel, planPromotions, shardFor } from './plan-failover';
+import { rejoinAsReplicas, stillLoadingRemarks } from './rejoin-as-replica';
 import { prepareSavingRoles } from './save-roles';
 import {
-  notEverySentinel,
-  prepareSentinels,
-  proveSentinelsReport,
-  readDeployment,
+  prepareSentinelUpdate,
+  readSentinelDeployment,
+  sentinelsDisagreeRemark,
+  verifySentinelsReport,
 } from './sentinel-failover';
-import { type FailoverContext, makeMaster, proveRoles, redirect, StepLog } from './switch-roles';
-import { untilElectable } from './until-electable';
+import { type FailoverContext, makeMaster, redirectReplica, StepLog, verifyRoles } from './switch-roles';
+import { waitUntilElectable } from './until-electable';
 
 interface PromoteOptions {
   /** The old master is started right afterwards. */
@@ -59,7 +59,7 @@ interface PromoteOptions {
  * @param method as planned (see topologies/failover/plan-failover.ts); refused if the plan would now be different
  * @throws Failure naming the node that did not respond as expected; Cancelled until the replica is promoted
  */
-export async function promote(
+export async function runPromotion(
   monitor: NodeControl,
   topologyId: string,
   nodeId: string,
@@ -72,114 +72,126 @@ export async function promote(
   // Before the plan is final, because the master may return or be replaced during the wait.
   if (
     method === 'force' &&
-    (await untilElectable({ monitor, topology, operation }, planned(topology, nodeId, method), true))
+    (await waitUntilElectable(
+      { monitor, topology, operation },
+      replanPromotion(topology, nodeId, method),
+      true,
+    ))
   )
     topology = await monitor.query(topologyId);
   const task = { monitor, topology, operation };
   const promotion = {
-    ...planned(topology, nodeId, method),
+    ...replanPromotion(topology, nodeId, method),
     ...(isCompared && { overwrites: [] }),
     // The caller makes it a replica before anybody can reach it.
     ...(isForStart && { fenced: undefined }),
   };
   try {
-    const outcome = await carryOut(task, promotion, isForStart);
+    const outcome = await executePromotion(task, promotion, isForStart);
     // Whoever promotes a replica has been told what it lacks.
-    const replaced = promotion.absent.map(({ id }) => id);
+    const replacedIds = promotion.absent.map(({ id }) => id);
     // Without a file that names its successor, only this record makes a master that we have just killed start as a replica.
-    const isKilledUntold = promotion.fenced !== undefined && outcome.untold !== undefined;
-    if (isKilledUntold) await monitor.relist();
+    const isKilledUnreconfigured =
+      promotion.fenced !== undefined && outcome.unreconfiguredMaster !== undefined;
+    if (isKilledUnreconfigured) await monitor.relist();
     const stopped = topology.nodes
-      .map((node) => (isKilledUntold && monitor.store.findNode(node.id)?.node) || node)
-      .filter(({ id, container }) => replaced.includes(id) && container?.state === 'exited');
+      .map((node) => (isKilledUnreconfigured && monitor.store.findNode(node.id)?.node) || node)
+      .filter(({ id, container }) => replacedIds.includes(id) && container?.state === 'exited');
     if (!isForStart) for (const node of stopped) await recordConsent(task, node);
-    await releaseHolds({ monitor, operation }, topologyId, { replaced });
+    await releaseHolds({ monitor, operation }, topologyId, { replaced: replacedIds });
     return outcome;
   } finally {
-    await monitor.askAll(topologyId);
+    await monitor.queryNodes(topologyId);
   }
 }
 
-async function carryOut(task: Task, promotion: Promotion, isForStart: boolean): Promise<FailoverOutcome> {
+async function executePromotion(
+  task: Task,
+  promotion: Promotion,
+  isForStart: boolean,
+): Promise<FailoverOutcome> {
   const { monitor, topology, operation } = task;
   const { method } = promotion;
-  const actor = await connectNodes(task);
+  const handleOf = await connectFailoverNodes(task);
   const steps = new StepLog(operation, monitor.log);
-  const to = actor(promotion.to);
-  const others = promotion.others.map(actor);
-  const readiness = await checkReadiness(task, { to, others, isForStart }).catch(
+  const to = handleOf(promotion.to);
+  const others = promotion.others.map(handleOf);
+  const readiness = await checkFailoverReadiness(task, { to, others, isForStart }).catch(
     failWith(text('{0} was not promoted', to.name)),
   );
   await using blocks = new WriteBlocks(task);
-  steps.remarks.push(...(await keepOverwritten(task, promotion.overwrites, blocks)));
+  steps.remarks.push(...(await backUpOverwrittenNodes(task, promotion.overwrites, blocks)));
   // Comparing takes time, in which the master may have returned or been replaced.
-  if (promotion.overwrites.length > 0) planned(await monitor.query(topology.id), promotion.to.id, method);
+  if (promotion.overwrites.length > 0)
+    replanPromotion(await monitor.query(topology.id), promotion.to.id, method);
   const saveRoles = await prepareSavingRoles(task);
   throwIfCancelled(operation.signal);
-  blocks.confirm();
+  blocks.assertUnbroken();
   const engine = await monitor.connect();
-  const fenced = topology.nodes.find((n) => n.id === promotion.fenced?.id);
-  if (fenced) {
-    await assertPermission(to);
-    steps.note(
+  const nodeToKill = topology.nodes.find((n) => n.id === promotion.fenced?.id);
+  if (nodeToKill) {
+    await assertAcceptsReplicaOf(to);
+    steps.report(
       text(
         'Killing {0}, which is not responding, so that it cannot come back as a second master',
-        fenced.name,
+        nodeToKill.name,
       ),
     );
     await operation.proveLock?.();
-    await killContainer(engine, containerOf(fenced).id, 'SIGKILL');
+    await killContainer(engine, requireContainer(nodeToKill).id, 'SIGKILL');
   }
   // Done before there is a new master: if this process dies now, none of the old ones comes back as a second master.
-  const rejoining = method === 'promote' ? await rejoin(task, promotion, steps) : undefined;
-  steps.note(text('Promoting {0}', to.name));
-  const promoting = {
+  const reconfiguration =
+    method === 'promote' ? await reconfigureOldMasters(task, promotion, steps) : undefined;
+  steps.report(text('Promoting {0}', to.name));
+  const context = {
     to,
-    others: others.filter((node) => !readiness.stranded.includes(node)),
+    others: others.filter((node) => !readiness.strandedReplicas.includes(node)),
     isWritable: readiness.isWritable,
-    isEveryReplica: readiness.stranded.length === 0,
+    isEveryReplica: readiness.strandedReplicas.length === 0,
     steps,
     saveRoles,
   };
-  let checks: readonly Check[];
+  let checks: readonly ReadinessCheck[];
   try {
     checks =
       method === 'promote'
-        ? await promoteReplica(task, promoting, promotion.sentinels.map(actor))
-        : await electReplica(promoting, answering(topology).map(actor), method);
+        ? await promoteAndRedirect(task, context, promotion.sentinels.map(handleOf))
+        : await electReplica(context, respondingDataNodes(topology).map(handleOf), method);
   } catch (error) {
     if (error instanceof LockLost) throw error;
-    const role = await roleOf(to, 1000).catch((again: unknown) => errorMessage(again));
-    if (role === 'master') await rejoining?.bringBack();
-    else if (role === 'slave') await rejoining?.undo();
-    if (role !== 'master' && fenced)
+    const role = await readRole(to, 1000).catch((roleError: unknown) => errorMessage(roleError));
+    if (role === 'master') await reconfiguration?.bringBack();
+    else if (role === 'slave') await reconfiguration?.undo();
+    if (role !== 'master' && nodeToKill)
       throw new Failure(text('{0} was not promoted', to.name), {
         ...causedBy(error),
         // Not started here: it may have lost data that its replicas still have, and they would copy that.
-        next: text('{0} was killed and remains stopped. Start it.', fenced.name),
+        next: text('{0} was killed and remains stopped. Start it.', nodeToKill.name),
         remedies: ['showLog'],
       });
     const what =
       role === 'master'
         ? text('{0} is now master, but not all nodes could be checked', to.name)
         : text('{0} was not promoted', to.name);
-    throw explained(what, error);
+    throw wrapServerError(what, error);
   }
-  const untold = await rejoining?.bringBack();
+  const unreconfigured = await reconfiguration?.bringBack();
   // They may have writes that the new master lacks, so they are left to a repair, which compares them first.
-  steps.remarks.push(...leftLoading(topology, untold ?? []));
+  steps.remarks.push(...stillLoadingRemarks(topology, unreconfigured ?? []));
   const node = nodeByRef(topology, promotion.to);
-  const old = node && masterOf(node, topology);
-  if (old && !old.container)
+  const oldMaster = node && masterOf(node, topology);
+  if (oldMaster && !oldMaster.container)
     steps.remarks.push(
-      text('If {0} is running or comes back, it is a second master: make it a replica.', old.name),
+      text('If {0} is running or comes back, it is a second master: make it a replica.', oldMaster.name),
     );
   return {
-    from: old?.name ?? namesOf(promotion.absent),
+    from: oldMaster?.name ?? joinNames(promotion.absent),
     to: to.name,
     heldMs: 0,
     lostBytes: undefined,
-    untold: old?.container && untold?.find((ref) => ref.id === old.id)?.name,
+    unreconfiguredMaster:
+      oldMaster?.container && unreconfigured?.find((ref) => ref.id === oldMaster.id)?.name,
     checks,
     ...(await readConsequences(to, readiness, steps.remarks)),
   };
@@ -189,8 +201,8 @@ async function carryOut(task: Task, promotion: Promotion, isForStart: boolean): 
  * Checks that a replica would obey us, before its master is killed for it.
  * @throws Failure when our user lacks the permission, or the command was renamed; NoRoute, NoReply
  */
-async function assertPermission(replica: FailoverNode): Promise<void> {
-  const refusal = await replicaOfRefusal(replica);
+async function assertAcceptsReplicaOf(replica: FailoverNode): Promise<void> {
+  const refusal = await probeReplicaOfRefusal(replica);
   if (!refusal) return;
   throw new Failure(text('{0} was not promoted', replica.name), {
     why: refusal.message,
@@ -204,43 +216,50 @@ async function assertPermission(replica: FailoverNode): Promise<void> {
  * Reconfigures stopped old masters to follow the new one.
  * @returns functions that restart the killed master as a replica, or undo the reconfiguration
  */
-async function rejoin({ monitor, topology }: Task, { absent, to, fenced }: Promotion, steps: StepLog) {
+async function reconfigureOldMasters(
+  { monitor, topology }: Task,
+  { absent, to, fenced }: Promotion,
+  steps: StepLog,
+) {
   await monitor.relist();
-  const now = monitor.store.get(topology.id) ?? topology;
-  const { untold, undo } = await rejoinAsReplicas(monitor, now, absent, to, steps);
+  const currentTopology = monitor.store.get(topology.id) ?? topology;
+  const { unreconfigured, undo } = await rejoinAsReplicas(monitor, currentTopology, absent, to, steps);
   /** @returns the nodes that could not be reconfigured */
-  const bringBack = async (): Promise<readonly NodeRef[]> => {
-    for (const ref of untold)
-      steps.note(text('{0} may come back as a second master. If it does, make it a replica', ref.name));
-    const ended = untold.some((ref) => ref.id === fenced?.id) ? undefined : fenced && nodeByRef(now, fenced);
-    if (ended) await startServer(await monitor.connect(), containerOf(ended).id);
-    return untold;
+  const restartKilledMaster = async (): Promise<readonly NodeRef[]> => {
+    for (const ref of unreconfigured)
+      steps.report(text('{0} may come back as a second master. If it does, make it a replica', ref.name));
+    const killedMaster = unreconfigured.some((ref) => ref.id === fenced?.id)
+      ? undefined
+      : fenced && nodeByRef(currentTopology, fenced);
+    if (killedMaster) await startServerContainer(await monitor.connect(), requireContainer(killedMaster).id);
+    return unreconfigured;
   };
-  return { undo, bringBack };
+  return { undo, bringBack: restartKilledMaster };
 }
 
 /** @throws Failure when the replica does not respond, its master does, or this method no longer applies */
-function planned(topology: TopologySnapshot, nodeId: string, method: PromoteMethod): Promotion {
+function replanPromotion(topology: TopologySnapshot, nodeId: string, method: PromoteMethod): Promotion {
   const shard = shardFor(topology, nodeId);
   const node = topology.nodes.find((n) => n.id === nodeId);
   if (!shard || !node) throw new Failure(text('Node {0} no longer exists.', nodeId));
   if (observedRole(node) !== 'replica')
     throw new Failure(text('{0} cannot be promoted: it is not responding as a replica', node.name));
-  const busy = failingOver(topology);
-  if (busy !== undefined) throw new Failure(text('{0} is already failing over', busy));
-  const [found] = promotions(topology, shard, node);
-  if (found?.method !== method || (shard.master && method !== 'takeover'))
+  const busySentinel = findFailingOverSentinel(topology);
+  if (busySentinel !== undefined) throw new Failure(text('{0} is already failing over', busySentinel));
+  const [promotion] = planPromotions(topology, shard, node);
+  if (promotion?.method !== method || (shard.master && method !== 'takeover'))
     throw new Failure(text('{0} cannot be promoted with the chosen method right now', node.name), {
       why: shard.master ? `${shard.master.name} is responding as its master` : undefined,
       next: text('Use {0} again, and choose one of the methods that it offers now.', userAction('failover')),
     });
-  return found;
+  return promotion;
 }
 
-const answering = (topology: TopologySnapshot) =>
+const respondingDataNodes = (topology: TopologySnapshot) =>
   topology.nodes.filter((n) => n.answer.kind === 'data').map(nodeRef);
 
-interface Promoting extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 'saveRoles' | 'isWritable'> {
+interface PromotionContext
+  extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 'saveRoles' | 'isWritable'> {
   /** False if `others` leaves out replicas that cannot follow the new master. */
   readonly isEveryReplica: boolean;
 }
@@ -250,36 +269,36 @@ interface Promoting extends Pick<FailoverContext, 'to' | 'others' | 'steps' | 's
  * first: those that have voted start no failover of their own in the meantime.
  * @throws Failure
  */
-async function promoteReplica(
+async function promoteAndRedirect(
   task: Task,
-  { to, others, steps, saveRoles, isWritable, isEveryReplica }: Promoting,
+  { to, others, steps, saveRoles, isWritable, isEveryReplica }: PromotionContext,
   sentinels: readonly FailoverNode[],
-): Promise<Check[]> {
+): Promise<ReadinessCheck[]> {
   // Without a majority the sentinels cannot be informed. That must not prevent the promotion, and is reported below.
   const warn = (error: unknown): undefined => void steps.log.warn(errorMessage(error));
-  const update =
+  const sentinelUpdate =
     sentinels.length === 0
       ? undefined
-      : await readDeployment(task, sentinels)
-          .then((deployment) => prepareSentinels(deployment, steps))
+      : await readSentinelDeployment(task, sentinels)
+          .then((deployment) => prepareSentinelUpdate(deployment, steps))
           .catch(warn);
   await makeMaster(to);
-  steps.note(text('{0} is master', to.name));
+  steps.report(text('{0} is master', to.name));
   try {
-    await settleAll(others.map((o) => redirect(o, to)));
+    await settleAll(others.map((o) => redirectReplica(o, to)));
   } finally {
-    await update?.master(to).catch(warn);
-    await update?.settings().catch(warn);
+    await sentinelUpdate?.master(to).catch(warn);
+    await sentinelUpdate?.restoreSettings().catch(warn);
     steps.remarks.push(...(await saveRoles(to, others)));
   }
   if (sentinels.length > 0) {
-    const name = monitoredName(task.topology);
-    const { what, outcome, evidence } = await proveSentinelsReport(to, { sentinels, name });
-    if (outcome === 'passed') steps.note(what);
-    else steps.remarks.push(notEverySentinel(to, evidence.join('; ')));
+    const masterName = monitoredMasterName(task.topology);
+    const { what, outcome, evidence } = await verifySentinelsReport(to, { sentinels, name: masterName });
+    if (outcome === 'passed') steps.report(what);
+    else steps.remarks.push(sentinelsDisagreeRemark(to, evidence.join('; ')));
   }
-  const checks = await proveRoles(to, others, isWritable);
+  const checks = await verifyRoles(to, others, isWritable);
   assertChecks(checks);
-  if (isEveryReplica) steps.note(text('Every replica follows {0}', to.name));
+  if (isEveryReplica) steps.report(text('Every replica follows {0}', to.name));
   return checks;
 }

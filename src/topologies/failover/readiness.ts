@@ -1,19 +1,24 @@
 import { isLocalhost, isLoopback } from '../../core/model/addresses/addresses';
 import {
-  aclEntry,
-  differingSettings,
+  aclEntryName,
+  aclRolesIn,
+  differingSettingNames,
   differingUsers,
-  rolesIn,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import { formatBytes } from '../../core/model/format';
-import { fitsLikeItsMaster, hasSameLimit, memoryOf, whenFull } from '../../core/model/memory-limits';
+import {
+  describeFullBehavior,
+  hasCompatibleLimit,
+  isWithinReplicaAllowance,
+  parseServerMemory,
+} from '../../core/model/memory-limits';
 import type { NodeRef } from '../../core/model/node-ref';
-import { serverFacts } from '../../core/model/parse/info';
+import { parseServerFacts } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
 
 /** What a data node reports right before a failover. */
-export interface Participant extends ServerSettings {
+export interface FailoverParticipant extends ServerSettings {
   readonly name: string;
   readonly info: ReadonlyMap<string, string>;
   /** SHA-256 of `masterauth` in hex, as ACL LIST shows passwords; undefined if it is not set. */
@@ -21,29 +26,34 @@ export interface Participant extends ServerSettings {
 }
 
 /** The user as which a node logs in to its master. Without a password, it does not log in. */
-export const replicationUser = ({ config, masterauthHash }: Participant): string =>
+export const replicationUser = ({ config, masterauthHash }: FailoverParticipant): string =>
   (masterauthHash && config?.get('masteruser')) || 'default';
 
 /** Why a node could not replicate the new master at this address, and what to change; undefined if nothing shows that. */
 export function followProblem(
-  follower: Participant,
-  to: Participant,
-  at: Pick<NodeRef, 'ip' | 'port'>,
+  follower: FailoverParticipant,
+  to: FailoverParticipant,
+  address: Pick<NodeRef, 'ip' | 'port'>,
 ): Text | undefined {
-  return listeningProblem(to, at.ip) ?? tlsProblem(follower, to, at.port) ?? loginProblem(follower, to);
+  return (
+    listeningProblem(to, address.ip) ?? tlsProblem(follower, to, address.port) ?? loginProblem(follower, to)
+  );
 }
 
-function listeningProblem({ name, config, users, info }: Participant, host: string): Text | undefined {
+function listeningProblem(
+  { name, config, users, info }: FailoverParticipant,
+  host: string,
+): Text | undefined {
   if (!config || isLocalhost(host)) return undefined;
-  const bound = (config.get('bind') ?? '').split(' ').filter(Boolean);
-  if (bound.length > 0 && bound.every((address) => isLoopback(address.replace(/^-/, ''))))
+  const bindAddresses = (config.get('bind') ?? '').split(' ').filter(Boolean);
+  if (bindAddresses.length > 0 && bindAddresses.every((address) => isLoopback(address.replace(/^-/, ''))))
     return text(
       '{0} listens only on {1}, where no replica can reach it. Change its bind setting.',
       name,
-      bound.join(' '),
+      bindAddresses.join(' '),
     );
   // Before Redis 7.0, any bind setting turns protected mode off.
-  const isExempt = bound.length > 0 && Number.parseInt(serverFacts(info).version, 10) < 7;
+  const isExempt = bindAddresses.length > 0 && Number.parseInt(parseServerFacts(info).version, 10) < 7;
   if (config.get('protected-mode') === 'yes' && users?.get('default')?.includes('nopass') && !isExempt)
     return text(
       '{0} is in protected mode, so it would refuse its replicas. Set a password on it, or turn off protected-mode.',
@@ -52,14 +62,14 @@ function listeningProblem({ name, config, users, info }: Participant, host: stri
   return undefined;
 }
 
-function tlsProblem(follower: Participant, to: Participant, port: number): Text | undefined {
+function tlsProblem(follower: FailoverParticipant, to: FailoverParticipant, port: number): Text | undefined {
   if (!follower.config || !to.config) return undefined;
   const usesTls = follower.config.get('tls-replication') === 'yes';
-  const [fitting, other] = (usesTls ? ['tls-port', 'port'] : ['port', 'tls-port']).map((name) =>
+  const [matchingPort, otherPort] = (usesTls ? ['tls-port', 'port'] : ['port', 'tls-port']).map((name) =>
     Number(to.config?.get(name) ?? 0),
   );
   // Cluster nodes choose the port themselves.
-  if (fitting !== 0 && (other !== port || to.info.get('cluster_enabled') === '1')) return undefined;
+  if (matchingPort !== 0 && (otherPort !== port || to.info.get('cluster_enabled') === '1')) return undefined;
   return text(
     '{0} would be unable to replicate {1}, because only one of them uses TLS on port {2}. Set tls-replication to {3} on {0}.',
     follower.name,
@@ -70,15 +80,15 @@ function tlsProblem(follower: Participant, to: Participant, port: number): Text 
 }
 
 /** Follows the handshake in replication.c, syncWithMaster. */
-function loginProblem(follower: Participant, to: Participant): Text | undefined {
+function loginProblem(follower: FailoverParticipant, to: FailoverParticipant): Text | undefined {
   if (!follower.config || !to.users) return undefined;
   const user = replicationUser(follower);
   const rules = to.users.get(user) ?? [];
   const isEnabled = rules.includes('on');
-  const isOpen = rules.includes('nopass');
+  const isPasswordless = rules.includes('nopass');
   const names = [follower.name, to.name];
   if (follower.masterauthHash === undefined)
-    return isEnabled && isOpen
+    return isEnabled && isPasswordless
       ? undefined
       : text(
           '{0} would be unable to replicate {1}, which requires a password. Set masterauth on {0}.',
@@ -90,7 +100,7 @@ function loginProblem(follower: Participant, to: Participant): Text | undefined 
       ...names,
       user,
     );
-  if (isOpen)
+  if (isPasswordless)
     return follower.config.get('masteruser')
       ? undefined
       : text(
@@ -110,36 +120,43 @@ function loginProblem(follower: Participant, to: Participant): Text | undefined 
  * master is always a little beyond their common limit, and that is no loss that the failover causes.
  * @param master undefined if it is lost; its limit then shows only in how much the replica holds
  */
-export function memoryLoss({ name, info }: Participant, master: Participant | undefined): Text | undefined {
-  const memory = memoryOf(info);
+export function describeFailoverMemoryLoss(
+  { name, info }: FailoverParticipant,
+  master: FailoverParticipant | undefined,
+): Text | undefined {
+  const memory = parseServerMemory(info);
   if (memory.limit === 0 || memory.used <= memory.limit) return undefined;
-  if (master ? hasSameLimit(memory, memoryOf(master.info)) : fitsLikeItsMaster(memory)) return undefined;
+  if (master ? hasCompatibleLimit(memory, parseServerMemory(master.info)) : isWithinReplicaAllowance(memory))
+    return undefined;
   return text(
     '{0} uses {1} of memory, but as master it has to stay within its maxmemory of {2}. {3}',
     name,
     formatBytes(memory.used),
     formatBytes(memory.limit),
-    whenFull(memory),
+    describeFullBehavior(memory),
   );
 }
 
 /** Whether a replica is beyond its limit, and may find nothing to evict as master. */
-export function mayStayFull({ info }: Participant): boolean {
-  const { used, limit, policy } = memoryOf(info);
+export function mayStayFull({ info }: FailoverParticipant): boolean {
+  const { used, limit, policy } = parseServerMemory(info);
   return limit > 0 && used > limit && !policy.startsWith('allkeys-');
 }
 
 /** Why a replica would reject writes as master. These settings have no effect until it is one. */
-export function writeLosses({ name, info, config }: Participant, replicas: number): Text[] {
+export function describeWriteRejections(
+  { name, info, config }: FailoverParticipant,
+  replicaCount: number,
+): Text[] {
   const losses: Text[] = [];
-  const needed = Number(config?.get('min-replicas-to-write') ?? 0);
-  if (needed > replicas && config?.get('min-replicas-max-lag') !== '0')
+  const minReplicas = Number(config?.get('min-replicas-to-write') ?? 0);
+  if (minReplicas > replicaCount && config?.get('min-replicas-max-lag') !== '0')
     losses.push(
       text(
         '{0} would reject writes: its min-replicas-to-write is {1}, but its number of replicas would be only {2}.',
         name,
-        needed,
-        replicas,
+        minReplicas,
+        replicaCount,
       ),
     );
   const stopsWrites = config?.get('stop-writes-on-bgsave-error') === 'yes' && config.get('save') !== '';
@@ -154,25 +171,32 @@ export function writeLosses({ name, info, config }: Participant, replicas: numbe
 const isCredential = (rule: string): boolean => rule === 'on' || rule === 'nopass' || rule.startsWith('#');
 
 /** Whether rules allow at least as much as others. Compares words, so it does not know what a category contains. */
-function covers(offered: readonly string[], needed: readonly string[]): boolean {
-  const widest: Readonly<Record<string, string>> = { '+': '+@all', '~': '~*', '%': '~*', '&': '&*' };
+function rulesCover(offered: readonly string[], needed: readonly string[]): boolean {
+  const wildcardByPrefix: Readonly<Record<string, string>> = {
+    '+': '+@all',
+    '~': '~*',
+    '%': '~*',
+    '&': '&*',
+  };
   const isGranted = (rule: string): boolean => {
-    const all = widest[rule.replace(/^\(/, '').charAt(0)];
-    return all === undefined || offered.includes(rule) || offered.includes(all);
+    const wildcard = wildcardByPrefix[rule.replace(/^\(/, '').charAt(0)];
+    return wildcard === undefined || offered.includes(rule) || offered.includes(wildcard);
   };
   const denials = offered.filter((rule) => rule.startsWith('-') && rule !== '-@all');
   return needed.every(isGranted) && denials.every((rule) => needed.includes(rule));
 }
 
 /** The clients of the master that could no longer work after the failover. */
-export function accessLosses(master: Participant, to: Participant): Text[] {
+export function describeAccessLosses(master: FailoverParticipant, to: FailoverParticipant): Text[] {
   const differing = differingUsers(master, to);
   const isCovered = (key: string): boolean =>
-    !differing.includes(key) || covers(to.users?.get(key) ?? [], master.users?.get(key) ?? []);
+    !differing.includes(key) || rulesCover(to.users?.get(key) ?? [], master.users?.get(key) ?? []);
   return [...(to.users ? (master.users ?? []) : [])].flatMap(([user, needed]) => {
     const offered = to.users?.get(user) ?? [];
     if (!needed.includes('on')) return [];
-    const hasRoles = rolesIn(needed).every((role) => rolesIn(offered).includes(role) && isCovered(role));
+    const hasRoles = aclRolesIn(needed).every(
+      (role) => aclRolesIn(offered).includes(role) && isCovered(role),
+    );
     if (!needed.filter(isCredential).every((rule) => offered.includes(rule)))
       return text(
         'Clients that log in as {0} would lose access: on {1}, that user is missing, is disabled, or has another password.',
@@ -191,13 +215,13 @@ export function accessLosses(master: Participant, to: Participant): Text[] {
 }
 
 /** Such as `redis 7.0`. */
-function releaseOf({ info }: Participant): string {
-  const { product, version } = serverFacts(info);
+function releaseOf({ info }: FailoverParticipant): string {
+  const { product, version } = parseServerFacts(info);
   return `${product} ${version.split('.', 2).join('.')}`;
 }
 
 /** Settings of a master that its clients notice, or on which their data depends. */
-const NOTICEABLE = [
+const NOTICEABLE_SETTINGS = [
   'maxmemory',
   'maxmemory-policy',
   'appendonly',
@@ -207,11 +231,11 @@ const NOTICEABLE = [
 ];
 
 /** Differences that do not prevent a failover, but that the user should know of afterwards. */
-export function differenceRemarks(master: Participant, to: Participant): Text[] {
+export function differenceRemarks(master: FailoverParticipant, to: FailoverParticipant): Text[] {
   const remarks: Text[] = [];
   const names = [
-    ...differingSettings(master, to).filter((name) => NOTICEABLE.includes(name)),
-    ...differingUsers(master, to).map(aclEntry),
+    ...differingSettingNames(master, to).filter((name) => NOTICEABLE_SETTINGS.includes(name)),
+    ...differingUsers(master, to).map(aclEntryName),
   ];
   if (names.length > 0)
     remarks.push(text('{0} differs from {1} in: {2}.', to.name, master.name, names.join(', ')));

@@ -1,9 +1,9 @@
 import type { Engine } from '../../core/docker/engine';
-import { replaceFile } from '../../core/docker/files/file-owners';
+import { replaceContainerFile } from '../../core/docker/files/file-owners';
 import { readPlainFile } from '../../core/docker/files/files';
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { withChange } from '../../core/model/config/edit';
-import { saveObstacle } from '../../core/model/config/saving';
+import { applyConfigChange } from '../../core/model/config/edit';
+import { findSaveObstacle } from '../../core/model/config/saving';
 import { errorMessage } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -11,11 +11,11 @@ import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { readStartConfigs } from '../nodes/start-config';
-import { type StepLog, wasLoading } from './switch-roles';
+import { type StepLog, wasLoadingRemark } from './switch-roles';
 
-interface Rejoining {
+interface RejoinResult {
   /** Nodes that could not be reconfigured: paused, unreachable, or without a writable configuration file. */
-  readonly untold: readonly NodeRef[];
+  readonly unreconfigured: readonly NodeRef[];
   /** Restores the configuration of the others. @throws Failure */
   undo(): Promise<void>;
 }
@@ -30,52 +30,53 @@ export async function rejoinAsReplicas(
   absent: readonly NodeRef[],
   master: NodeRef,
   steps: StepLog,
-): Promise<Rejoining> {
-  const untold: NodeRef[] = [];
+): Promise<RejoinResult> {
+  const unreconfigured: NodeRef[] = [];
   const restores: (() => Promise<void>)[] = [];
   const engine = await monitor.connect();
   for (const ref of absent) {
     const node = topology.nodes.find((n) => n.id === ref.id);
-    const stopped = node?.container?.state === 'exited' || node?.container?.state === 'created';
+    const isStopped = node?.container?.state === 'exited' || node?.container?.state === 'created';
     try {
       const restore =
         node &&
-        stopped &&
-        (await mayRewrite(monitor, topology, ref, master)) &&
-        (await rewrite(engine, node.container.id, master));
+        isStopped &&
+        (await mayRewriteConfig(monitor, topology, ref, master)) &&
+        (await writeReplicaOfToConfig(engine, node.container.id, master));
       if (restore) {
         restores.push(restore);
-        steps.note(text('{0} will come back as a replica', ref.name));
+        steps.report(text('{0} will come back as a replica', ref.name));
         continue;
       }
     } catch (error) {
       monitor.log.warn(`${ref.name}: ${errorMessage(error)}`);
     }
-    untold.push(ref);
+    unreconfigured.push(ref);
   }
   const undo = async () => {
     for (const restore of restores) await restore();
   };
-  return { untold, undo };
+  return { unreconfigured, undo };
 }
 
 /** Remarks on the nodes that could not be told of the new master, because they were loading. */
-export const leftLoading = ({ nodes }: TopologySnapshot, absent: readonly NodeRef[]): Text[] =>
+export const stillLoadingRemarks = ({ nodes }: TopologySnapshot, absent: readonly NodeRef[]): Text[] =>
   nodes
     .filter((node) => isLoadingData(node) && absent.some(({ id }) => id === node.id))
-    .map(({ name }) => wasLoading(name));
+    .map(({ name }) => wasLoadingRemark(name));
 
 /** A file that others use would make them replicas too, and one that the command overrides has no effect. */
-async function mayRewrite(
+async function mayRewriteConfig(
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeRef,
   master: NodeRef,
 ): Promise<boolean> {
   if (topology.origin !== 'discovered') return true;
-  const start = (await readStartConfigs(monitor, topology)).get(node.id);
+  const startConfig = (await readStartConfigs(monitor, topology)).get(node.id);
   const obstacle =
-    start && saveObstacle(start, [{ name: 'replicaof', value: `${master.ip} ${master.port}` }]);
+    startConfig &&
+    findSaveObstacle(startConfig, [{ name: 'replicaof', value: `${master.ip} ${master.port}` }]);
   return obstacle !== 'shared' && obstacle !== 'overridden';
 }
 
@@ -83,7 +84,7 @@ async function mayRewrite(
  * @returns a function that restores the old file; undefined when there was none to change
  * @throws Failure when the file cannot be written
  */
-async function rewrite(
+async function writeReplicaOfToConfig(
   engine: Engine,
   containerId: string,
   master: NodeRef,
@@ -91,9 +92,10 @@ async function rewrite(
   const { configFile } = await readStartup(engine, containerId);
   const file = configFile && (await readPlainFile(engine, containerId, configFile));
   if (!file) return undefined;
-  const put = (content: Buffer) => replaceFile(engine, containerId, configFile, file, content);
+  const writeConfig = (content: Buffer) =>
+    replaceContainerFile(engine, containerId, configFile, file, content);
   // latin1 preserves every byte: a password may not be valid UTF-8.
   const change = { remove: ['replicaof'], add: [`replicaof ${master.ip} ${master.port}`] };
-  await put(Buffer.from(withChange(file.content.toString('latin1'), change), 'latin1'));
-  return () => put(file.content);
+  await writeConfig(Buffer.from(applyConfigChange(file.content.toString('latin1'), change), 'latin1'));
+  return () => writeConfig(file.content);
 }

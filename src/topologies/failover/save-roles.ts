@@ -1,10 +1,10 @@
-import { type Unsaved, unsavedRemarks } from '../../core/model/config/saving';
+import { type UnsavedChange, unsavedRemarks } from '../../core/model/config/saving';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type Text, text } from '../../core/model/text';
 import { type FailoverNode, failWith, type Task } from '../nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../nodes/start-config';
-import { REWRITE } from './failover-plan';
+import { REWRITE_COMMAND } from './failover-plan';
 
 /** Makes roles survive a restart. @returns remarks about the nodes where that was not possible */
 export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]) => Promise<Text[]>;
@@ -13,20 +13,22 @@ export type SaveRoles = (master: FailoverNode, replicas: readonly FailoverNode[]
 export async function prepareSavingRoles({ monitor, topology }: Task): Promise<SaveRoles> {
   if (topology.origin !== 'discovered' || topology.shape === 'cluster')
     return (master, replicas) => saveConfigurations([master, ...replicas], monitor.log);
-  const starts = await readStartConfigs(monitor, topology).catch(
+  const startConfigs = await readStartConfigs(monitor, topology).catch(
     failWith(text('{0} could not be checked', topology.name)),
   );
   return async (master, replicas) => {
-    const unsaved: Unsaved[] = [];
+    const unsaved: UnsavedChange[] = [];
     for (const node of [master, ...replicas]) {
-      const start = starts.get(node.place.id);
-      const value = node === master ? '' : `${master.place.ip} ${master.place.port}`;
-      const obstacle = start ? await saveSettings(monitor, start, [{ name: 'replicaof', value }]) : 'noFile';
+      const startConfig = startConfigs.get(node.ref.id);
+      const value = node === master ? '' : `${master.ref.ip} ${master.ref.port}`;
+      const obstacle = startConfig
+        ? await saveSettings(monitor, startConfig, [{ name: 'replicaof', value }])
+        : 'noFile';
       if (obstacle) unsaved.push({ node: node.name, obstacle });
     }
     const uncertain = unsaved.filter(({ obstacle }) => obstacle === 'uncertain');
-    const lost = unsaved.filter((one) => !uncertain.includes(one));
-    return [...notSaved(lost.map(({ node }) => node)), ...unsavedRemarks(uncertain)];
+    const certainlyUnsaved = unsaved.filter((one) => !uncertain.includes(one));
+    return [...unsavedRolesRemarks(certainlyUnsaved.map(({ node }) => node)), ...unsavedRemarks(uncertain)];
   };
 }
 
@@ -35,19 +37,19 @@ export async function prepareSavingRoles({ monitor, topology }: Task): Promise<S
  * this.
  * @returns a remark that names those servers, if there are any
  */
-export async function saveConfigurations(actors: readonly FailoverNode[], log: Log): Promise<Text[]> {
+export async function saveConfigurations(nodes: readonly FailoverNode[], log: Log): Promise<Text[]> {
   const unsaved = await Promise.all(
-    actors.map(async (a) => {
-      const [reply] = await a.connection.batch([REWRITE], 5000).catch((error: unknown) => [error]);
+    nodes.map(async (node) => {
+      const [reply] = await node.connection.batch([REWRITE_COMMAND], 5000).catch((error: unknown) => [error]);
       if (reply === 'OK') return [];
-      log.warn(`${a.name}: its configuration was not saved: ${errorMessage(reply)}`);
-      return [a.name];
+      log.warn(`${node.name}: its configuration was not saved: ${errorMessage(reply)}`);
+      return [node.name];
     }),
   );
-  return notSaved(unsaved.flat());
+  return unsavedRolesRemarks(unsaved.flat());
 }
 
-function notSaved(names: readonly string[]): Text[] {
+function unsavedRolesRemarks(names: readonly string[]): Text[] {
   return names.length === 0
     ? []
     : [

@@ -1,19 +1,19 @@
 import { errorMessage, Failure, isError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { fieldsOf, records } from '../../core/model/parse/sentinel';
+import { flatRepliesToMaps, flatReplyToMap } from '../../core/model/parse/sentinel';
 import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
 import type { FailoverNode } from '../nodes/node-handle';
-import { announce, type HelloSender, type RedisCommand, voteFor } from './failover-plan';
+import { type HelloSender, helloCommand, type RedisCommand, voteRequestCommand } from './failover-plan';
 
 /**
  * Sentinels do not reveal their current epoch. They refuse to vote in an epoch that has passed, so later ones are
  * tried.
  */
-const TRIES = 12;
+const MAX_VOTE_ATTEMPTS = 12;
 
-export interface Watching {
+export interface SentinelGroup {
   readonly sentinels: readonly FailoverNode[];
   /** The name under which they monitor the master. */
   readonly name: string;
@@ -33,51 +33,60 @@ interface EpochGrant {
  * failover at any time, with votes in a later epoch.
  * @throws Failure when there is no majority
  */
-export async function requestEpoch({ sentinels, name }: Watching): Promise<EpochGrant> {
-  const known = await Promise.all(sentinels.map((s) => s.connection.run(['SENTINEL', 'MASTER', name])));
-  const masters = known.map(fieldsOf);
-  const count = 1 + Math.max(...masters.map((m) => Number(m?.get('num-other-sentinels') ?? 0)));
-  const needed = Math.max(majorityOf(count), ...masters.map((m) => Number(m?.get('quorum') ?? 0)));
+export async function requestEpoch({ sentinels, name }: SentinelGroup): Promise<EpochGrant> {
+  const masterReplies = await Promise.all(
+    sentinels.map((sentinel) => sentinel.connection.run(['SENTINEL', 'MASTER', name])),
+  );
+  const masters = masterReplies.map(flatReplyToMap);
+  const sentinelCount = 1 + Math.max(...masters.map((m) => Number(m?.get('num-other-sentinels') ?? 0)));
+  const neededVotes = Math.max(
+    majorityOf(sentinelCount),
+    ...masters.map((m) => Number(m?.get('quorum') ?? 0)),
+  );
   let epoch = 1 + Math.max(...masters.map((m) => Number(m?.get('config-epoch') ?? 0)));
   const [first] = sentinels;
   if (!first) throw new Failure(text('No sentinel is responding'));
   const leader = String(await first.connection.run(['SENTINEL', 'MYID']));
-  let words = '';
-  for (let step = 1; step < 2 ** TRIES; step *= 2) {
-    const votes = await Promise.all(sentinels.map((s, i) => voteOf(s, leader, masters[i], epoch)));
-    words = votes.map((v, i) => `${sentinels[i]?.name}: ${v}`).join('; ');
-    if (votes.filter((v) => v === 'yes').length >= needed) return { epoch, leader };
+  let voteSummary = '';
+  for (let step = 1; step < 2 ** MAX_VOTE_ATTEMPTS; step *= 2) {
+    const votes = await Promise.all(
+      sentinels.map((sentinel, i) => requestVote(sentinel, leader, masters[i], epoch)),
+    );
+    voteSummary = votes.map((v, i) => `${sentinels[i]?.name}: ${v}`).join('; ');
+    if (votes.filter((v) => v === 'yes').length >= neededVotes) return { epoch, leader };
     epoch += step;
   }
   throw new Failure(
-    text('The sentinels did not give enough votes for the failover: {0} votes are required', needed),
+    text('The sentinels did not give enough votes for the failover: {0} votes are required', neededVotes),
     {
-      why: words,
+      why: voteSummary,
       next: text('Nothing was changed.'),
       remedies: ['retry', 'showLog'],
     },
   );
 }
 
-/** @param known its reply to SENTINEL MASTER: a sentinel only votes about the address that it monitors */
-async function voteOf(
-  s: FailoverNode,
+/** @param masterFields its reply to SENTINEL MASTER: a sentinel only votes about the address that it monitors */
+async function requestVote(
+  sentinel: FailoverNode,
   leader: string,
-  known: ReadonlyMap<string, string> | undefined,
+  masterFields: ReadonlyMap<string, string> | undefined,
   epoch: number,
 ): Promise<string> {
-  const master = { ip: known?.get('ip') ?? '', port: Number(known?.get('port')) };
-  const [reply] = await s.connection.batch([voteFor(leader, master, epoch)]);
+  const master = { ip: masterFields?.get('ip') ?? '', port: Number(masterFields?.get('port')) };
+  const [reply] = await sentinel.connection.batch([voteRequestCommand(leader, master, epoch)]);
   if (reply instanceof ServerError) return reply.message;
-  const [, voted, at] = Array.isArray(reply) ? reply : [];
-  return voted === leader && Number(at) === epoch ? 'yes' : `${String(voted)} in epoch ${String(at)}`;
+  const [, votedLeader, votedEpoch] = Array.isArray(reply) ? reply : [];
+  return votedLeader === leader && Number(votedEpoch) === epoch
+    ? 'yes'
+    : `${String(votedLeader)} in epoch ${String(votedEpoch)}`;
 }
 
 /**
  * How long writers wait for a sentinel to accept the message, in ms. A late sentinel learns it from the others within 2
  * s.
  */
-const HEAR_MS = 250;
+const HELLO_TIMEOUT_MS = 250;
 
 type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;
 
@@ -87,17 +96,31 @@ type HelloSenders = ReadonlyMap<FailoverNode, HelloSender>;
  * stranger.
  * @throws NoRoute, NoReply, ServerError
  */
-export async function helloSenders({ sentinels, name }: Watching, leader: string): Promise<HelloSenders> {
-  const found = await Promise.all(
-    sentinels.map(async (s) => {
-      const peers = records(await s.connection.run(['SENTINEL', 'SENTINELS', name]));
+export async function chooseHelloSenders(
+  { sentinels, name }: SentinelGroup,
+  leader: string,
+): Promise<HelloSenders> {
+  const pairs = await Promise.all(
+    sentinels.map(async (sentinel) => {
+      const peers = flatRepliesToMaps(await sentinel.connection.run(['SENTINEL', 'SENTINELS', name]));
       const sender = peers.find((p) => p.get('runid') === leader) ?? peers[0];
-      return [s, sender] as const;
+      return [sentinel, sender] as const;
     }),
   );
   return new Map(
-    found.flatMap(([s, h]) =>
-      h ? [[s, { ip: h.get('ip') ?? '', port: Number(h.get('port')), runId: h.get('runid') ?? '' }]] : [],
+    pairs.flatMap(([sentinel, senderFields]) =>
+      senderFields
+        ? [
+            [
+              sentinel,
+              {
+                ip: senderFields.get('ip') ?? '',
+                port: Number(senderFields.get('port')),
+                runId: senderFields.get('runid') ?? '',
+              },
+            ],
+          ]
+        : [],
     ),
   );
 }
@@ -109,23 +132,28 @@ export async function helloSenders({ sentinels, name }: Watching, leader: string
  */
 export async function announceMaster(
   senders: HelloSenders,
-  name: string,
+  masterName: string,
   master: FailoverNode,
   { epoch }: EpochGrant,
   log: Log,
 ): Promise<void> {
-  const hello = (sender: HelloSender) => announce(sender, name, master.place, epoch);
-  const send = async (to: FailoverNode, commands: readonly RedisCommand[]): Promise<readonly unknown[]> => {
-    const replies = await to.connection.batch(commands, HEAR_MS).catch((error: unknown) => [error]);
+  const hello = (sender: HelloSender) => helloCommand(sender, masterName, master.ref, epoch);
+  const send = async (
+    recipient: FailoverNode,
+    commands: readonly RedisCommand[],
+  ): Promise<readonly unknown[]> => {
+    const replies = await recipient.connection
+      .batch(commands, HELLO_TIMEOUT_MS)
+      .catch((error: unknown) => [error]);
     const refusal = replies.find(isError);
     if (refusal)
-      log.warn(`${to.name} did not take the message about the new master: ${errorMessage(refusal)}`);
+      log.warn(`${recipient.name} did not take the message about the new master: ${errorMessage(refusal)}`);
     return replies;
   };
   const adopted = await Promise.all(
     [...senders].map(async ([sentinel, sender]) => {
-      const [, view] = await send(sentinel, [hello(sender), ['SENTINEL', 'MASTER', name]]);
-      return Number(fieldsOf(view)?.get('config-epoch')) >= epoch;
+      const [, view] = await send(sentinel, [hello(sender), ['SENTINEL', 'MASTER', masterName]]);
+      return Number(flatReplyToMap(view)?.get('config-epoch')) >= epoch;
     }),
   );
   // A sentinel may refuse the message or ignore it: an ACL can forbid PUBLISH, and Valkey restricts such messages since

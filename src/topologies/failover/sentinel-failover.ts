@@ -1,54 +1,62 @@
-import { assertChecks, type Check } from '../../core/model/checks';
+import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
 import { isSaveError, unsavedRemarks } from '../../core/model/config/saving';
 import { errorMessage, Failure, nothingChanged } from '../../core/model/failure';
-import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
+import { allSentinelViews, monitoredMasterName } from '../../core/model/health/node-health';
 import { maskSecrets } from '../../core/model/mask';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { monitorCommands } from '../create/configure-sentinels';
-import { type FailoverNode, isAt, readSentinelView, type Task } from '../nodes/node-handle';
-import { readSettings, savedMonitorOptions } from '../nodes/server-settings';
-import { checkEach, checkUntil } from '../verify/checks';
-import { announceMaster, helloSenders, requestEpoch, type Watching } from './sentinel-election';
+import { readRemonitorCommands } from '../create/configure-sentinels';
+import { type FailoverNode, isHandleAt, readSentinelView, type Task } from '../nodes/node-handle';
+import { readSavedMonitorOptions, readSettings } from '../nodes/server-settings';
+import { checkEachNode, checkUntilPassed } from '../verify/checks';
+import { announceMaster, chooseHelloSenders, requestEpoch, type SentinelGroup } from './sentinel-election';
 import {
   type FailoverContext,
-  proveRoles,
-  SETTLING,
+  SETTLE_WAIT_OPTIONS,
   StepLog,
-  type Switched,
+  type SwitchResult,
   switchRoles,
+  verifyRoles,
 } from './switch-roles';
 
 /** How much of the 500 ms that writers may wait is available for the replica to catch up. */
-const EQUAL_WITHIN_MS = 150;
+const CATCH_UP_TIMEOUT_MS = 150;
 
-interface Deployment extends Watching {
+interface SentinelDeployment extends SentinelGroup {
   /** How the sentinels log in to the master. */
   readonly login: Login | undefined;
   /** For sentinels that know no other: the commands that restore the options in their files. */
-  readonly lone: ReadonlyMap<FailoverNode, readonly string[][]>;
+  readonly loneSentinels: ReadonlyMap<FailoverNode, readonly string[][]>;
 }
 
 /** Reads what informing the sentinels takes, so that writers do not wait for that. @throws Failure, and connection errors */
-export async function readDeployment(task: Task, sentinels: readonly FailoverNode[]): Promise<Deployment> {
+export async function readSentinelDeployment(
+  task: Task,
+  sentinels: readonly FailoverNode[],
+): Promise<SentinelDeployment> {
   const { monitor, topology } = task;
-  const name = monitoredName(topology);
-  const lone = new Map<FailoverNode, string[][]>();
-  if (sentinelViews(topology).every(({ view }) => view.otherSentinels.length === 0))
-    for (const s of sentinels) lone.set(s, await savedMonitorOptions(await monitor.connect(), s, name));
+  const name = monitoredMasterName(topology);
+  const loneSentinels = new Map<FailoverNode, string[][]>();
+  if (allSentinelViews(topology).every(({ view }) => view.otherSentinels.length === 0))
+    for (const sentinel of sentinels)
+      loneSentinels.set(sentinel, await readSavedMonitorOptions(await monitor.connect(), sentinel, name));
   const needsLogin =
-    topology.origin === 'created' || (lone.size > 0 && !(await hasOpenDataNodes(monitor, topology)));
+    topology.origin === 'created' ||
+    (loneSentinels.size > 0 && !(await hasPasswordlessDataNodes(monitor, topology)));
   const login = needsLogin ? await monitor.credentials.loginOf(topology.id, 'sentinel') : undefined;
-  return { sentinels, name, login, lone };
+  return { sentinels, name, login, loneSentinels };
 }
 
 /** A sentinel saves the login that it gets, so it must not get ours if it has worked without one. */
-async function hasOpenDataNodes(monitor: ServerAccess, { nodes }: TopologySnapshot): Promise<boolean> {
+async function hasPasswordlessDataNodes(
+  monitor: ServerAccess,
+  { nodes }: TopologySnapshot,
+): Promise<boolean> {
   const node = nodes.find(({ answer }) => answer.kind === 'data');
   const rules = node && (await readSettings(await monitor.connectionTo(node.id))).users?.get('default');
   return ['on', 'nopass'].every((rule) => rules?.includes(rule));
@@ -65,51 +73,58 @@ async function hasOpenDataNodes(monitor: ServerAccess, { nodes }: TopologySnapsh
  * with the same epoch, and start no failover of their own.
  * @throws Failure, Cancelled
  */
-export async function failOverSentinel(context: FailoverContext, deployment: Deployment): Promise<Switched> {
+export async function failOverSentinel(
+  context: FailoverContext,
+  deployment: SentinelDeployment,
+): Promise<SwitchResult> {
   const { to, master, others, steps } = context;
-  await assertReachable(context, deployment);
-  let settings = Promise.resolve();
+  await assertSentinelsReachReplica(context, deployment);
+  let settingsRestored = Promise.resolve();
   // Sentinels that have voted start no failover of their own for twice failover-timeout. So votes are only requested
   // when they will be used and the operation can no longer be cancelled.
-  const switched = await switchRoles(context, EQUAL_WITHIN_MS, async () => {
-    const update = await prepareSentinels(deployment, steps);
+  const switched = await switchRoles(context, CATCH_UP_TIMEOUT_MS, async () => {
+    const update = await prepareSentinelUpdate(deployment, steps);
     return async () => {
       const warn = (error: unknown) => steps.log.warn(errorMessage(error));
-      await update.master(to).then(() => steps.note(text('The sentinels report {0}', to.name)), warn);
+      await update.master(to).then(() => steps.report(text('The sentinels report {0}', to.name)), warn);
       // Writers do not wait for this, but a sentinel without a password soon considers the new master down.
-      settings = update.settings();
-      settings.catch(warn);
+      settingsRestored = update.restoreSettings();
+      settingsRestored.catch(warn);
     };
   });
-  await settings;
+  await settingsRestored;
   const replicas = [master, ...others];
-  const [roles, agreed] = await Promise.all([
-    proveRoles(to, replicas, context.isWritable),
-    proveSentinelsAgree(deployment, to, replicas),
+  const [roleChecks, sentinelCheck] = await Promise.all([
+    verifyRoles(to, replicas, context.isWritable),
+    verifySentinelsAgree(deployment, to, replicas),
   ]);
-  assertChecks([...roles, agreed]);
-  steps.note(text('Every replica follows {0}, and every sentinel agrees', to.name));
-  return { ...switched, checks: [...roles, agreed] };
+  assertChecks([...roleChecks, sentinelCheck]);
+  steps.report(text('Every replica follows {0}, and every sentinel agrees', to.name));
+  return { ...switched, checks: [...roleChecks, sentinelCheck] };
 }
 
 /** Sentinels ping every second, and exchange hello messages every two. In ms. */
-const NOTICED_MS = 5000;
+const SENTINEL_UPDATE_TIMEOUT_MS = 5000;
 
 /** Sentinels that cannot reach the new master, or log in to it, would replace it at once. @throws Failure, Cancelled */
-async function assertReachable(
+async function assertSentinelsReachReplica(
   { to, signal }: FailoverContext,
-  { sentinels, name }: Watching,
+  { sentinels, name }: SentinelGroup,
 ): Promise<void> {
   const what = text('The sentinels consider {0} down, so it would not stay master', to.name);
-  const { outcome, evidence } = await checkUntil(what, { timeoutMs: NOTICED_MS, signal }, async () => {
-    const views = await Promise.all(sentinels.map((s) => readSentinelView(s, name)));
-    const down = views.flatMap((view, i) => {
-      const entries = entriesOf(view, to);
-      if (entries.some(({ flags }) => !flags.includes('s_down'))) return [];
-      return entries.map(({ ip, port, flags }) => `${sentinels[i]?.name}: ${ip}:${port} ${flags.join()}`);
-    });
-    return { passed: down.length === 0, evidence: down };
-  });
+  const { outcome, evidence } = await checkUntilPassed(
+    what,
+    { timeoutMs: SENTINEL_UPDATE_TIMEOUT_MS, signal },
+    async () => {
+      const views = await Promise.all(sentinels.map((sentinel) => readSentinelView(sentinel, name)));
+      const down = views.flatMap((view, i) => {
+        const entries = replicaEntriesOf(view, to);
+        if (entries.some(({ flags }) => !flags.includes('s_down'))) return [];
+        return entries.map(({ ip, port, flags }) => `${sentinels[i]?.name}: ${ip}:${port} ${flags.join()}`);
+      });
+      return { passed: down.length === 0, evidence: down };
+    },
+  );
   if (outcome === 'passed') return;
   throw new Failure(what, {
     why: evidence.join('; '),
@@ -120,17 +135,25 @@ async function assertReachable(
   });
 }
 
-export function proveSentinelsReport(master: FailoverNode, { sentinels, name }: Watching): Promise<Check> {
-  const patience = { timeoutMs: NOTICED_MS, signal: NEVER };
-  return checkEach(text('The sentinels report {0}', master.name), sentinels, patience, async (s) => {
-    const { masterIp, masterPort } = await readSentinelView(s, name);
-    const line = `${masterIp}:${masterPort}`;
-    return { ok: isAt(master, line), line };
-  });
+export function verifySentinelsReport(
+  master: FailoverNode,
+  { sentinels, name }: SentinelGroup,
+): Promise<ReadinessCheck> {
+  const waitOptions = { timeoutMs: SENTINEL_UPDATE_TIMEOUT_MS, signal: NEVER_ABORTED };
+  return checkEachNode(
+    text('The sentinels report {0}', master.name),
+    sentinels,
+    waitOptions,
+    async (sentinel) => {
+      const { masterIp, masterPort } = await readSentinelView(sentinel, name);
+      const line = `${masterIp}:${masterPort}`;
+      return { ok: isHandleAt(master, line), line };
+    },
+  );
 }
 
-/** The remark for a failed {@link proveSentinelsReport}. */
-export const notEverySentinel = ({ name }: { readonly name: string }, why: string): Text =>
+/** The remark for a failed {@link verifySentinelsReport}. */
+export const sentinelsDisagreeRemark = ({ name }: { readonly name: string }, why: string): Text =>
   text(
     'Not every sentinel sends clients to {0} ({1}). Use {2} to correct that.',
     name,
@@ -142,36 +165,46 @@ export const notEverySentinel = ({ name }: { readonly name: string }, why: strin
  * @returns functions that inform the sentinels.
  * @throws Failure when they do not vote
  */
-export async function prepareSentinels(deployment: Deployment, steps: StepLog): Promise<SentinelUpdate> {
-  const { name, lone } = deployment;
-  if (lone.size > 0) {
-    const tellings = await Promise.all([...lone.keys()].map((s) => replaceMonitor(s, deployment, steps)));
+export async function prepareSentinelUpdate(
+  deployment: SentinelDeployment,
+  steps: StepLog,
+): Promise<SentinelUpdate> {
+  const { name, loneSentinels } = deployment;
+  if (loneSentinels.size > 0) {
+    const updates = await Promise.all(
+      [...loneSentinels.keys()].map((sentinel) => prepareLoneSentinelUpdate(sentinel, deployment, steps)),
+    );
     return {
-      master: async (at) => void (await Promise.all(tellings.map((update) => update.master(at)))),
-      settings: async () => void (await Promise.all(tellings.map((update) => update.settings()))),
+      master: async (newMaster) =>
+        void (await Promise.all(updates.map((update) => update.master(newMaster)))),
+      restoreSettings: async () =>
+        void (await Promise.all(updates.map((update) => update.restoreSettings()))),
     };
   }
   const grant = await requestEpoch(deployment);
-  steps.note(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
-  const senders = await helloSenders(deployment, grant.leader);
-  return { master: (at) => announceMaster(senders, name, at, grant, steps.log), settings: async () => {} };
+  steps.report(text('The sentinels voted for the failover (epoch {0})', grant.epoch));
+  const senders = await chooseHelloSenders(deployment, grant.leader);
+  return {
+    master: (newMaster) => announceMaster(senders, name, newMaster, grant, steps.log),
+    restoreSettings: async () => {},
+  };
 }
 
 /** Makes the sentinels monitor another master at once, while no writer waits for them. @throws Failure, NoRoute, NoReply */
-export async function tellSentinels(
+export async function redirectSentinels(
   task: Task,
   sentinels: readonly FailoverNode[],
   master: FailoverNode,
-): Promise<Check> {
-  const deployment = await readDeployment(task, sentinels);
-  const update = await prepareSentinels(deployment, new StepLog(task.operation, task.monitor.log));
+): Promise<ReadinessCheck> {
+  const deployment = await readSentinelDeployment(task, sentinels);
+  const update = await prepareSentinelUpdate(deployment, new StepLog(task.operation, task.monitor.log));
   await update.master(master);
-  await update.settings();
-  return proveSentinelsReport(master, deployment);
+  await update.restoreSettings();
+  return verifySentinelsReport(master, deployment);
 }
 
 /** How long writers wait for a lone sentinel to accept the new master, in ms. */
-const HEAR_MS = 300;
+const LONE_SENTINEL_TIMEOUT_MS = 300;
 
 /**
  * Informing a sentinel, in two parts: the new master, which writers wait for, and the other settings, which can follow
@@ -179,9 +212,9 @@ const HEAR_MS = 300;
  */
 interface SentinelUpdate {
   /** @throws Failure, NoRoute, NoReply */
-  readonly master: (master: FailoverNode) => Promise<void>;
+  readonly master: (setMaster: FailoverNode) => Promise<void>;
   /** @throws Failure, NoRoute, NoReply */
-  readonly settings: () => Promise<void>;
+  readonly restoreSettings: () => Promise<void>;
 }
 
 /**
@@ -189,29 +222,34 @@ interface SentinelUpdate {
  * the old master and monitor the new one with the same settings.
  * @throws NoRoute, NoReply, ServerError
  */
-async function replaceMonitor(
+async function prepareLoneSentinelUpdate(
   sentinel: FailoverNode,
-  { name, login, lone }: Deployment,
+  { name, login, loneSentinels }: SentinelDeployment,
   steps: StepLog,
 ): Promise<SentinelUpdate> {
-  const saved = lone.get(sentinel) ?? [];
-  const hasOwnLogin = saved.some((command) => command.includes('auth-pass'));
-  const again = await monitorCommands(sentinel.connection, name, hasOwnLogin ? undefined : login);
-  const errorsOf = async (commands: readonly (readonly string[])[], withinMs: number): Promise<string[]> =>
-    (await sentinel.order(commands, withinMs)).flatMap((reply) =>
+  const savedOptionCommands = loneSentinels.get(sentinel) ?? [];
+  const hasOwnLogin = savedOptionCommands.some((command) => command.includes('auth-pass'));
+  const remonitor = await readRemonitorCommands(sentinel.connection, name, hasOwnLogin ? undefined : login);
+  const sendAndCollectErrors = async (
+    commands: readonly (readonly string[])[],
+    timeoutMs: number,
+  ): Promise<string[]> =>
+    (await sentinel.sendUnderLock(commands, timeoutMs)).flatMap((reply) =>
       reply instanceof ServerError ? reply.message : [],
     );
   return {
-    master: async ({ place }) => {
-      const errors = await errorsOf(again.master(place.ip, place.port), HEAR_MS);
+    master: async ({ ref }) => {
+      const errors = await sendAndCollectErrors(remonitor.master(ref.ip, ref.port), LONE_SENTINEL_TIMEOUT_MS);
       if (errors.some(isSaveError))
         steps.remarks.push(...unsavedRemarks([{ node: sentinel.name, obstacle: 'readOnly' }]));
       const why = errors.find((error) => !isSaveError(error));
       if (why) throw new Failure(text('{0} does not monitor the new master', sentinel.name), { why });
     },
     // Whether the sentinel works with the new master is read back afterwards.
-    settings: async () => {
-      const why = (await errorsOf([...saved, ...again.settings], 5000)).find((error) => !isSaveError(error));
+    restoreSettings: async () => {
+      const why = (await sendAndCollectErrors([...savedOptionCommands, ...remonitor.settings], 5000)).find(
+        (error) => !isSaveError(error),
+      );
       if (why)
         steps.remarks.push(
           text('Some settings of {0} could not be restored ({1}).', sentinel.name, maskSecrets(why)),
@@ -224,41 +262,45 @@ async function replaceMonitor(
  * Checks that every sentinel names the new master, considers it healthy, sees the others follow it and has no failover
  * in progress, and that all have the same config epoch.
  */
-function proveSentinelsAgree(
-  { sentinels, name }: Watching,
+function verifySentinelsAgree(
+  { sentinels, name }: SentinelGroup,
   master: FailoverNode,
   replicas: readonly FailoverNode[],
-): Promise<Check> {
-  return checkUntil(text('Every sentinel agrees on {0}', master.name), SETTLING, async () => {
-    const views = await Promise.all(sentinels.map((s) => readSentinelView(s, name)));
-    const epochs = new Set(views.map((v) => v.configEpoch));
-    const doubts = views.map((v) => doubt(v, master, replicas));
-    return {
-      passed: epochs.size === 1 && doubts.every((d) => d === undefined),
-      evidence: views.map(
-        (v, i) =>
-          `${sentinels[i]?.name}: ${v.masterIp}:${v.masterPort} in epoch ${v.configEpoch}, ${doubts[i] ?? 'all follow it'}`,
-      ),
-    };
-  });
+): Promise<ReadinessCheck> {
+  return checkUntilPassed(
+    text('Every sentinel agrees on {0}', master.name),
+    SETTLE_WAIT_OPTIONS,
+    async () => {
+      const views = await Promise.all(sentinels.map((sentinel) => readSentinelView(sentinel, name)));
+      const epochs = new Set(views.map((v) => v.configEpoch));
+      const disagreements = views.map((v) => describeDisagreement(v, master, replicas));
+      return {
+        passed: epochs.size === 1 && disagreements.every((d) => d === undefined),
+        evidence: views.map(
+          (view, i) =>
+            `${sentinels[i]?.name}: ${view.masterIp}:${view.masterPort} in epoch ${view.configEpoch}, ${disagreements[i] ?? 'all follow it'}`,
+        ),
+      };
+    },
+  );
 }
 
 /** A sentinel may list a replica twice: by name, and by its IP address. */
-const entriesOf = ({ replicas }: SentinelView, node: FailoverNode): SentinelView['replicas'] =>
-  replicas.filter(({ ip, port }) => isAt(node, `${ip}:${port}`));
+const replicaEntriesOf = ({ replicas }: SentinelView, node: FailoverNode): SentinelView['replicas'] =>
+  replicas.filter(({ ip, port }) => isHandleAt(node, `${ip}:${port}`));
 
-function doubt(
+function describeDisagreement(
   view: SentinelView,
   master: FailoverNode,
   replicas: readonly FailoverNode[],
 ): string | undefined {
-  if (!isAt(master, `${view.masterIp}:${view.masterPort}`)) return 'another master';
+  if (!isHandleAt(master, `${view.masterIp}:${view.masterPort}`)) return 'another master';
   if (view.flags.join() !== 'master') return `flags ${view.flags.join()}`;
-  for (const r of replicas) {
-    const entries = entriesOf(view, r);
-    if (!entries[0]) return `${r.name} not known`;
+  for (const replica of replicas) {
+    const entries = replicaEntriesOf(view, replica);
+    if (!entries[0]) return `${replica.name} not known`;
     if (!entries.some(({ linkOk, flags }) => linkOk && flags.join() === 'slave'))
-      return `${r.name}: ${entries[0].flags.join()}, link not yet up`;
+      return `${replica.name}: ${entries[0].flags.join()}, link not yet up`;
   }
   return undefined;
 }

@@ -1,26 +1,31 @@
-import { assertChecks, type Check } from '../../core/model/checks';
+import { assertChecks, type ReadinessCheck } from '../../core/model/checks';
 import { causedBy, errorMessage, Failure, nothingChanged, throwIfCancelled } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import type { NodeRef } from '../../core/model/node-ref';
-import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
+import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import { render, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { NoRoute } from '../../core/redis/dial';
 import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
-import { type FailoverNode, roleOf } from '../nodes/node-handle';
-import type { Pausing, WritePause } from '../nodes/pause-writes';
-import { checkEach, type Patience, proveLinks, proveWrite } from '../verify/checks';
-import { pauseUntilSynced, stillMaster } from './catch-up';
+import { type FailoverNode, readRole } from '../nodes/node-handle';
+import type { PauseStrategy, WritePause } from '../nodes/pause-writes';
 import {
-  DROP_CLIENTS,
+  checkEachNode,
+  type RetryOptions,
+  verifyReplicationLinks,
+  verifyWriteReplicates,
+} from '../verify/checks';
+import { pauseUntilSynced, stillMasterFailure } from './catch-up';
+import {
+  DROP_CLIENTS_COMMAND,
   type FailoverOutcome,
-  PROMOTE,
-  RELEASE,
+  PROMOTE_COMMAND,
   type RedisCommand,
   replicaOfCommand,
   type SwitchPlan,
+  UNPAUSE_COMMAND,
 } from './failover-plan';
 import type { SaveRoles } from './save-roles';
 
@@ -28,7 +33,7 @@ import type { SaveRoles } from './save-roles';
  * The switch does not start with less of the write pause left than this, because demotion and promotion must both fit
  * in. In ms.
  */
-const MARGIN_MS = 900;
+const MIN_REMAINING_PAUSE_MS = 900;
 
 export interface FailoverOptions {
   /** A last check of the replica, while writes are paused and it has caught up. If it throws, nothing is changed. */
@@ -42,7 +47,7 @@ export interface FailoverOptions {
 
 export interface FailoverContext extends FailoverOptions {
   readonly plan: SwitchPlan;
-  readonly pausing: Pausing;
+  readonly pausing: PauseStrategy;
   readonly master: FailoverNode;
   readonly to: FailoverNode;
   readonly others: readonly FailoverNode[];
@@ -55,15 +60,15 @@ export interface FailoverContext extends FailoverOptions {
   readonly onPromoted: () => void;
 }
 
-export type Switched = Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>;
+export type SwitchResult = Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>;
 
 /**
  * The role switch itself: pause writes, wait until the replica is in sync, make the old master follow it, promote it,
  * inform the sentinels, disconnect the old master's clients, and save the new roles. Between demotion and promotion no
  * node accepts writes, so this process may stall at any point without a write being lost. Until the replica is master
  * every step is reversible and is undone on failure; after that there is no way back.
- * @param equalWithinMs how long writes may be paused for the replica to catch up, in ms
- * @param prepare prepares informing the sentinels; called when only an unresponsive server can still stop the switch.
+ * @param catchUpTimeoutMs how long writes may be paused for the replica to catch up, in ms
+ * @param prepareSentinels prepares informing the sentinels; called when only an unresponsive server can still stop the switch.
  *   The function it returns informs them and does not throw; it is awaited before clients are disconnected to look for
  *   the new master
  * @returns how long writes were paused, in ms; no byte is lost, or the switch was undone
@@ -71,32 +76,35 @@ export type Switched = Pick<FailoverOutcome, 'heldMs' | 'lostBytes' | 'checks'>;
  */
 export async function switchRoles(
   context: FailoverContext,
-  equalWithinMs: number,
-  prepare?: () => Promise<() => Promise<void>>,
+  catchUpTimeoutMs: number,
+  prepareSentinels?: () => Promise<() => Promise<void>>,
 ): Promise<{ heldMs: number; lostBytes: number }> {
   const { plan, master, to, others, steps, signal, keepClients } = context;
-  const pause = await pauseUntilSynced(master, to, context.pausing, equalWithinMs, signal, steps.log);
-  let released: number;
-  let following: Promise<PromiseSettledResult<void>[]> | undefined;
+  const pause = await pauseUntilSynced(master, to, context.pausing, catchUpTimeoutMs, signal, steps.log);
+  let releasedAt: number;
+  let redirections: Promise<PromiseSettledResult<void>[]> | undefined;
   try {
-    steps.note(text('{0} has received everything that {1} acknowledged', to.name, master.name));
+    steps.report(text('{0} has received everything that {1} acknowledged', to.name, master.name));
     await context.vet?.();
     throwIfCancelled(signal);
     assertPauseTimeLeft(pause, master);
-    const tell = await prepare?.();
+    const notifySentinels = await prepareSentinels?.();
     await demote(master, to);
-    await promoteOrTakeBack(master, to, pause);
+    await promoteOrUndoDemotion(master, to, pause);
     context.onPromoted();
-    steps.note(text('{0} is master', to.name));
-    following = Promise.allSettled(others.map((o) => redirect(o, to)));
+    steps.report(text('{0} is master', to.name));
+    redirections = Promise.allSettled(others.map((o) => redirectReplica(o, to)));
     // Sentinels immediately query the nodes they are told about. The old master must already report its new role: a
     // sentinel that still sees the old one needs 10 s to agree.
-    await tell?.();
-    const last = [...(keepClients ? [] : [DROP_CLIENTS]), ...(plan.pauseMethod === 'pause' ? [RELEASE] : [])];
-    if (last.length > 0)
-      await sendUntilAccepted(master, last, (cause) => new NotFollowing(master, to, cause));
-    released = performance.now();
-    steps.note(
+    await notifySentinels?.();
+    const finalCommands = [
+      ...(keepClients ? [] : [DROP_CLIENTS_COMMAND]),
+      ...(plan.pauseMethod === 'pause' ? [UNPAUSE_COMMAND] : []),
+    ];
+    if (finalCommands.length > 0)
+      await sendUntilAccepted(master, finalCommands, (cause) => new NotFollowing(master, to, cause));
+    releasedAt = performance.now();
+    steps.report(
       keepClients
         ? text('{0} follows the new master; clients stay connected to the old master', master.name)
         : text('{0} follows the new master; its clients reconnect to the new master', master.name),
@@ -104,13 +112,13 @@ export async function switchRoles(
   } finally {
     await pause.release();
     // Also if a node does not follow: otherwise, the others would return to their old roles when they restart.
-    if (following) {
-      await following;
+    if (redirections) {
+      await redirections;
       steps.remarks.push(...(await context.saveRoles(to, [master, ...others])));
     }
   }
-  for (const outcome of await following) if (outcome.status === 'rejected') throw outcome.reason;
-  return { heldMs: released - pause.since, lostBytes: 0 };
+  for (const outcome of await redirections) if (outcome.status === 'rejected') throw outcome.reason;
+  return { heldMs: releasedAt - pause.since, lostBytes: 0 };
 }
 
 /**
@@ -119,7 +127,7 @@ export async function switchRoles(
  * @throws Failure
  */
 function assertPauseTimeLeft(pause: WritePause, master: FailoverNode): void {
-  if (pause.until - performance.now() > MARGIN_MS) return;
+  if (pause.until - performance.now() > MIN_REMAINING_PAUSE_MS) return;
   throw new Failure(text('Writes could not be paused long enough on {0}', master.name), {
     next: nothingChanged(text('{0} is still the master.', master.name)),
     remedies: ['retry'],
@@ -127,18 +135,18 @@ function assertPauseTimeLeft(pause: WritePause, master: FailoverNode): void {
 }
 
 /** After this time without a confirmation, the replica is asked for its role. In ms. */
-const PROMOTE_MS = 300;
+const PROMOTE_TIMEOUT_MS = 300;
 
-const ASK_MS = 400;
+const QUERY_TIMEOUT_MS = 400;
 
 /** After the promotion there is no way back, so commands to the other nodes are repeated for this long. In ms. */
-const INSIST_MS = 10_000;
+const RETRY_TIMEOUT_MS = 10_000;
 
 /** No node accepts writes until the old master is master again, so this is retried for longer. In ms. */
-const TAKE_BACK_MS = 30_000;
+const UNDO_DEMOTION_TIMEOUT_MS = 30_000;
 
 /** How long a replica that may still become a second master is waited for, in ms. Clients can write meanwhile. */
-const FROZEN_MS = 30_000;
+const FROZEN_REPLICA_TIMEOUT_MS = 30_000;
 
 /**
  * Promotes a replica. If it does not respond, it is asked once more for its role; if that fails too, it counts as not
@@ -147,14 +155,16 @@ const FROZEN_MS = 30_000;
  */
 export async function makeMaster(replica: FailoverNode): Promise<void> {
   try {
-    const [reply, role] = await replica.order([PROMOTE, ['ROLE']], PROMOTE_MS);
+    const [reply, role] = await replica.sendUnderLock([PROMOTE_COMMAND, ['ROLE']], PROMOTE_TIMEOUT_MS);
     if (reply instanceof ServerError) throw reply;
     if (Array.isArray(role) && role[0] === 'master') return;
     throw new NoReply(`it reports the role ${Array.isArray(role) ? String(role[0]) : String(role)}`);
   } catch (error) {
     if (error instanceof LockLost) throw error;
-    const now = await roleOf(replica, ASK_MS).catch((again: unknown) => errorMessage(again));
-    if (now === 'master') return;
+    const currentRole = await readRole(replica, QUERY_TIMEOUT_MS).catch((roleError: unknown) =>
+      errorMessage(roleError),
+    );
+    if (currentRole === 'master') return;
     throw new Failure(text('{0} did not become master', replica.name), {
       ...causedBy(error),
       next: text(
@@ -167,10 +177,10 @@ export async function makeMaster(replica: FailoverNode): Promise<void> {
 }
 
 /** A master that has not confirmed its demotion within this time is made master again. In ms. */
-const DEMOTE_MS = 500;
+const DEMOTE_TIMEOUT_MS = 500;
 
 /** The replica's missing bytes may still be in transit when its master disconnects from it. In ms. */
-const ARRIVES_MS = 100;
+const IN_TRANSIT_TIMEOUT_MS = 100;
 
 /**
  * Makes the master follow its replica, which is not promoted yet: from now on no node accepts writes. If the write
@@ -180,18 +190,26 @@ const ARRIVES_MS = 100;
  */
 async function demote(master: FailoverNode, to: FailoverNode): Promise<void> {
   try {
-    const commands = [replicaOfCommand(to.place), ['INFO', 'replication']];
-    const replies = await master.order(commands, DEMOTE_MS);
+    const commands = [replicaOfCommand(to.ref), ['INFO', 'replication']];
+    const replies = await master.sendUnderLock(commands, DEMOTE_TIMEOUT_MS);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
-    const last = Number(parseInfo(String(replies.at(-1))).get('master_repl_offset'));
-    const lacks = () => offsetOf(to).then((offset) => last - offset);
-    const bytes = await poll(lacks, (found) => found <= PING_BYTES, { timeoutMs: ARRIVES_MS, everyMs: 2 });
-    if (bytes <= PING_BYTES) return;
-    throw new NoReply(`${to.name} lacks ${bytes} bytes of its last moment`);
+    const finalOffset = Number(parseInfo(String(replies.at(-1))).get('master_repl_offset'));
+    const readMissingBytes = () => readReplicaOffset(to).then((offset) => finalOffset - offset);
+    const missingBytes = await poll(readMissingBytes, (count) => count <= REPLICATION_PING_BYTES, {
+      timeoutMs: IN_TRANSIT_TIMEOUT_MS,
+      everyMs: 2,
+    });
+    if (missingBytes <= REPLICATION_PING_BYTES) return;
+    throw new NoReply(`${to.name} lacks ${missingBytes} bytes of its last moment`);
   } catch (error) {
     if (error instanceof LockLost) throw error;
-    await takeBack(master, to);
-    throw stillMaster(master, text('{0} could not be failed over', master.name), errorMessage(error), error);
+    await undoDemotion(master, to);
+    throw stillMasterFailure(
+      master,
+      text('{0} could not be failed over', master.name),
+      errorMessage(error),
+      error,
+    );
   }
 }
 
@@ -199,56 +217,69 @@ async function demote(master: FailoverNode, to: FailoverNode): Promise<void> {
  * How much of the replication stream a replica has applied, in bytes, whether its link is up or not.
  * @throws NoRoute, NoReply, ServerError
  */
-async function offsetOf(replica: FailoverNode): Promise<number> {
-  const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], ASK_MS)));
+async function readReplicaOffset(replica: FailoverNode): Promise<number> {
+  const info = parseInfo(String(await replica.connection.run(['INFO', 'replication'], QUERY_TIMEOUT_MS)));
   return Number(info.get('slave_repl_offset') ?? 0);
 }
 
 /** @throws Failure when the replica did not become master; the old one is master again */
-async function promoteOrTakeBack(master: FailoverNode, to: FailoverNode, pause: WritePause): Promise<void> {
+async function promoteOrUndoDemotion(
+  master: FailoverNode,
+  to: FailoverNode,
+  pause: WritePause,
+): Promise<void> {
   try {
     await makeMaster(to);
   } catch (error) {
     if (error instanceof LockLost) throw error;
-    await takeBack(master, to);
+    await undoDemotion(master, to);
     await pause.release();
     const isRefused = error instanceof Failure && error.cause instanceof ServerError;
     // A frozen replica executes its promotion when it wakes up, and would then remain as a second master.
-    if (!isRefused) await redirect(to, master, FROZEN_MS);
+    if (!isRefused) await redirectReplica(to, master, FROZEN_REPLICA_TIMEOUT_MS);
     throw error;
   }
 }
 
 /** Makes the old master master again. @throws LockLost, Failure */
-const takeBack = (master: FailoverNode, to: FailoverNode) =>
-  sendUntilAccepted(master, [PROMOTE], (cause) => leaderless(master, to, cause), TAKE_BACK_MS);
+const undoDemotion = (master: FailoverNode, to: FailoverNode) =>
+  sendUntilAccepted(
+    master,
+    [PROMOTE_COMMAND],
+    (cause) => noMasterFailure(master, to, cause),
+    UNDO_DEMOTION_TIMEOUT_MS,
+  );
 
-/** Makes a replica follow the master. @param forMs how long to repeat it @throws LockLost, Failure */
-export function redirect(replica: FailoverNode, master: FailoverNode, forMs = INSIST_MS): Promise<void> {
-  const otherwise = (cause: unknown): Failure => new NotFollowing(replica, master, cause);
-  return sendUntilAccepted(replica, [replicaOfCommand(master.place)], otherwise, forMs);
+/** Makes a replica follow the master. @param timeoutMs how long to repeat it @throws LockLost, Failure */
+export function redirectReplica(
+  replica: FailoverNode,
+  master: FailoverNode,
+  timeoutMs = RETRY_TIMEOUT_MS,
+): Promise<void> {
+  const toFailure = (cause: unknown): Failure => new NotFollowing(replica, master, cause);
+  return sendUntilAccepted(replica, [replicaOfCommand(master.ref)], toFailure, timeoutMs);
 }
 
 /** Repeats commands that a node must receive until it confirms them. @throws LockLost, Failure */
 async function sendUntilAccepted(
   node: FailoverNode,
   commands: readonly RedisCommand[],
-  otherwise: (cause: unknown) => Failure,
-  forMs = INSIST_MS,
+  toFailure: (cause: unknown) => Failure,
+  timeoutMs = RETRY_TIMEOUT_MS,
 ) {
-  const order = async () => {
-    const replies = await node.order(commands, 1000);
+  const send = async () => {
+    const replies = await node.sendUnderLock(commands, 1000);
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
   };
-  const mayPass = (error: unknown): boolean =>
+  const isTransient = (error: unknown): boolean =>
     error instanceof NoReply || error instanceof NoRoute || isLoading(error);
-  return retry(order, mayPass, { timeoutMs: forMs, everyMs: 20 }).catch((error: unknown) => {
-    throw error instanceof LockLost ? error : otherwise(error);
+  return retry(send, isTransient, { timeoutMs, everyMs: 20 }).catch((error: unknown) => {
+    throw error instanceof LockLost ? error : toFailure(error);
   });
 }
 
 /** The master was demoted and cannot be reached to undo that. */
-const leaderless = (master: FailoverNode, to: FailoverNode, cause: unknown): Failure =>
+const noMasterFailure = (master: FailoverNode, to: FailoverNode, cause: unknown): Failure =>
   new Failure(
     text('{0} is not responding, and may be following {1}, which is not a master', master.name, to.name),
     {
@@ -269,14 +300,14 @@ export class NotFollowing extends Failure {
     super(text('{0} is now master, but {1} is not replicating from it', master.name, node.name), {
       ...causedBy(cause),
       next: isLoading(cause)
-        ? wasLoading(node.name)
+        ? wasLoadingRemark(node.name)
         : text(
             'Stop {0} until it can be reconfigured, because any writes that it accepts will be lost.',
             node.name,
           ),
       remedies: ['showLog'],
     });
-    this.node = node.place;
+    this.node = node.ref;
   }
 }
 
@@ -284,63 +315,66 @@ export class NotFollowing extends Failure {
  * The heartbeat that a master adds to its replication stream every 10 s: `*1\r\n$4\r\nPING\r\n`. Every write is longer.
  * Bytes.
  */
-const PING_BYTES = 14;
+const REPLICATION_PING_BYTES = 14;
 
 /** How much of the 100 ms that writers may wait is available for the replica to catch up. */
-const EQUAL_WITHIN_MS = 50;
+const CATCH_UP_TIMEOUT_MS = 50;
 
 /** Fails over a replication group without sentinels. @throws Failure, Cancelled */
-export async function failOverReplication(context: FailoverContext): Promise<Switched> {
-  const switched = await switchRoles(context, EQUAL_WITHIN_MS);
-  const checks = await proveRoles(context.to, [context.master, ...context.others], context.isWritable);
+export async function failOverReplication(context: FailoverContext): Promise<SwitchResult> {
+  const switched = await switchRoles(context, CATCH_UP_TIMEOUT_MS);
+  const checks = await verifyRoles(context.to, [context.master, ...context.others], context.isWritable);
   assertChecks(checks);
-  context.steps.note(text('Every replica follows {0}', context.to.name));
+  context.steps.report(text('Every replica follows {0}', context.to.name));
   return { ...switched, checks };
 }
 
 /**
  * How long replicas may take to follow, and sentinels and nodes to agree. A full synchronization may be needed.
  */
-export const SETTLING: Patience = { timeoutMs: 20_000, signal: NEVER };
+export const SETTLE_WAIT_OPTIONS: RetryOptions = { timeoutMs: 20_000, signal: NEVER_ABORTED };
 
 /**
  * Checks that there is exactly one master, that every participating replica follows it, and that writes reach the
  * replicas.
  */
-export async function proveRoles(
+export async function verifyRoles(
   master: FailoverNode,
   replicas: readonly FailoverNode[],
   isWritable: boolean,
-): Promise<Check[]> {
+): Promise<ReadinessCheck[]> {
   const what = text('{0} is the only master', master.name);
-  const one = checkEach(what, [master, ...replicas], SETTLING, async (node) => {
-    const role = await roleOf(node, 1000);
-    return { ok: (role === 'master') === (node.place.id === master.place.id), line: role };
+  const singleMasterCheck = checkEachNode(what, [master, ...replicas], SETTLE_WAIT_OPTIONS, async (node) => {
+    const role = await readRole(node, 1000);
+    return { ok: (role === 'master') === (node.ref.id === master.ref.id), line: role };
   });
-  const links = await Promise.all([one, proveLinks(master, replicas, SETTLING)]);
-  if (!isWritable) return links;
-  return [...links, await proveWrite(master, replicas, undefined, SETTLING)];
+  const checks = await Promise.all([
+    singleMasterCheck,
+    verifyReplicationLinks(master, replicas, SETTLE_WAIT_OPTIONS),
+  ]);
+  if (!isWritable) return checks;
+  return [...checks, await verifyWriteReplicates(master, replicas, undefined, SETTLE_WAIT_OPTIONS)];
 }
 
 /** Reports each step as it happens and logs it with its time. */
 export class StepLog {
   /** What the outcome has to mention. */
   readonly remarks: Text[] = [];
-  readonly #began = performance.now();
+  readonly #startedAt = performance.now();
 
   constructor(
     private readonly operation: OperationContext,
     readonly log: Log,
   ) {}
 
-  note(what: Text): void {
-    const atMs = Math.round((performance.now() - this.#began) * 10) / 10;
+  report(what: Text): void {
+    const atMs = Math.round((performance.now() - this.#startedAt) * 10) / 10;
     this.log.debug(`${atMs} ms: ${render(what)}`);
     this.operation.step(what);
   }
 }
 
-export const wasLoading = (name: string): Text =>
+export const wasLoadingRemark = (name: string): Text =>
   text(
     '{0} was loading its data, so it does not follow the new master yet. When it is done, use {1}.',
     name,

@@ -1,24 +1,24 @@
-import { isMasterElsewhere } from '../../core/model/cluster-facts';
+import { isMasterReportedByPeer } from '../../core/model/cluster-facts';
 import { Failure, nothingChanged } from '../../core/model/failure';
-import { sentinelViews } from '../../core/model/health/node-health';
+import { allSentinelViews } from '../../core/model/health/node-health';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
+  findNodeAt,
   findNodeByName,
   hostOf,
-  isLocked,
   masterOf,
-  nodeAt,
   observedRole,
+  refusesOurPassword,
   topologyStructure,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 
 /** Stops an operation that depends on what these nodes would say. @throws Failure if one of them is locked */
 export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
-  const names = nodes.filter(isLocked).map(({ name }) => name);
+  const names = nodes.filter(refusesOurPassword).map(({ name }) => name);
   if (names.length > 0)
     throw new Failure(
       text('This operation depends on {0}, which cannot be queried without a password', names.join(', ')),
@@ -33,41 +33,41 @@ export function assertUnlocked(nodes: readonly NodeSnapshot[]): void {
  * What a promotion risks because of nodes that run but cannot be asked: one may still be master, or have newer data.
  * @throws Failure if a password is all that is missing
  */
-export function unaskedInPromotion(snapshot: TopologySnapshot, replicaId: string): Text[] {
+export function describeUnqueriedRisks(snapshot: TopologySnapshot, replicaId: string): Text[] {
   const { shards } = topologyStructure(snapshot);
   const replica = findNodeByName(snapshot, replicaId);
   // Locked masters of other shards would count as lost, and be denied their vote.
   const hasVoters = isMajority(shards.filter(({ master }) => master).length, shards.length);
-  const concerned = shards.filter(
+  const affectedShards = shards.filter(
     ({ master, replicas }) => replicas.includes(replica) || (!master && !hasVoters),
   );
-  assertUnlocked(concerned.flatMap(({ replicas }) => replicas));
-  const old = masterOf(replica, snapshot);
+  assertUnlocked(affectedShards.flatMap(({ replicas }) => replicas));
+  const oldMaster = masterOf(replica, snapshot);
   // We cannot kill a container that nobody lists. A cluster's master stops by itself once it is cut off.
-  if (!old?.container && snapshot.shape !== 'cluster' && snapshot.absentMachines)
+  if (!oldMaster?.container && snapshot.shape !== 'cluster' && snapshot.absentMachines)
     return snapshot.absentMachines.map(({ name }) =>
       text(
         'The machine {0} cannot be asked. If the old master is on it, that may still be running, and any further writes that it accepts will be lost.',
         name,
       ),
     );
-  return old && isMasterElsewhere(old, snapshot)
+  return oldMaster && isMasterReportedByPeer(oldMaster, snapshot)
     ? [
         text(
           '{0} is still running as master, and cannot be told to give up that role. Any further writes that it accepts will be lost.',
-          old.name,
+          oldMaster.name,
         ),
       ]
     : [];
 }
 
 /** Names the connected replicas that cannot be redirected. They lose nothing, because a replica passes writes on. */
-export function leftBehind(snapshot: TopologySnapshot, masterId: string): Text[] {
+export function unredirectedReplicaRemarks(snapshot: TopologySnapshot, masterId: string): Text[] {
   const { name, answer } = findNodeByName(snapshot, masterId);
   if (answer.kind !== 'data' || answer.replication.role !== 'master' || answer.cluster) return [];
   return answer.replication.replicas
-    .flatMap(({ ip, port }) => nodeAt(snapshot, ip, port) ?? [])
-    .filter((replica) => isLocked(replica) || !replica.container)
+    .flatMap(({ ip, port }) => findNodeAt(snapshot, ip, port) ?? [])
+    .filter((replica) => refusesOurPassword(replica) || !replica.container)
     .map((replica) => text('{0} could not be reconfigured, so it still replicates {1}.', replica.name, name));
 }
 
@@ -79,13 +79,13 @@ export interface SentinelClient {
 }
 
 /** Sentinels ping every second. The connection of one that is frozen or cut off stays open. */
-const SILENT_SECONDS = 5;
+const MAX_IDLE_SECONDS = 5;
 
 /** The live sentinels among a server's clients, by the names of their connections (sentinelSetClientName). */
 export const sentinelClients = (clients: readonly ListedClient[]): SentinelClient[] =>
   clients.flatMap(({ name, host, idleSeconds }) => {
     const id = /^sentinel-([0-9a-f]{8})-cmd$/.exec(name)?.[1];
-    return id && idleSeconds <= SILENT_SECONDS ? { id, host } : [];
+    return id && idleSeconds <= MAX_IDLE_SECONDS ? { id, host } : [];
   });
 
 /**
@@ -96,23 +96,27 @@ export function uninformedSentinels(
   clients: readonly SentinelClient[],
   snapshot: TopologySnapshot,
 ): SentinelClient[] {
-  const views = sentinelViews(snapshot).map(({ view }) => view);
+  const views = allSentinelViews(snapshot).map(({ view }) => view);
   const hasMajority = views.every(({ otherSentinels }) =>
     isMajority(views.length, otherSentinels.length + 1),
   );
   const isDown = (node: NodeSnapshot | undefined): boolean =>
-    node?.container !== undefined && node.intended === 'sentinel' && !observedRole(node) && !isLocked(node);
-  const ids = [
+    node?.container !== undefined &&
+    node.intended === 'sentinel' &&
+    !observedRole(node) &&
+    !refusesOurPassword(node);
+  const informedIds = [
     ...snapshot.nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.myId : [])),
     ...views
       .flatMap(({ otherSentinels }) => otherSentinels)
-      .flatMap(({ runId, ip, port }) => (hasMajority || isDown(nodeAt(snapshot, ip, port)) ? runId : [])),
+      .flatMap(({ runId, ip, port }) => (hasMajority || isDown(findNodeAt(snapshot, ip, port)) ? runId : [])),
   ];
   // Before Redis 6.2, a sentinel does not tell its id.
   const isKnownByHost = (node: NodeSnapshot): boolean =>
     isDown(node) || (node.answer.kind === 'sentinel' && node.answer.myId === '');
-  const hosts = snapshot.nodes.filter(isKnownByHost).map(hostOf);
+  const informedHosts = snapshot.nodes.filter(isKnownByHost).map(hostOf);
   return clients.filter(
-    ({ id, host }) => !ids.some((known) => known.startsWith(id)) && !hosts.includes(host),
+    ({ id, host }) =>
+      !informedIds.some((informedId) => informedId.startsWith(id)) && !informedHosts.includes(host),
   );
 }

@@ -1,21 +1,21 @@
 import { readLogTail } from '../../core/docker/containers/logs';
-import { parseLog, RUN_START } from '../../core/logs/parse-log';
-import { errorMessage, isFailure, warnOf } from '../../core/model/failure';
+import { parseLog, RUN_START_PATTERN } from '../../core/logs/parse-log';
+import { errorMessage, isFailure, warnOnError } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, ServerFacts } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, nodeAt, votingMasters } from '../../core/model/topology';
+import { findNodeAt, requireContainer, votingMasters } from '../../core/model/topology';
 import { timeLimits } from '../../core/time-limits';
-import { rest } from '../../core/wait';
-import { settingOf } from '../compare-data/keyspace';
-import { failWith, isServerTrouble, type Task } from '../nodes/node-handle';
+import { cancelableDelay } from '../../core/wait';
+import { querySetting } from '../compare-data/keyspace';
+import { failWith, isServerRequestError, type Task } from '../nodes/node-handle';
 
 /** A replica without a master logs three lines a second, so these reach back for minutes. */
-const LOG_LINES = 1000;
+const LOG_TAIL_LINES = 1000;
 
 /** The activity gives up on a failover of which it hears nothing for a minute. In ms. */
-const REPORT_MS = 25_000;
+const PROGRESS_INTERVAL_MS = 25_000;
 
 const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
@@ -25,7 +25,7 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
  * @returns whether it had to wait
  * @throws Failure, Cancelled
  */
-export async function untilElectable(
+export async function waitUntilElectable(
   task: Task,
   { to, others }: { readonly to: NodeRef; readonly others: readonly NodeRef[] },
   isForced = false,
@@ -33,49 +33,53 @@ export async function untilElectable(
   const { monitor, topology } = task;
   const { signal, step } = task.operation;
   const replicas = [to, ...others].flatMap(({ id }) => topology.nodes.filter((node) => node.id === id));
-  const some = (nodes: readonly NodeSnapshot[], has: (server: ServerFacts) => boolean): boolean =>
-    nodes.some(({ answer }) => answer.kind === 'data' && has(answer.server));
-  const remembersOwn = some(replicas.slice(0, 1), hasCandidateTimer);
-  const remembersVotes = some(votingMasters(topology), hasVoterTimer);
-  if (!remembersOwn && !remembersVotes) return false;
+  const someServer = (nodes: readonly NodeSnapshot[], predicate: (server: ServerFacts) => boolean): boolean =>
+    nodes.some(({ answer }) => answer.kind === 'data' && predicate(answer.server));
+  const candidateHasTimer = someServer(replicas.slice(0, 1), hasCandidateTimer);
+  const votersHaveTimer = someServer(votingMasters(topology), hasVoterTimer);
+  if (!candidateHasTimer && !votersHaveTimer) return false;
   const readSetting = async () =>
-    settingOf({ name: to.name, connection: await monitor.connectionTo(to.id) }, 'cluster-node-timeout');
+    querySetting({ name: to.name, connection: await monitor.connectionTo(to.id) }, 'cluster-node-timeout');
   const [setting, ...elections] = await Promise.all([
     readSetting(),
     ...replicas.map((node) =>
-      readElections(task, node).catch((error: unknown): Election[] => {
-        if (node.id === to.id || !isServerTrouble(error)) throw error;
+      readElections(task, node).catch((error: unknown): ClusterElection[] => {
+        if (node.id === to.id || !isServerRequestError(error)) throw error;
         // A broken bystander must not prevent a failover.
         monitor.log.warn(`the elections of ${node.name} are unknown: ${errorMessage(error)}`);
         return [];
       }),
     ),
   ]).catch(failWith(text('{0} could not be checked', to.name)));
-  const wasForAnother = ({ master = '' }: Election): boolean => {
-    const replaced = nodeAt(topology, master.replace(/:\d+$/, ''), Number(master.split(':').at(-1)));
+  const wasForAnotherMaster = ({ master = '' }: ClusterElection): boolean => {
+    const replaced = findNodeAt(topology, master.replace(/:\d+$/, ''), Number(master.split(':').at(-1)));
     return replaced !== undefined && replicas.includes(replaced);
   };
   const waitMs = electionWaitMs({
-    own: remembersOwn ? elections[0]?.findLast(({ isBeforeRestart }) => !isBeforeRestart) : undefined,
-    forMaster: remembersVotes ? elections.flat().filter((one) => !wasForAnother(one)) : [],
+    candidateElection: candidateHasTimer
+      ? elections[0]?.findLast(({ isBeforeRestart }) => !isBeforeRestart)
+      : undefined,
+    electionsForMaster: votersHaveTimer ? elections.flat().filter((one) => !wasForAnotherMaster(one)) : [],
     nodeTimeoutMs: Number(setting ?? DEFAULT_NODE_TIMEOUT_MS),
     isForced,
   });
   if (waitMs <= 0) return false;
-  for (let leftMs = waitMs; leftMs > 0; leftMs -= REPORT_MS) {
+  for (let leftMs = waitMs; leftMs > 0; leftMs -= PROGRESS_INTERVAL_MS) {
     const seconds = Math.ceil(leftMs / 1000);
     step(text('The cluster cannot elect {0} so soon after an election: waiting {1} s', to.name, seconds));
-    await rest(Math.min(leftMs, REPORT_MS), signal);
+    await cancelableDelay(Math.min(leftMs, PROGRESS_INTERVAL_MS), signal);
   }
   return true;
 }
 
-async function readElections({ monitor, operation }: Task, node: NodeSnapshot): Promise<Election[]> {
+async function readElections({ monitor, operation }: Task, node: NodeSnapshot): Promise<ClusterElection[]> {
   const engine = await monitor.connect();
-  const unread = warnOf(monitor.log, `the elections of ${node.name}`, isFailure);
-  const tail = readLogTail(engine, containerOf(node).id, LOG_LINES, operation.signal, { timestamps: true });
-  const log = (await tail.catch(unread)) ?? '';
-  const [server, cluster, link] = await (await monitor.connectionTo(node.id)).batch(
+  const warnUnreadable = warnOnError(monitor.log, `the elections of ${node.name}`, isFailure);
+  const tail = readLogTail(engine, requireContainer(node).id, LOG_TAIL_LINES, operation.signal, {
+    timestamps: true,
+  });
+  const log = (await tail.catch(warnUnreadable)) ?? '';
+  const [serverInfo, clusterInfo, masterClient] = await (await monitor.connectionTo(node.id)).batch(
     [
       ['INFO', 'server'],
       ['CLUSTER', 'INFO'],
@@ -83,14 +87,14 @@ async function readElections({ monitor, operation }: Task, node: NodeSnapshot): 
     ],
     timeLimits.slowReply,
   );
-  const nowMs = Number(parseInfo(String(server)).get('server_time_usec')) / 1000 || Date.now();
-  const logged = electionsIn(log, nowMs);
-  const hasRequestedVotes = /auth-req_sent:[1-9]/.test(String(cluster));
+  const nowMs = Number(parseInfo(String(serverInfo)).get('server_time_usec')) / 1000 || Date.now();
+  const loggedElections = parseElections(log, nowMs);
+  const hasRequestedVotes = /auth-req_sent:[1-9]/.test(String(clusterInfo));
   // A replica that logs elections also logs whom it follows after them.
-  if (!hasRequestedVotes || FOLLOWS.test(log)) return logged;
+  if (!hasRequestedVotes || CONNECTING_TO_MASTER_PATTERN.test(log)) return loggedElections;
   // It logs elsewhere or too little. Its election is at least as old as the link to the master that it got afterwards.
-  const ageMs = Number(/ age=(\d+)/.exec(String(link))?.[1] ?? 0) * 1000;
-  return [...logged, { ageMs, master: undefined, requestAgeMs: ageMs, isBeforeRestart: false }];
+  const ageMs = Number(/ age=(\d+)/.exec(String(masterClient))?.[1] ?? 0) * 1000;
+  return [...loggedElections, { ageMs, master: undefined, requestAgeMs: ageMs, isBeforeRestart: false }];
 }
 
 /*
@@ -102,7 +106,7 @@ async function readElections({ monitor, operation }: Task, node: NodeSnapshot): 
  */
 
 /** An election in which a replica stood, or was about to. */
-export interface Election {
+export interface ClusterElection {
   /** Since the time for which it was scheduled; negative if that is yet to come. */
   readonly ageMs: number;
   /** The master that it was to replace, as `host:port`, if that is known. */
@@ -115,38 +119,39 @@ export interface Election {
 }
 
 /** Where Docker has added its own time, that is used, because a server logs in its local time zone. */
-const DOCKER_TIME = /^(\d{4}-\d\d-\d\dT\S+) /;
+const DOCKER_TIMESTAMP_PATTERN = /^(\d{4}-\d\d-\d\dT\S+) /;
 
 /** The line in which a replica names its master. */
-export const FOLLOWS = /Connecting to (?:MASTER|PRIMARY) ([^\s"]+)/;
+export const CONNECTING_TO_MASTER_PATTERN = /Connecting to (?:MASTER|PRIMARY) ([^\s"]+)/;
 
 /** The elections in a server's log, oldest first. @param nowMs the server's time */
-export function electionsIn(log: string, nowMs: number): Election[] {
-  let elections: Election[] = [];
+export function parseElections(log: string, nowMs: number): ClusterElection[] {
+  let elections: ClusterElection[] = [];
   let master: string | undefined;
   for (const line of log.split('\n')) {
-    if (RUN_START.test(line)) elections = elections.map((one) => ({ ...one, isBeforeRestart: true }));
-    master = FOLLOWS.exec(line)?.[1] ?? master;
+    if (RUN_START_PATTERN.test(line)) elections = elections.map((one) => ({ ...one, isBeforeRestart: true }));
+    master = CONNECTING_TO_MASTER_PATTERN.exec(line)?.[1] ?? master;
     const [, delay] = /Start of election delayed for (\d+)/.exec(line) ?? [];
     const isRequest = line.includes('Starting a failover election');
-    const last = elections.at(-1);
-    if (last && line.includes('Failover election won')) elections.splice(-1, 1, { ...last, isWon: true });
+    const lastElection = elections.at(-1);
+    if (lastElection && line.includes('Failover election won'))
+      elections.splice(-1, 1, { ...lastElection, isWon: true });
     if (delay === undefined && !isRequest) continue;
-    const [, dockerTime] = DOCKER_TIME.exec(line) ?? [];
-    const at = dockerTime ? Date.parse(dockerTime) : parseLog(line)[0]?.at;
-    if (!at) continue;
-    const ageMs = Math.max(0, nowMs - at) - Number(delay ?? 0);
+    const [, dockerTime] = DOCKER_TIMESTAMP_PATTERN.exec(line) ?? [];
+    const loggedAt = dockerTime ? Date.parse(dockerTime) : parseLog(line)[0]?.at;
+    if (!loggedAt) continue;
+    const ageMs = Math.max(0, nowMs - loggedAt) - Number(delay ?? 0);
     const election = { ageMs, master, isBeforeRestart: false };
     if (!isRequest) elections.push(election);
     // The master may have changed since the election was scheduled.
-    else elections.splice(-1, 1, { ...(last ?? election), master, requestAgeMs: ageMs });
+    else elections.splice(-1, 1, { ...(lastElection ?? election), master, requestAgeMs: ageMs });
   }
   return elections;
 }
 
 function isValkeySince({ product, version }: ServerFacts, major: number, minor: number): boolean {
-  const [ownMajor = 0, ownMinor = 0] = version.split('.').map(Number);
-  return product === 'valkey' && (ownMajor > major || (ownMajor === major && ownMinor >= minor));
+  const [serverMajor = 0, serverMinor = 0] = version.split('.').map(Number);
+  return product === 'valkey' && (serverMajor > major || (serverMajor === major && serverMinor >= minor));
 }
 
 /** Valkey 8.0 resets a replica's timer when it gets another master (valkey#782). */
@@ -156,33 +161,41 @@ const hasCandidateTimer = (server: ServerFacts): boolean => !isValkeySince(serve
 const hasVoterTimer = (server: ServerFacts): boolean => !isValkeySince(server, 8, 1);
 
 /** Votes are cast a moment after they were requested. In ms. */
-const MARGIN_MS = 300;
+const VOTE_TOLERANCE_MS = 300;
 
 /** The time that a failover may need from the end of its wait to the election. In ms. */
-const PREPARATION_MS = 2000;
+const PREPARATION_DURATION_MS = 2000;
 
 interface ElectionHistory {
   /** The candidate's last election, if its timer counts. */
-  readonly own: Election | undefined;
+  readonly candidateElection: ClusterElection | undefined;
   /** All elections that were to replace its present master, if the voters' timers count. */
-  readonly forMaster: readonly Election[];
+  readonly electionsForMaster: readonly ClusterElection[];
   readonly nodeTimeoutMs: number;
   /** The master is gone, so it cannot overrule a win with an old epoch. */
   readonly isForced: boolean;
 }
 
 /** How long it takes until a replica can be elected, in ms. */
-export function electionWaitMs({ own, forMaster, nodeTimeoutMs, isForced }: ElectionHistory): number {
+export function electionWaitMs({
+  candidateElection,
+  electionsForMaster,
+  nodeTimeoutMs,
+  isForced,
+}: ElectionHistory): number {
   const timeoutMs = Math.max(2 * nodeTimeoutMs, 2000);
   const isOpenAfter = (waitMs: number): boolean =>
-    own !== undefined && own.ageMs + waitMs + PREPARATION_MS < timeoutMs;
-  if (isForced && own?.isWon && isOpenAfter(0)) return 0;
-  const votes = forMaster.flatMap(({ requestAgeMs }) => requestAgeMs ?? []);
-  const forVoters = Math.max(0, ...votes.map((ageMs) => 2 * nodeTimeoutMs + MARGIN_MS - ageMs));
-  if (!own) return forVoters;
+    candidateElection !== undefined && candidateElection.ageMs + waitMs + PREPARATION_DURATION_MS < timeoutMs;
+  if (isForced && candidateElection?.isWon && isOpenAfter(0)) return 0;
+  const voteAgesMs = electionsForMaster.flatMap(({ requestAgeMs }) => requestAgeMs ?? []);
+  const voterWaitMs = Math.max(
+    0,
+    ...voteAgesMs.map((ageMs) => 2 * nodeTimeoutMs + VOTE_TOLERANCE_MS - ageMs),
+  );
+  if (!candidateElection) return voterWaitMs;
   // A replica that another one was ahead of has not used its election, and still can.
   // The server itself waits until that is due, which only matters if a master pauses writes meanwhile.
-  if (own.requestAgeMs === undefined && isOpenAfter(forVoters))
-    return isForced ? forVoters : Math.max(forVoters, -own.ageMs);
-  return Math.max(forVoters, 2 * timeoutMs + MARGIN_MS - own.ageMs);
+  if (candidateElection.requestAgeMs === undefined && isOpenAfter(voterWaitMs))
+    return isForced ? voterWaitMs : Math.max(voterWaitMs, -candidateElection.ageMs);
+  return Math.max(voterWaitMs, 2 * timeoutMs + VOTE_TOLERANCE_MS - candidateElection.ageMs);
 }

@@ -1,8 +1,8 @@
-import { warnOf } from '../../core/model/failure';
-import { NEVER } from '../../core/model/operation-context';
+import { warnOnError } from '../../core/model/failure';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { readOwnWrites } from './read-own-writes';
+import { readUnreplicatedWrites } from './read-own-writes';
 import { replacedMasters } from './replaced-masters';
 
 /**
@@ -14,13 +14,13 @@ export async function countFromBacklog(
   topology: TopologySnapshot,
   nodeId: string,
 ): Promise<void> {
-  const { master, heir } = replacedMasters(topology).find((one) => one.master.id === nodeId) ?? {};
-  if (!master || !heir) return;
-  const task = { monitor, topology, operation: { signal: NEVER, step: () => {} } };
-  const own = await readOwnWrites(task, master).catch(
-    warnOf(monitor.log, `counting the writes of ${master.name}`),
+  const { master, heir: successor } = replacedMasters(topology).find((one) => one.master.id === nodeId) ?? {};
+  if (!master || !successor) return;
+  const task = { monitor, topology, operation: { signal: NEVER_ABORTED, step: () => {} } };
+  const backlogWrites = await readUnreplicatedWrites(task, master).catch(
+    warnOnError(monitor.log, `counting the writes of ${master.name}`),
   );
-  const { offset, count } = own?.after.find(({ node }) => node === heir.id) ?? {};
-  if (own && offset !== undefined && count !== undefined)
-    monitor.store.countWrites(topology.id, { after: offset, end: own.end, count });
+  const { offset, count } = backlogWrites?.after.find(({ node }) => node === successor.id) ?? {};
+  if (backlogWrites && offset !== undefined && count !== undefined)
+    monitor.store.countWrites(topology.id, { after: offset, end: backlogWrites.end, count });
 }

@@ -1,26 +1,26 @@
 /** Lists the writes that a topology has lost, or is about to lose, by command and key. Values are never listed. */
 
-import type { TimelineEntry } from '../../core/activity/entry';
-import { nameOf } from '../../core/activity/timeline-event';
+import type { ActivityEntry } from '../../core/activity/entry';
+import { nodeNameFromId } from '../../core/activity/timeline-event';
 import type { Application } from '../../core/application';
-import { readFile } from '../../core/docker/files/files';
+import { readContainerFile } from '../../core/docker/files/files';
 import type { Backup } from '../../core/model/backup';
 import { Failure } from '../../core/model/failure';
 import { describeWrites } from '../../core/model/format';
-import { backupOf } from '../../core/model/losses/data-loss';
+import { backupNameOf } from '../../core/model/losses/data-loss';
 import type { ReplicatedWrite } from '../../core/model/losses/own-writes';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { eventWords } from '../../core/stored/event-texts';
+import { storedEventText } from '../../core/stored/event-texts';
 import { parseWriteList, WRITE_LIST_FILE } from '../../core/stored/write-list-file';
-import { backupVolume, SAVED_DIR } from '../backup/backup-layout';
-import { assertVolume, withVolume } from '../backup/backup-volume';
-import { helperImage } from '../backup/export-backup';
-import { readOwnWrites } from './read-own-writes';
+import { BACKUP_MOUNT_DIR, backupVolumeName } from '../backup/backup-layout';
+import { assertBackupVolumeExists, withBackupVolume } from '../backup/backup-volume';
+import { findHelperImage } from '../backup/export-backup';
+import { readUnreplicatedWrites } from './read-own-writes';
 import { type ReplacedMaster, replacedMasters } from './replaced-masters';
 
-export interface LostWrites {
+export interface LostWritesReport {
   /** The name of the master that acknowledged them. */
   readonly node: string;
   readonly what: Text;
@@ -34,23 +34,23 @@ export interface LostWrites {
 
 export interface CurrentLosses {
   /** The losses that have not been dismissed, oldest first. If there is nothing else to show, the last one that has. */
-  readonly lost: readonly (readonly [TimelineEntry, LostWrites])[];
-  readonly atStake: readonly LostWrites[];
+  readonly lost: readonly (readonly [ActivityEntry, LostWritesReport])[];
+  readonly atStake: readonly LostWritesReport[];
 }
 
 /** The nodes should just have been queried. @throws Failure, Cancelled */
 export async function listCurrentLosses(
-  app: Pick<Application, 'monitor' | 'timeline'>,
+  app: Pick<Application, 'monitor' | 'activity'>,
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<CurrentLosses> {
-  const entries = await app.timeline.findLosses(topology.id);
-  const atStake: LostWrites[] = [];
+  const entries = await app.activity.findLosses(topology.id);
+  const atStake: LostWritesReport[] = [];
   for (const replaced of replacedMasters(topology))
     atStake.push(await listWritesAtStake(app, topology, replaced, operation));
-  const open = entries.filter(({ loss }) => loss === 'new');
-  const lost: [TimelineEntry, LostWrites][] = [];
-  for (const entry of open.length + atStake.length > 0 ? open : entries.slice(-1))
+  const newLosses = entries.filter(({ loss }) => loss === 'new');
+  const lost: [ActivityEntry, LostWritesReport][] = [];
+  for (const entry of newLosses.length + atStake.length > 0 ? newLosses : entries.slice(-1))
     lost.push([entry, await listLostWrites(app, entry, operation)]);
   return { lost, atStake };
 }
@@ -59,66 +59,76 @@ export async function listCurrentLosses(
 async function listWritesAtStake(
   { monitor }: Pick<Application, 'monitor'>,
   topology: TopologySnapshot,
-  { master, heir }: ReplacedMaster,
+  { master, heir: successor }: ReplacedMaster,
   operation: OperationContext,
-): Promise<LostWrites> {
+): Promise<LostWritesReport> {
   operation.step(text('Reading the replication backlog of {0}', master.name));
-  const own = await readOwnWrites({ monitor, topology, operation }, master);
-  const after = own?.after.find(({ node, count }) => node === heir.id && count !== undefined)?.offset;
-  const writes = after === undefined ? undefined : own?.writes.filter(({ offset }) => offset > after);
+  const backlogWrites = await readUnreplicatedWrites({ monitor, topology, operation }, master);
+  const divergenceOffset = backlogWrites?.after.find(
+    ({ node, count }) => node === successor.id && count !== undefined,
+  )?.offset;
+  const writes =
+    divergenceOffset === undefined
+      ? undefined
+      : backlogWrites?.writes.filter(({ offset }) => offset > divergenceOffset);
   const why =
-    own?.overflowedBacklog === undefined
+    backlogWrites?.overflowedBacklog === undefined
       ? text(
           'The writes cannot be listed, because the replication backlog of {0} does not have them, or cannot be read.',
           master.name,
         )
-      : eventWords('backlogOverflowed', master.name);
+      : storedEventText('backlogOverflowed', master.name);
   return {
     node: master.name,
-    what: describeStake(master, heir, writes?.length),
+    what: describeWritesAtStake(master, successor, writes?.length),
     details: writes ? [] : [why],
     backup: undefined,
     writes,
   };
 }
 
-function describeStake(master: NodeSnapshot, heir: NodeSnapshot, count: number | undefined): Text {
-  if (count === 0) return text('{0} has no write that {1} lacks', master.name, heir.name);
+function describeWritesAtStake(
+  master: NodeSnapshot,
+  successor: NodeSnapshot,
+  count: number | undefined,
+): Text {
+  if (count === 0) return text('{0} has no write that {1} lacks', master.name, successor.name);
   if (count === undefined)
     return text(
       '{0} may have writes that it discards when it becomes a replica of {1}',
       master.name,
-      heir.name,
+      successor.name,
     );
   const writes = describeWrites({ least: count, most: count });
   return text(
     '{0} has {1} that it discards when it becomes a replica of {2}',
     master.name,
     writes,
-    heir.name,
+    successor.name,
   );
 }
 
 /** The backup that has the data of a loss, if it still exists. */
-export const backupOfLoss = ({ lostData }: TimelineEntry, backups: readonly Backup[]): Backup | undefined =>
+export const backupOfLoss = ({ lostData }: ActivityEntry, backups: readonly Backup[]): Backup | undefined =>
   lostData &&
   backups.find(
-    ({ name, topology }) => name === backupOf(lostData) && lostData.node.startsWith(`${topology.id}/`),
+    ({ name, topology }) => name === backupNameOf(lostData) && lostData.node.startsWith(`${topology.id}/`),
   );
 
 /** The writes of a loss in the activity. @throws Failure, Cancelled */
 export async function listLostWrites(
   { monitor }: Pick<Application, 'monitor'>,
-  entry: TimelineEntry,
+  entry: ActivityEntry,
   operation: OperationContext,
-): Promise<LostWrites> {
+): Promise<LostWritesReport> {
   const { lostData: loss, what, details = [], nodes } = entry;
-  const backup = backupOfLoss(entry, monitor.store.saved);
-  const after = loss?.kind === 'discarded' ? loss.listedAfter : undefined;
-  const listed = backup && after !== undefined ? await readWriteList(monitor, backup, operation) : undefined;
-  const writes = listed?.filter(({ offset }) => offset > (after ?? 0));
+  const backup = backupOfLoss(entry, monitor.store.backups);
+  const divergenceOffset = loss?.kind === 'discarded' ? loss.listedAfter : undefined;
+  const savedWrites =
+    backup && divergenceOffset !== undefined ? await readWriteList(monitor, backup, operation) : undefined;
+  const writes = savedWrites?.filter(({ offset }) => offset > (divergenceOffset ?? 0));
   return {
-    node: nameOf(nodes[0] ?? ''),
+    node: nodeNameFromId(nodes[0] ?? ''),
     what,
     details: [...details, ...(writes ? [] : whyUnlisted(entry, backup))],
     backup,
@@ -126,8 +136,8 @@ export async function listLostWrites(
   };
 }
 
-function whyUnlisted({ lostData: loss }: TimelineEntry, backup: Backup | undefined): Text[] {
-  if (loss && backupOf(loss) !== undefined && !backup) return [text('That backup has been removed.')];
+function whyUnlisted({ lostData: loss }: ActivityEntry, backup: Backup | undefined): Text[] {
+  if (loss && backupNameOf(loss) !== undefined && !backup) return [text('That backup has been removed.')];
   // The entry itself says why.
   if (
     loss &&
@@ -148,10 +158,10 @@ async function readWriteList(
   const { signal } = operation;
   operation.step(text('Reading the backup {0}', backup.name));
   const engine = await monitor.connect();
-  await assertVolume(engine, backup);
-  const mount = { image: await helperImage(engine, backup, operation), volume: backupVolume(backup) };
-  const file = await withVolume(engine, mount, signal, (id) =>
-    readFile(engine, id, `${SAVED_DIR}/${WRITE_LIST_FILE}`, signal),
+  await assertBackupVolumeExists(engine, backup);
+  const mount = { image: await findHelperImage(engine, backup, operation), volume: backupVolumeName(backup) };
+  const file = await withBackupVolume(engine, mount, signal, (id) =>
+    readContainerFile(engine, id, `${BACKUP_MOUNT_DIR}/${WRITE_LIST_FILE}`, signal),
   );
   const writes = file && (await parseWriteList(file));
   if (writes) return writes;

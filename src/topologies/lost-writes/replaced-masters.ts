@@ -11,16 +11,16 @@ export interface ReplacedMaster {
 
 export const replacedMasters = (topology: TopologySnapshot): ReplacedMaster[] =>
   mastersOf(topology).flatMap((master) => {
-    const heir =
+    const successor =
       topology.shape === 'replication'
         ? promotedReplicaOf(master, topology)
         : replacementOf(master, topology);
-    return heir ? [{ master, heir }] : [];
+    return successor ? [{ master, heir: successor }] : [];
   });
 
 /** Without sentinels or a cluster, nothing says which master is right. Whoever promoted a replica has meant that one. */
 function promotedReplicaOf(master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
-  const stream = replicationOf(master)?.replicationId;
-  const fork = forksInReplies(topology).find(({ parent }) => parent.replicationId === stream);
+  const replicationId = replicationOf(master)?.replicationId;
+  const fork = forksInReplies(topology).find(({ parent }) => parent.replicationId === replicationId);
   return topology.nodes.find(({ id }) => id === fork?.node);
 }

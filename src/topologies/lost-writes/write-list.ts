@@ -1,10 +1,20 @@
-import { expiryIn, isWrite, looksLikeExpiry, type ReplicatedWrite } from '../../core/model/losses/own-writes';
-import { type CommandWords, type KeyPositions, keysOf, wordsOf } from '../../core/model/slots/key-positions';
+import {
+  expiryIn,
+  isReplicatedWrite,
+  looksLikeExpiry,
+  type ReplicatedWrite,
+} from '../../core/model/losses/own-writes';
+import {
+  type CommandArgs,
+  commandKeysOf,
+  type KeyPositionTable,
+  sliceArgs,
+} from '../../core/model/slots/key-positions';
 
 /** A write whose keys only COMMAND GETKEYS can tell. */
 export interface UnresolvedWrite {
   readonly write: { keys: ReplicatedWrite['keys'] };
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
 /** Collects the writes of a replication stream. It keeps their keys, and none of their values. */
@@ -23,7 +33,7 @@ export class WriteList {
    * @param database the one that the stream is in until its first SELECT
    */
   constructor(
-    private readonly positions: KeyPositions,
+    private readonly positions: KeyPositionTable,
     private readonly hasExpiredKeys: boolean,
     private readonly now: number,
     database: number | undefined,
@@ -31,30 +41,30 @@ export class WriteList {
     this.#database = database;
   }
 
-  add(command: CommandWords, offset: number): void {
+  add(command: CommandArgs, offset: number): void {
     if (command.name === 'SELECT') this.#database = Number(command.word(1));
-    if (!isWrite(command)) return;
-    const keys = keysOf(command, this.positions);
+    if (!isReplicatedWrite(command)) return;
+    const keys = commandKeysOf(command, this.positions);
     const write = { offset, database: this.#database, command: command.name, keys: keys ?? [] };
-    if (!keys) this.unresolved.push({ write, words: wordsOf(command, 0) });
+    if (!keys) this.unresolved.push({ write, args: sliceArgs(command, 0) });
     if (this.hasExpiredKeys && this.#trackExpiry(command, write)) return;
     this.writes.push(write);
   }
 
   /** @returns whether the command is the expiry of a key, which no client has sent */
-  #trackExpiry(command: CommandWords, write: ReplicatedWrite): boolean {
-    const ids = write.keys.map((key) => `${write.database} ${key}`);
-    const [first = ''] = ids;
-    const known = this.#expiries.get(first);
+  #trackExpiry(command: CommandArgs, write: ReplicatedWrite): boolean {
+    const keyIds = write.keys.map((key) => `${write.database} ${key}`);
+    const [firstKeyId = ''] = keyIds;
+    const knownExpiry = this.#expiries.get(firstKeyId);
     if (looksLikeExpiry(command)) {
-      this.#expiries.set(first, Number.POSITIVE_INFINITY);
-      if (known === undefined) this.possibleExpiries.push(write);
-      return known !== undefined && known <= this.now;
+      this.#expiries.set(firstKeyId, Number.POSITIVE_INFINITY);
+      if (knownExpiry === undefined) this.possibleExpiries.push(write);
+      return knownExpiry !== undefined && knownExpiry <= this.now;
     }
     const clearsExpiry = /^(?:M?SET|PERSIST)$/.test(command.name) && !/^KEEPTTL$/i.test(command.word(3));
-    for (const id of ids) {
-      const kept = clearsExpiry ? undefined : this.#expiries.get(id);
-      this.#expiries.set(id, expiryIn(command) ?? kept ?? Number.POSITIVE_INFINITY);
+    for (const id of keyIds) {
+      const previousExpiry = clearsExpiry ? undefined : this.#expiries.get(id);
+      this.#expiries.set(id, expiryIn(command) ?? previousExpiry ?? Number.POSITIVE_INFINITY);
     }
     return false;
   }

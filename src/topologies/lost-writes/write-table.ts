@@ -2,10 +2,10 @@ import type { ReplicatedWrite } from '../../core/model/losses/own-writes';
 import { type Text, text } from '../../core/model/text';
 import { shortKey } from '../compare-data/printable-bytes';
 
-const SHOWN_KEYS = 5;
+const MAX_KEYS_PER_ROW = 5;
 
 /** The first writes as a table. The database has a column only if some write is outside database 0. */
-export function writeTable(
+export function tableOfWrites(
   writes: readonly ReplicatedWrite[],
   maxRows: number,
 ): { readonly head: readonly Text[]; readonly rows: readonly (readonly string[])[] } {
@@ -17,8 +17,8 @@ export function writeTable(
       ...(hasDatabases ? [String(database ?? '?')] : []),
       shortKey(command),
       [
-        ...keys.slice(0, SHOWN_KEYS).map(shortKey),
-        ...(keys.length > SHOWN_KEYS ? [`+${keys.length - SHOWN_KEYS}`] : []),
+        ...keys.slice(0, MAX_KEYS_PER_ROW).map(shortKey),
+        ...(keys.length > MAX_KEYS_PER_ROW ? [`+${keys.length - MAX_KEYS_PER_ROW}`] : []),
       ].join(' '),
     ]);
   return {

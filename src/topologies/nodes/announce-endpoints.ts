@@ -1,6 +1,6 @@
-import { HOST_NAME } from '../../core/model/addresses/addresses';
-import { announcedFor, type ClientLocation } from '../../core/model/connection-info';
-import { Failure, warnOf } from '../../core/model/failure';
+import { ANNOUNCED_LOOPBACK } from '../../core/model/addresses/addresses';
+import { announcedClientLocation, type ClientLocation } from '../../core/model/connection-info';
+import { Failure, warnOnError } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -11,7 +11,7 @@ import { type NodeHandle, nodeHandles } from './node-handle';
 import { NotYet, waitUntil } from './wait';
 
 /** Nodes spread their host name with their pings, and each node is pinged at least twice per node timeout. In ms. */
-const SPREAD_MS = 30_000;
+const GOSSIP_TIMEOUT_MS = 30_000;
 
 /**
  * Makes the nodes of a cluster announce endpoints for clients in another location: a host name that is reachable from
@@ -23,55 +23,59 @@ const SPREAD_MS = 30_000;
  * @returns the nodes that will forget the setting when they restart, because they run without a configuration file
  * @throws Failure naming the node that rejected the setting or did not learn of it; Cancelled
  */
-export async function announceFor(
+export async function setAnnouncedEndpoints(
   monitor: ServerAccess,
   topologyId: string,
   location: ClientLocation,
   operation: OperationContext,
 ): Promise<string[]> {
   const topology = await monitor.query(topologyId);
-  refuseUnfit(topology, location);
+  assertCanAnnounce(topology, location);
   const nodes = await nodeHandles(monitor, topology);
-  const wanted = SETTINGS[location];
-  const before = await Promise.all(nodes.map(settingsOf));
+  const settings = SETTINGS_BY_LOCATION[location];
+  const previousSettings = await Promise.all(nodes.map(readAnnounceSettings));
   try {
     operation.step(text('Configuring the endpoints that {0} nodes announce', nodes.length));
-    const kept = await Promise.all(nodes.map((node) => apply(node, wanted)));
+    const isSavedByNode = await Promise.all(nodes.map((node) => applyAnnounceSettings(node, settings)));
     await waitUntil(
       text('waiting for every node of {0} to announce the new endpoints', topology.name),
       async () => {
-        const now = await monitor.askAll(topologyId);
-        return now && agreed(now, wanted.hostname) ? true : new NotYet('not every node knows it yet');
+        const currentTopology = await monitor.queryNodes(topologyId);
+        return currentTopology && allNodesAnnounce(currentTopology, settings.hostname)
+          ? true
+          : new NotYet('not every node knows it yet');
       },
-      { signal: operation.signal, timeoutMs: SPREAD_MS, everyMs: 200 },
+      { signal: operation.signal, timeoutMs: GOSSIP_TIMEOUT_MS, everyMs: 200 },
     );
-    return nodes.filter((_, i) => !kept[i]).map(({ name }) => name);
+    return nodes.filter((_, i) => !isSavedByNode[i]).map(({ name }) => name);
   } catch (error) {
     operation.step(text('Restoring the previous endpoints'));
-    const restoring = nodes.map((node, i) => apply(node, before[i] ?? SETTINGS.containers));
-    await Promise.all(restoring).catch(warnOf(monitor.log, 'announcing as before'));
+    const restoring = nodes.map((node, i) =>
+      applyAnnounceSettings(node, previousSettings[i] ?? SETTINGS_BY_LOCATION.containers),
+    );
+    await Promise.all(restoring).catch(warnOnError(monitor.log, 'announcing as before'));
     throw error;
   } finally {
-    await monitor.askAll(topologyId);
+    await monitor.queryNodes(topologyId);
   }
 }
 
-interface Announced {
+interface AnnounceSettings {
   readonly hostname: string;
   readonly endpointType: string;
 }
 
-const SETTINGS: Readonly<Record<ClientLocation, Announced>> = {
-  host: { hostname: HOST_NAME, endpointType: 'hostname' },
+const SETTINGS_BY_LOCATION: Readonly<Record<ClientLocation, AnnounceSettings>> = {
+  host: { hostname: ANNOUNCED_LOOPBACK, endpointType: 'hostname' },
   containers: { hostname: '', endpointType: 'ip' },
 };
 
-const MAP_ADDRESSES = text(
+const MAP_ADDRESSES_ADVICE = text(
   'Use {0} to get client code that maps the node addresses.',
   userAction('connectionCode'),
 );
 
-function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void {
+function assertCanAnnounce(topology: TopologySnapshot, location: ClientLocation): void {
   if (topology.shape !== 'cluster')
     throw new Failure(
       text('{0} is not a cluster, so the endpoints that its nodes announce cannot be changed', topology.name),
@@ -79,28 +83,28 @@ function refuseUnfit(topology: TopologySnapshot, location: ClientLocation): void
         next:
           topology.shape === 'sentinel' && topology.origin === 'created'
             ? text('To change where the clients of a Sentinel topology run, create a new topology.')
-            : MAP_ADDRESSES,
+            : MAP_ADDRESSES_ADVICE,
       },
     );
-  const silent = topology.nodes.find((node) => node.answer.kind !== 'data');
-  if (silent)
+  const unresponsiveNode = topology.nodes.find((node) => node.answer.kind !== 'data');
+  if (unresponsiveNode)
     throw new Failure(
-      text('{0} is not responding, but this operation has to reconfigure every node', silent.name),
+      text('{0} is not responding, but this operation has to reconfigure every node', unresponsiveNode.name),
     );
   if (location !== 'host') return;
-  const elsewhere = topology.nodes.find((node) => node.container?.publishedPort !== node.port);
-  if (elsewhere)
+  const remappedNode = topology.nodes.find((node) => node.container?.publishedPort !== node.port);
+  if (remappedNode)
     throw new Failure(
       text(
         '{0} is not published on the same port number that it listens on, so clients redirected to port {1} would not reach it',
-        elsewhere.name,
-        elsewhere.port,
+        remappedNode.name,
+        remappedNode.port,
       ),
-      { next: MAP_ADDRESSES },
+      { next: MAP_ADDRESSES_ADVICE },
     );
 }
 
-async function settingsOf(node: NodeHandle): Promise<Announced> {
+async function readAnnounceSettings(node: NodeHandle): Promise<AnnounceSettings> {
   const replies = await node.connection.batch([
     ['CONFIG', 'GET', 'cluster-announce-hostname'],
     ['CONFIG', 'GET', 'cluster-preferred-endpoint-type'],
@@ -110,35 +114,39 @@ async function settingsOf(node: NodeHandle): Promise<Announced> {
   );
   if (hostname === undefined || endpointType === undefined)
     throw new Failure(text('{0} cannot announce a host name', node.name), {
-      next: text('This requires Redis 7.0 or later. {0}', MAP_ADDRESSES),
+      next: text('This requires Redis 7.0 or later. {0}', MAP_ADDRESSES_ADVICE),
     });
   return { hostname, endpointType };
 }
 
 /** The commands sent to every node, for previewing them. */
-export const announceCommands = (location: ClientLocation): string[][] => commandsFor(SETTINGS[location]);
+export const announceCommands = (location: ClientLocation): string[][] =>
+  commandsFor(SETTINGS_BY_LOCATION[location]);
 
-const commandsFor = ({ hostname, endpointType }: Announced): string[][] => [
+const commandsFor = ({ hostname, endpointType }: AnnounceSettings): string[][] => [
   ['CONFIG', 'SET', 'cluster-announce-hostname', hostname],
   ['CONFIG', 'SET', 'cluster-preferred-endpoint-type', endpointType],
   ['CONFIG', 'REWRITE'],
 ];
 
 /** @returns false when the node runs without a configuration file and will forget the setting when it stops */
-async function apply({ name, connection }: NodeHandle, wanted: Announced): Promise<boolean> {
-  const replies = await connection.batch(commandsFor(wanted));
-  const refused = replies.find((reply) => reply instanceof ServerError);
-  if (!(refused instanceof ServerError)) return true;
-  if (refused === replies.at(-1) && WITHOUT_FILE.test(refused.message)) return false;
-  throw new Failure(text('{0} rejected the new endpoint settings', name), { why: refused.message });
+async function applyAnnounceSettings(
+  { name, connection }: NodeHandle,
+  settings: AnnounceSettings,
+): Promise<boolean> {
+  const replies = await connection.batch(commandsFor(settings));
+  const refusal = replies.find((reply) => reply instanceof ServerError);
+  if (!(refusal instanceof ServerError)) return true;
+  if (refusal === replies.at(-1) && NO_CONFIG_FILE_PATTERN.test(refusal.message)) return false;
+  throw new Failure(text('{0} rejected the new endpoint settings', name), { why: refusal.message });
 }
 
 /** Error of a server that was started with arguments only (config.c, configRewriteCommand). */
-const WITHOUT_FILE = /without a config file/i;
+const NO_CONFIG_FILE_PATTERN = /without a config file/i;
 
 /** Whether every node reports the host name for itself and for all others. */
-function agreed(topology: TopologySnapshot, hostname: string): boolean {
-  if (announcedFor(topology) === undefined) return false;
+function allNodesAnnounce(topology: TopologySnapshot, hostname: string): boolean {
+  if (announcedClientLocation(topology) === undefined) return false;
   return topology.nodes.every(
     ({ answer }) =>
       answer.kind === 'data' && answer.cluster?.peers.every((peer) => (peer.hostname ?? '') === hostname),

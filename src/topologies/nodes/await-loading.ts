@@ -1,21 +1,21 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { type Activity, loadingMasters } from '../../core/model/conditions';
-import { namesOf } from '../../core/model/node-names';
+import { loadingMasters, type TopologyAction } from '../../core/model/conditions';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { masterOf, observedRole, replicationOf } from '../../core/model/topology';
-import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
+import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { NotYet, waitUntil } from './wait';
 
 /** ms */
-const LOADED_MS = 1_800_000;
+const LOADING_TIMEOUT_MS = 1_800_000;
 
 /** A replica that has loaded its own files still has to connect, and its master may delay a synchronization. ms */
-const LINKED_MS = 10_000;
+const LINK_GRACE_MS = 10_000;
 
-const NEED_EVERY_NODE: readonly Activity[] = [
+const ACTIONS_NEEDING_ALL_NODES: readonly TopologyAction[] = [
   'verify',
   'failOver',
   'drill',
@@ -26,14 +26,14 @@ const NEED_EVERY_NODE: readonly Activity[] = [
   'export',
 ];
 
-const NEED_THE_MASTERS: readonly Activity[] = ['backUp', 'sendTraffic'];
+const ACTIONS_NEEDING_MASTERS: readonly TopologyAction[] = ['backUp', 'sendTraffic'];
 
 /** The nodes that are loading their data, and that an activity should wait for. */
-export function loadingNodesFor(topology: TopologySnapshot, activity: Activity): NodeSnapshot[] {
+export function loadingNodesFor(topology: TopologySnapshot, action: TopologyAction): NodeSnapshot[] {
   // Clients are waiting for the promotion.
-  if (activity === 'failOver' && hasLostMaster(topology)) return [];
-  if (NEED_EVERY_NODE.includes(activity)) return topology.nodes.filter(isLoadingData);
-  return NEED_THE_MASTERS.includes(activity) ? loadingMasters(topology) : [];
+  if (action === 'failOver' && hasLostMaster(topology)) return [];
+  if (ACTIONS_NEEDING_ALL_NODES.includes(action)) return topology.nodes.filter(isLoadingData);
+  return ACTIONS_NEEDING_MASTERS.includes(action) ? loadingMasters(topology) : [];
 }
 
 const hasLostMaster = (topology: TopologySnapshot): boolean =>
@@ -47,25 +47,26 @@ const hasLostMaster = (topology: TopologySnapshot): boolean =>
  * @returns the topology after that; the given one if there are no such nodes
  * @throws Failure, Cancelled
  */
-export async function awaitLoading(
+export async function waitForLoading(
   monitor: TopologyReader,
   topology: TopologySnapshot,
-  loading: readonly NodeSnapshot[],
+  loadingNodes: readonly NodeSnapshot[],
   { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
-  if (loading.length === 0) return topology;
-  const what = text('Waiting for {0} to finish loading', namesOf(loading));
+  if (loadingNodes.length === 0) return topology;
+  const what = text('Waiting for {0} to finish loading', joinNames(loadingNodes));
   step(what);
-  let busyAt = performance.now();
-  const look = async (): Promise<TopologySnapshot | NotYet> => {
-    const now = await awaitSlowNodes(monitor, topology.id, signal);
-    const nodes = now.nodes.filter(({ id }) => loading.some((one) => one.id === id));
+  let lastBusyAt = performance.now();
+  const check = async (): Promise<TopologySnapshot | NotYet> => {
+    const currentTopology = await waitForSlowNodes(monitor, topology.id, signal);
+    const nodes = currentTopology.nodes.filter(({ id }) => loadingNodes.some((one) => one.id === id));
     const links = nodes.map(replicationOf).filter((facts) => facts?.role === 'replica');
     const answer = nodes.find(isLoadingData)?.answer;
-    if (answer || links.some(({ syncInProgress }) => syncInProgress)) busyAt = performance.now();
+    if (answer || links.some(({ syncInProgress }) => syncInProgress)) lastBusyAt = performance.now();
     if (answer?.kind === 'unreachable') return new NotYet(answer.cause);
-    const isLinking = links.some(({ link }) => link === 'down') && performance.now() - busyAt < LINKED_MS;
-    return isLinking ? new NotYet('master_link_status:down') : now;
+    const isLinking =
+      links.some(({ link }) => link === 'down') && performance.now() - lastBusyAt < LINK_GRACE_MS;
+    return isLinking ? new NotYet('master_link_status:down') : currentTopology;
   };
-  return waitUntil(what, look, { signal, step, timeoutMs: LOADED_MS, everyMs: 200 });
+  return waitUntil(what, check, { signal, step, timeoutMs: LOADING_TIMEOUT_MS, everyMs: 200 });
 }

@@ -1,6 +1,6 @@
 import { hostInContainer } from '../../core/model/addresses/addresses';
 import { USERS_FILE } from '../../core/model/config/acl';
-import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
+import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { SENTINEL_ADMIN } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 
@@ -10,7 +10,7 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
  * the client logs in as the administrator, as it does on a sentinel with a password.
  * CONFIG REWRITE writes every byte beyond ASCII as a hex escape.
  */
-const SCRIPT = String.raw`
+const CLI_SCRIPT = String.raw`
 user= tls=
 unquote() {
   case $1 in \"*\") ;; *) printf %s "$1"; return ;; esac
@@ -31,7 +31,7 @@ elif [ "$(setting 'sentinel sentinel-user' "$2")" = ${SENTINEL_ADMIN} ]; then
   user='--user ${SENTINEL_ADMIN}' REDISCLI_AUTH="$(setting 'sentinel sentinel-pass' "$2")"
 else REDISCLI_AUTH="$(setting requirepass "$2")"; fi
 [ -n "$REDISCLI_AUTH" ] || unset REDISCLI_AUTH
-[ ! -e ${DATA_DIR}/${CA_CERTIFICATE} ] || tls='--tls --cacert ${DATA_DIR}/${CA_CERTIFICATE}'
+[ ! -e ${DATA_DIR}/${CA_CERTIFICATE_PATH} ] || tls='--tls --cacert ${DATA_DIR}/${CA_CERTIFICATE_PATH}'
 for cli in redis-cli valkey-cli; do
   if command -v "$cli" >/dev/null; then port="$1"; shift 2; exec "$cli" $user $tls -p "$port" "$@"; fi
 done
@@ -42,9 +42,9 @@ exit 127
 /**
  * The command that opens redis-cli in a node's container, connected to the node; in a cluster it follows redirections.
  */
-export function cliCommand({ port, intended, container }: NodeSnapshot, cluster: boolean): string[] {
+export function cliCommand({ port, intended, container }: NodeSnapshot, isCluster: boolean): string[] {
   const file = intended === 'sentinel' ? 'sentinel.conf' : 'redis.conf';
   const ip = hostInContainer(port, container);
-  const options = [...(ip ? ['-h', ip] : []), ...(cluster ? ['-c'] : [])];
-  return ['sh', '-c', SCRIPT, 'redis-cli', String(port), `${DATA_DIR}/${file}`, ...options];
+  const options = [...(ip ? ['-h', ip] : []), ...(isCluster ? ['-c'] : [])];
+  return ['sh', '-c', CLI_SCRIPT, 'redis-cli', String(port), `${DATA_DIR}/${file}`, ...options];
 }

@@ -1,8 +1,8 @@
 import { causedBy, errorMessage, Failure, isFailure } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { OperationContext } from '../../core/model/operation-context';
-import { clusterView } from '../../core/model/parse/cluster-nodes';
-import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
+import { parseClusterView } from '../../core/model/parse/cluster-nodes';
+import { flatReplyToMap, parseSentinelView } from '../../core/model/parse/sentinel';
 import type {
   ClusterView,
   IntendedRole,
@@ -12,11 +12,11 @@ import type {
   TopologySnapshot,
 } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, hostOf, observedRole } from '../../core/model/topology';
+import { hostOf, observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
-import { NoRoute, type Target } from '../../core/redis/dial';
-import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
+import { NoRoute, type ServerTarget } from '../../core/redis/dial';
+import { NoReply, type RedisReply, ServerError } from '../../core/redis/reply';
 
 /** What an operation hands to its steps. */
 export interface Work<Monitor = NodeControl> {
@@ -30,7 +30,7 @@ export interface Task<Monitor = NodeControl> extends Work<Monitor> {
 }
 
 /** A node as it replied a moment ago. */
-export interface Server {
+export interface NodeInTopology {
   readonly node: NodeSnapshot;
   readonly topology: TopologySnapshot;
 }
@@ -58,8 +58,8 @@ export interface NodeHandle {
 }
 
 /** Whether `place` (`host:port`) refers to this node. */
-export const isAt = ({ address, port, alsoAt }: NodeHandle, place: string): boolean =>
-  place === `${address}:${port}` || (alsoAt?.includes(place) ?? false);
+export const isHandleAt = ({ address, port, alsoAt }: NodeHandle, hostAndPort: string): boolean =>
+  hostAndPort === `${address}:${port}` || (alsoAt?.includes(hostAndPort) ?? false);
 
 /**
  * The address peers reach a node at. A container on the host network has no IP of its own, so its alias is used
@@ -68,13 +68,13 @@ export const isAt = ({ address, port, alsoAt }: NodeHandle, place: string): bool
 export const addressForPeers = ({ address, port, alsoAt }: NodeHandle): string =>
   address === '' ? (alsoAt?.[0] ?? `:${port}`) : `${address}:${port}`;
 
-export const isData = (m: NodeHandle) => m.role !== 'sentinel';
+export const isDataHandle = (node: NodeHandle) => node.role !== 'sentinel';
 
 /**
  * The role that a server reports right now: `master`, `slave` or `sentinel`.
  * @throws NoRoute, NoReply, ServerError
  */
-export async function roleOf(
+export async function readRole(
   { connection }: Pick<NodeHandle, 'connection'>,
   timeoutMs?: number,
 ): Promise<string> {
@@ -83,58 +83,58 @@ export async function roleOf(
 }
 
 /** Whether a server could not be reached, did not reply, or refused a command. */
-export const isServerTrouble = (error: unknown): error is NoRoute | NoReply | ServerError =>
+export const isServerRequestError = (error: unknown): error is NoRoute | NoReply | ServerError =>
   error instanceof NoRoute || error instanceof NoReply || error instanceof ServerError;
 
 /** Whether an error is neither a cancellation nor a defect. */
-export const isForeseen = (error: unknown): boolean => isFailure(error) || isServerTrouble(error);
+export const isExpectedError = (error: unknown): boolean => isFailure(error) || isServerRequestError(error);
 
 /**
  * Wraps a connection or server error in a Failure that names the interrupted operation: such errors say what went
  * wrong, but not what was being attempted. Failures, cancellations and defects are returned unchanged.
  */
-export function explained(what: Text, error: unknown): unknown {
-  if (!isServerTrouble(error)) return error;
-  const where = error instanceof NoReply && error.node ? `${error.node}: ` : '';
+export function wrapServerError(what: Text, error: unknown): unknown {
+  if (!isServerRequestError(error)) return error;
+  const nodePrefix = error instanceof NoReply && error.node ? `${error.node}: ` : '';
   return new Failure(what, {
-    why: where + errorMessage(error),
+    why: nodePrefix + errorMessage(error),
     remedies: ['retry', 'showLog'],
     cause: error,
   });
 }
 
-/** {@link explained}, as the argument of `catch`. */
+/** {@link wrapServerError}, as the argument of `catch`. */
 export const failWith =
   (what: Text) =>
   (error: unknown): never => {
-    throw explained(what, error);
+    throw wrapServerError(what, error);
   };
 
 /** For any error of a step that can be repeated. */
-export const retryable = (what: Text, cause: unknown): Failure =>
+export const retryableFailure = (what: Text, cause: unknown): Failure =>
   new Failure(what, { ...causedBy(cause), remedies: ['retry', 'showLog'] });
 
 /** Handles for all nodes of a topology. @throws Failure when a node has disappeared in the meantime */
 export function nodeHandles(monitor: ServerAccess, topology: TopologySnapshot): Promise<NodeHandle[]> {
   return Promise.all(
-    topology.nodes.map(async (n) => ({
-      name: n.name,
-      containerId: n.container?.id ?? '',
-      role: n.intended,
-      shard: n.shard,
-      machine: n.container?.machine,
-      address: hostOf(n) ?? '',
-      port: n.port,
-      ...(n.addresses ? { alsoAt: n.addresses } : {}),
-      connection: await monitor.connectionTo(n.id),
-      postMortem: () => monitor.postMortem(n),
+    topology.nodes.map(async (node) => ({
+      name: node.name,
+      containerId: node.container?.id ?? '',
+      role: node.intended,
+      shard: node.shard,
+      machine: node.container?.machine,
+      address: hostOf(node) ?? '',
+      port: node.port,
+      ...(node.addresses ? { alsoAt: node.addresses } : {}),
+      connection: await monitor.connectionTo(node.id),
+      postMortem: () => monitor.readExitReason(node),
     })),
   );
 }
 
 /** A node's view of the cluster. @throws NoRoute, NoReply, ServerError */
 export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
-  return viewIn(
+  return parseClusterViewReplies(
     node,
     await node.connection.batch([
       ['CLUSTER', 'NODES'],
@@ -144,9 +144,12 @@ export async function readClusterView(node: NodeHandle): Promise<ClusterView> {
 }
 
 /** The same, from the replies to CLUSTER NODES and CLUSTER INFO. @throws ServerError, Failure */
-export function viewIn({ name }: NodeHandle, replies: readonly (Reply | ServerError)[]): ClusterView {
+export function parseClusterViewReplies(
+  { name }: NodeHandle,
+  replies: readonly (RedisReply | ServerError)[],
+): ClusterView {
   for (const reply of replies) if (reply instanceof ServerError) throw reply;
-  const view = clusterView(String(replies[0]), String(replies[1]));
+  const view = parseClusterView(String(replies[0]), String(replies[1]));
   if (!view) throw new Failure(text('{0} did not return a readable cluster state', name));
   return view;
 }
@@ -155,7 +158,7 @@ export function viewIn({ name }: NodeHandle, replies: readonly (Reply | ServerEr
 export function targetOf(
   monitor: Pick<ServerAccess, 'targetTo'>,
   { id, name }: Pick<NodeSnapshot, 'id' | 'name'>,
-): Target {
+): ServerTarget {
   const target = monitor.targetTo(id);
   if (!target) throw new Failure(text('Node {0} no longer exists.', name));
   return target;
@@ -166,7 +169,7 @@ export function targetOf(
  * after it, and SELECT would affect all users. The caller closes it.
  * @throws Failure when the node is gone
  */
-export const ownConnection = (
+export const openDedicatedConnection = (
   monitor: ServerAccess,
   node: Pick<NodeSnapshot, 'id' | 'name'>,
   clientName?: string,
@@ -174,31 +177,31 @@ export const ownConnection = (
 
 /** A node that takes part in a failover, with its reference in the plan. */
 export interface FailoverNode extends NodeHandle {
-  readonly place: NodeRef;
+  readonly ref: NodeRef;
   /**
    * Sends commands that change who is master. Proves the topology lock first: two windows doing this at once could
    * create two masters.
    * @throws LockLost, NoRoute, NoReply
    */
-  readonly order: (
+  readonly sendUnderLock: (
     commands: readonly (readonly string[])[],
     timeoutMs: number,
-  ) => Promise<(Reply | ServerError)[]>;
+  ) => Promise<(RedisReply | ServerError)[]>;
 }
 
 /** Returns a function that resolves the node references of a plan. @throws Failure when a node no longer exists */
-export async function connectNodes(task: Task): Promise<(ref: NodeRef) => FailoverNode> {
+export async function connectFailoverNodes(task: Task): Promise<(ref: NodeRef) => FailoverNode> {
   const { monitor, topology, operation } = task;
   const nodes = await nodeHandles(monitor, topology);
   const byId = new Map(topology.nodes.map((n, i) => [n.id, nodes[i]]));
   return (ref) => {
     const node = byId.get(ref.id);
     if (!node) throw new Failure(text('Node {0} no longer exists.', ref.name));
-    const order: FailoverNode['order'] = async (commands, timeoutMs) => {
+    const sendUnderLock: FailoverNode['sendUnderLock'] = async (commands, timeoutMs) => {
       await operation.proveLock?.();
       return node.connection.batch(commands, timeoutMs);
     };
-    return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], place: ref, order };
+    return { ...node, alsoAt: [...(node.alsoAt ?? []), `${ref.ip}:${ref.port}`], ref, sendUnderLock };
   };
 }
 
@@ -212,12 +215,12 @@ export interface RemovedNode {
   readonly volume: string | undefined;
 }
 
-export const leaverOf = (node: NodeSnapshot | JoiningNode): RemovedNode => ({
+export const toRemovedNode = (node: NodeSnapshot | JoiningNode): RemovedNode => ({
   name: node.name,
   role: node.intended,
   ip: hostOf(node),
   port: node.port,
-  containerId: containerOf(node).id,
+  containerId: requireContainer(node).id,
   volume: node.container?.volumeName,
 });
 
@@ -227,21 +230,23 @@ export async function remainingNodes(
   topology: TopologySnapshot,
   removed: readonly RemovedNode[] = [],
 ): Promise<NodeHandle[]> {
-  const gone = new Set(removed.map((l) => l.containerId));
-  const nodes = topology.nodes.filter((n) => observedRole(n) !== undefined && !gone.has(containerOf(n).id));
-  const members = await nodeHandles(monitor, { ...topology, nodes });
-  const roles = new Map(nodes.map((n) => [containerOf(n).id, observedRole(n)]));
-  return members.map((m) => ({ ...m, role: roles.get(m.containerId) ?? m.role }));
+  const removedIds = new Set(removed.map((removedNode) => removedNode.containerId));
+  const nodes = topology.nodes.filter(
+    (n) => observedRole(n) !== undefined && !removedIds.has(requireContainer(n).id),
+  );
+  const handles = await nodeHandles(monitor, { ...topology, nodes });
+  const roles = new Map(nodes.map((n) => [requireContainer(n).id, observedRole(n)]));
+  return handles.map((m) => ({ ...m, role: roles.get(m.containerId) ?? m.role }));
 }
 
 /** @throws Failure unless exactly one of them is master */
 export function singleMaster(nodes: readonly NodeHandle[]): NodeHandle {
-  const [master, ...more] = nodes.filter((m) => m.role === 'master');
-  if (!master || more.length > 0)
+  const [master, ...otherMasters] = nodes.filter((m) => m.role === 'master');
+  if (!master || otherMasters.length > 0)
     throw new Failure(
       text(
         '{0} nodes claim to be master, but there must be exactly one master',
-        master ? more.length + 1 : 0,
+        master ? otherMasters.length + 1 : 0,
       ),
     );
   return master;
@@ -259,10 +264,14 @@ export interface Remark {
 /** @throws NoRoute, NoReply, ServerError */
 export async function readSentinelView(
   { connection }: Pick<NodeHandle, 'connection'>,
-  name: string,
+  masterName: string,
 ): Promise<SentinelView> {
-  const questions = ['MASTER', 'REPLICAS', 'SENTINELS'].map((what) => ['SENTINEL', what, name]);
-  const [master, replicas, sentinels] = await connection.batch(questions);
+  const commands = ['MASTER', 'REPLICAS', 'SENTINELS'].map((subcommand) => [
+    'SENTINEL',
+    subcommand,
+    masterName,
+  ]);
+  const [master, replicas, sentinels] = await connection.batch(commands);
   for (const reply of [master, replicas]) if (reply instanceof ServerError) throw reply;
-  return sentinelView(fieldsOf(master) ?? new Map(), replicas, sentinels, '');
+  return parseSentinelView(flatReplyToMap(master) ?? new Map(), replicas, sentinels, '');
 }

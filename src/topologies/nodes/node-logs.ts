@@ -1,14 +1,14 @@
 import type { Application } from '../../core/application';
 import { followLogs, readLogTail } from '../../core/docker/containers/logs';
 import { maskOutput } from '../../core/known-passwords';
-import { Failure, isFailure, warnOf } from '../../core/model/failure';
+import { Failure, isFailure, warnOnError } from '../../core/model/failure';
 import type { ContainerNode, NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { hasContainer } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 
 /** How many lines of a log are read unless the user says otherwise. */
-export const LOG_LINES = 1000;
+export const DEFAULT_LOG_LINES = 1000;
 
 export interface NodeLog {
   readonly node: string;
@@ -23,12 +23,12 @@ export async function readNodeLogs(
   tail: number,
   signal: AbortSignal,
 ): Promise<NodeLog[]> {
-  const lines = linesToRead(tail);
+  const lineCount = linesToRead(tail);
   const engine = await monitor.connect();
-  await learnPasswords(monitor, nodes);
+  await loadPasswordsForMasking(monitor, nodes);
   const logs: NodeLog[] = [];
   for (const { name, container } of onePerContainer(nodes))
-    logs.push({ node: name, text: maskOutput(await readLogTail(engine, container.id, lines, signal)) });
+    logs.push({ node: name, text: maskOutput(await readLogTail(engine, container.id, lineCount, signal)) });
   return logs;
 }
 
@@ -40,24 +40,27 @@ export async function followNodeLogs(
   signal: AbortSignal,
   onLog: (log: NodeLog) => void,
 ): Promise<void> {
-  const count = linesToRead(tail);
+  const lineCount = linesToRead(tail);
   const engine = await monitor.connect();
-  await learnPasswords(monitor, nodes);
+  await loadPasswordsForMasking(monitor, nodes);
   await Promise.all(
     onePerContainer(nodes).map(({ name, container }) => {
       const onData = (lines: string): void => onLog({ node: name, text: maskOutput(lines) });
-      return followLogs(engine, container.id, { tail: count, signal, onData, onEnd() {} });
+      return followLogs(engine, container.id, { tail: lineCount, signal, onData, onEnd() {} });
     }),
   );
 }
 
 /** Reads the nodes' logins, which nothing has needed yet if they are stopped. A log is also shown if that fails. */
-export async function learnPasswords(monitor: ServerAccess, nodes: readonly NodeSnapshot[]): Promise<void> {
+export async function loadPasswordsForMasking(
+  monitor: ServerAccess,
+  nodes: readonly NodeSnapshot[],
+): Promise<void> {
   for (const { id, name } of nodes)
     await monitor
       .targetTo(id)
       ?.login?.()
-      .catch(warnOf(monitor.log, `the password of ${name} cannot be masked`, isFailure));
+      .catch(warnOnError(monitor.log, `the password of ${name} cannot be masked`, isFailure));
 }
 
 /** More lines than any log has, and few enough for every engine. */
@@ -77,6 +80,6 @@ const onePerContainer = (nodes: readonly NodeSnapshot[]): ContainerNode[] =>
     .filter(hasContainer)
     .filter((node) => nodes.find((n) => n.container?.id === node.container.id) === node);
 
-/** @param named whether each line begins with the name of its node */
-export const logLines = (log: NodeLog, named: boolean): string[] =>
-  (log.text.match(/[^\r\n]+/g) ?? []).map((line) => (named ? `${log.node} | ${line}` : line));
+/** @param withNodeName whether each line begins with the name of its node */
+export const logLines = (log: NodeLog, withNodeName: boolean): string[] =>
+  (log.text.match(/[^\r\n]+/g) ?? []).map((line) => (withNodeName ? `${log.node} | ${line}` : line));

@@ -1,17 +1,17 @@
-import type { Position } from '../../core/model/copies/copy';
-import { debugOf } from '../../core/model/failure';
-import { type Memory, memoryOf } from '../../core/model/memory-limits';
+import type { StreamPosition } from '../../core/model/copies/copy';
+import { debugOnError } from '../../core/model/failure';
+import { parseServerMemory, type ServerMemory } from '../../core/model/memory-limits';
 import type { Hold } from '../../core/model/observed/hold';
 import { type Info, parseInfo } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { rest } from '../../core/wait';
-import { hasReached } from '../start-stop/master-data';
-import { isServerTrouble } from './node-handle';
+import { cancelableDelay } from '../../core/wait';
+import { infoHasReached } from '../start-stop/master-data';
+import { isServerRequestError } from './node-handle';
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
 export async function readInfo(
@@ -23,46 +23,46 @@ export async function readInfo(
 }
 
 /** Whether a node proves to have everything up to a position. One that does not respond proves nothing. */
-export async function provesToHave(
+export async function hasReachedPosition(
   monitor: ServerAccess,
   node: NodeSnapshot,
-  position: Position,
+  position: StreamPosition,
 ): Promise<boolean> {
-  const silent = debugOf(monitor.log, `${node.name} does not tell its offset`, isServerTrouble);
-  const info = await readInfo(monitor, node, 'replication').catch(silent);
-  return info !== undefined && hasReached(info, position) === true;
+  const logNoReply = debugOnError(monitor.log, `${node.name} does not tell its offset`, isServerRequestError);
+  const info = await readInfo(monitor, node, 'replication').catch(logNoReply);
+  return info !== undefined && infoHasReached(info, position) === true;
 }
 
 /** The value that a server has now for the setting of a hold. @throws NoRoute, NoReply, ServerError */
-export async function presentValue(
+export async function readHoldSetting(
   connection: NodeConnection,
   { setting, masterName }: Pick<Hold, 'setting' | 'masterName'>,
 ): Promise<string> {
-  const ask = masterName === undefined ? ['CONFIG', 'GET', setting] : ['SENTINEL', 'MASTER', masterName];
-  const value = fieldsOf(await connection.run(ask))?.get(setting);
+  const command = masterName === undefined ? ['CONFIG', 'GET', setting] : ['SENTINEL', 'MASTER', masterName];
+  const value = flatReplyToMap(await connection.run(command))?.get(setting);
   if (value === undefined) throw new ServerError(`it has no setting ${setting}`);
   return value;
 }
 
 /** @throws NoRoute, NoReply, ServerError */
-export async function readMemory(connection: NodeConnection): Promise<Memory> {
-  return memoryOf(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
+export async function readMemory(connection: NodeConnection): Promise<ServerMemory> {
+  return parseServerMemory(parseInfo(String(await connection.run(['INFO'], timeLimits.slowReply))));
 }
 
 /** A cache that clients keep filling never stops evicting. In ms. */
-const EVICTING_MS = 5000;
+const EVICTION_TIMEOUT_MS = 5000;
 
 /**
  * Reads a server's memory once it has evicted what it has to, which it does in short bursts (evict.c,
  * performEvictions).
  * @throws NoRoute, NoReply, ServerError
  */
-export async function memoryAfterEviction(connection: NodeConnection): Promise<Memory> {
-  const end = performance.now() + EVICTING_MS;
+export async function readMemoryAfterEviction(connection: NodeConnection): Promise<ServerMemory> {
+  const deadline = performance.now() + EVICTION_TIMEOUT_MS;
   let memory = await readMemory(connection);
-  while (memory.limit > 0 && memory.used > memory.limit && performance.now() < end) {
+  while (memory.limit > 0 && memory.used > memory.limit && performance.now() < deadline) {
     const { evictedKeys } = memory;
-    await rest(50);
+    await cancelableDelay(50);
     memory = await readMemory(connection);
     if (memory.evictedKeys === evictedKeys) break;
   }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, existing, Failure } from '../../core/model/failure';
+import { errorMessage, Failure, requireExisting } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
@@ -8,17 +8,17 @@ import { ServerError } from '../../core/redis/reply';
 import {
   type PauseMethod,
   pauseCommands,
-  REFUSING_WRITES,
-  RELEASE,
-  WRITE_PAUSE_MS,
+  REFUSE_WRITES_SETTINGS,
+  UNPAUSE_COMMAND,
+  WRITE_PAUSE_DURATION_MS,
 } from '../failover/failover-plan';
-import { changeSettings } from '../temporary-changes/note-changes';
+import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 import type { FailoverNode } from './node-handle';
 
 /** Resuming writes must not fail, so it is tried this often, at this interval. */
-const RELEASE_TRIES = 20;
+const MAX_RESUME_ATTEMPTS = 20;
 
-const RELEASE_EVERY_MS = 100;
+const RESUME_RETRY_DELAY_MS = 100;
 
 /** A pause of the writes on a master. It lasts until released, or until it expires. */
 export interface WritePause {
@@ -39,37 +39,46 @@ export interface WritePause {
 type PausedMaster = Pick<FailoverNode, 'name' | 'connection'>;
 
 /** How to hold a master's writes: with CLIENT PAUSE, or with a function that makes it refuse them for a while. */
-export type Pausing = Exclude<PauseMethod, 'refuse'> | (() => Promise<AsyncDisposable>);
+export type PauseStrategy = Exclude<PauseMethod, 'refuse'> | (() => Promise<AsyncDisposable>);
 
-export function pausingOf(monitor: NodeControl, nodeId: string, how: PauseMethod): Pausing {
-  if (how !== 'refuse') return how;
-  return () => changeSettings(monitor, [existing(monitor.store.findNode(nodeId)).node], REFUSING_WRITES);
+export function pauseStrategyFor(monitor: NodeControl, nodeId: string, method: PauseMethod): PauseStrategy {
+  if (method !== 'refuse') return method;
+  return () =>
+    changeSettingsTemporarily(
+      monitor,
+      [requireExisting(monitor.store.findNode(nodeId)).node],
+      REFUSE_WRITES_SETTINGS,
+    );
 }
 
 /**
  * Pauses writes on a master.
- * @param ms when the pause expires by itself
+ * @param durationMs when the pause expires by itself
  * @throws NoRoute, NoReply, ServerError; writes are then not paused, or the pause expires by itself
  */
 export async function pauseWrites(
   master: PausedMaster,
-  how: Pausing,
+  strategy: PauseStrategy,
   log: Log,
-  ms: number = WRITE_PAUSE_MS,
-  replyMs = 500,
+  durationMs: number = WRITE_PAUSE_DURATION_MS,
+  replyTimeoutMs = 500,
 ): Promise<WritePause> {
-  const refusal = typeof how === 'function' ? await how() : undefined;
+  const refusal = typeof strategy === 'function' ? await strategy() : undefined;
   const since = performance.now();
-  const release = async (): Promise<void> => (refusal ? refusal[Symbol.asyncDispose]() : resume(master, log));
+  const release = async (): Promise<void> =>
+    refusal ? refusal[Symbol.asyncDispose]() : resumeWrites(master, log);
   try {
-    const commands = [...(how === 'pause' ? pauseCommands(how, ms) : []), ['INFO', 'replication']];
-    const replies = await master.connection.runAll(commands, replyMs);
+    const commands = [
+      ...(strategy === 'pause' ? pauseCommands(strategy, durationMs) : []),
+      ['INFO', 'replication'],
+    ];
+    const replies = await master.connection.runAll(commands, replyTimeoutMs);
     const info = parseInfo(String(replies.at(-1)));
     // The snapshot behind the plan may be a second old.
     if (info.get('role') !== 'master') throw new Failure(text('{0} is no longer the master', master.name));
     return {
       since,
-      until: how === 'pause' ? since + ms : Number.POSITIVE_INFINITY,
+      until: strategy === 'pause' ? since + durationMs : Number.POSITIVE_INFINITY,
       offset: Number(info.get('master_repl_offset')),
       replicationId: info.get('master_replid') ?? '',
       release,
@@ -80,16 +89,16 @@ export async function pauseWrites(
   }
 }
 
-async function resume(master: PausedMaster, log: Log): Promise<void> {
-  for (let i = 0; i < RELEASE_TRIES; i++) {
+async function resumeWrites(master: PausedMaster, log: Log): Promise<void> {
+  for (let attempt = 0; attempt < MAX_RESUME_ATTEMPTS; attempt++) {
     try {
-      const replies = await master.connection.batch([RELEASE], 500);
+      const replies = await master.connection.batch([UNPAUSE_COMMAND], 500);
       for (const reply of replies)
         if (reply instanceof ServerError) log.warn(`${master.name}: ${reply.message}`);
       return;
     } catch (error) {
       log.warn(`${master.name}: writes could not be resumed: ${errorMessage(error)}`);
-      await sleep(RELEASE_EVERY_MS);
+      await sleep(RESUME_RETRY_DELAY_MS);
     }
   }
 }

@@ -1,16 +1,16 @@
 import { errorMessage } from '../../core/model/failure';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import type { Persistence } from '../../core/model/spec';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
 import { timeLimits } from '../../core/time-limits';
 import { failsToAppend } from '../start-stop/master-data';
-import type { Server } from './node-handle';
+import type { NodeInTopology } from './node-handle';
 
 /** What a server writes to disk while it runs. */
-interface Written {
+interface ActivePersistence {
   readonly appendOnlyFile: boolean;
   /** It saves a snapshot when it is stopped, too. */
   readonly snapshots: boolean;
@@ -22,47 +22,61 @@ interface Written {
  * changed since, so that only counts where they do not tell, and without it the answer is `none`.
  * @throws Failure, Cancelled
  */
-export async function persistenceOf(monitor: NodeControl, { node, topology }: Server): Promise<Persistence> {
-  const created = topology.spec?.persistence;
-  if (!node.container) return created ?? 'none';
+export async function readPersistence(
+  monitor: NodeControl,
+  { node, topology }: NodeInTopology,
+): Promise<Persistence> {
+  const specPersistence = topology.spec?.persistence;
+  if (!node.container) return specPersistence ?? 'none';
   const { persistence, dataFolder } = await readStartup(await monitor.connect(), node.container.id);
   if (dataFolder === 'tmpfs') return 'none';
-  const atStart = persistence ?? created;
-  const now = node.container.state === 'running' ? await writtenNow(monitor, node) : undefined;
-  return afterRestart(now ?? writtenLast(monitor, node, atStart), atStart);
+  const startupPersistence = persistence ?? specPersistence;
+  const active = node.container.state === 'running' ? await readActivePersistence(monitor, node) : undefined;
+  return persistenceAfterRestart(
+    active ?? lastKnownPersistence(monitor, node, startupPersistence),
+    startupPersistence,
+  );
 }
 
 /** What a server wrote when it last answered. Its file may be outdated, if CONFIG SET turned it off. */
-function writtenLast(
+function lastKnownPersistence(
   monitor: NodeControl,
   { container }: NodeSnapshot,
-  atStart: Persistence | undefined,
-): Written | undefined {
+  startupPersistence: Persistence | undefined,
+): ActivePersistence | undefined {
   const appendOnlyFile = container && monitor.hadAppendOnlyFile(container.id);
-  return appendOnlyFile === undefined ? undefined : { appendOnlyFile, snapshots: atStart === 'rdb' };
+  return appendOnlyFile === undefined
+    ? undefined
+    : { appendOnlyFile, snapshots: startupPersistence === 'rdb' };
 }
 
 /**
  * A server that starts with an append-only file loads nothing else, and otherwise only loads a snapshot. So what it
  * writes now is of no use if it is not what it will load.
- * @param atStart how it is configured to start; undefined: unknown
+ * @param startupPersistence how it is configured to start; undefined: unknown
  */
-export function afterRestart(now: Written | undefined, atStart: Persistence | undefined): Persistence {
-  if (!now) return atStart ?? 'none';
-  if (now.appendOnlyFile && (atStart ?? 'aof') === 'aof') return 'aof';
-  return now.snapshots && atStart !== 'aof' ? 'rdb' : 'none';
+export function persistenceAfterRestart(
+  active: ActivePersistence | undefined,
+  startupPersistence: Persistence | undefined,
+): Persistence {
+  if (!active) return startupPersistence ?? 'none';
+  if (active.appendOnlyFile && (startupPersistence ?? 'aof') === 'aof') return 'aof';
+  return active.snapshots && startupPersistence !== 'aof' ? 'rdb' : 'none';
 }
 
 /** Undefined if the server does not respond, or refuses CONFIG. */
-async function writtenNow(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<Written | undefined> {
+async function readActivePersistence(
+  monitor: ServerAccess,
+  { id, name }: NodeSnapshot,
+): Promise<ActivePersistence | undefined> {
   try {
     const connection = await monitor.connectionTo(id);
     const replies = await connection.batch(
       [...['appendonly', 'save'].map((setting) => ['CONFIG', 'GET', setting]), ['INFO', 'persistence']],
       timeLimits.poll,
     );
-    const appendOnly = fieldsOf(replies[0])?.get('appendonly');
-    const save = fieldsOf(replies[1])?.get('save');
+    const appendOnly = flatReplyToMap(replies[0])?.get('appendonly');
+    const save = flatReplyToMap(replies[1])?.get('save');
     if (appendOnly === undefined || save === undefined) return undefined;
     const isFailing = failsToAppend(parseInfo(String(replies[2])));
     return { appendOnlyFile: appendOnly === 'yes' && !isFailing, snapshots: save !== '' };

@@ -1,14 +1,14 @@
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
-import { directivesIn, sentinelLines } from '../../core/model/config/directives';
+import { readContainerFile } from '../../core/docker/files/files';
+import { parseDirectives, sentinelLines } from '../../core/model/config/directives';
 import {
   aclCommands,
-  differingSettings,
-  parseUsers,
+  differingSettingNames,
+  parseAclList,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeConnection } from '../../core/redis/connection';
 import { isLoading, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
@@ -16,7 +16,7 @@ import type { NodeHandle } from './node-handle';
 
 type ServerKind = 'data' | 'sentinel';
 
-const CONFIG: Readonly<Record<ServerKind, readonly string[]>> = {
+const CONFIG_COMMAND: Readonly<Record<ServerKind, readonly string[]>> = {
   data: ['CONFIG'],
   sentinel: ['SENTINEL', 'CONFIG'],
 };
@@ -27,13 +27,13 @@ export async function readSettings(
   kind: ServerKind = 'data',
 ): Promise<ServerSettings> {
   const [config, users] = await connection.batch([
-    [...CONFIG[kind], 'GET', '*'],
+    [...CONFIG_COMMAND[kind], 'GET', '*'],
     ['ACL', 'LIST'],
   ]);
   if (isLoading(config)) throw config;
   return {
-    config: fieldsOf(config),
-    users: Array.isArray(users) ? parseUsers(users.map(String)) : undefined,
+    config: flatReplyToMap(config),
+    users: Array.isArray(users) ? parseAclList(users.map(String)) : undefined,
   };
 }
 
@@ -51,27 +51,28 @@ interface AppliedSettings {
  */
 export async function applySettings(
   connection: NodeConnection,
-  wanted: ServerSettings,
+  wantedSettings: ServerSettings,
   skip: (name: string) => boolean = () => false,
   kind: ServerKind = 'data',
 ): Promise<AppliedSettings> {
-  const pending = async (): Promise<Map<string, string[]>> => {
-    const present = await readSettings(connection, kind);
+  const readPendingCommands = async (): Promise<Map<string, string[]>> => {
+    const currentSettings = await readSettings(connection, kind);
     const commands = new Map<string, string[]>();
-    for (const name of differingSettings(wanted, present))
-      if (!skip(name)) commands.set(name, [...CONFIG[kind], 'SET', name, wanted.config?.get(name) ?? '']);
+    for (const name of differingSettingNames(wantedSettings, currentSettings))
+      if (!skip(name))
+        commands.set(name, [...CONFIG_COMMAND[kind], 'SET', name, wantedSettings.config?.get(name) ?? '']);
     // Users come last, because `requirepass` replaces the passwords of the default user.
-    for (const [name, command] of aclCommands(wanted, present)) commands.set(name, command);
+    for (const [name, command] of aclCommands(wantedSettings, currentSettings)) commands.set(name, command);
     return commands;
   };
-  const commands = await pending();
+  const commands = await readPendingCommands();
   if (commands.size === 0) return { changed: [], refused: [] };
   const names = [...commands.keys()];
   const replies = await connection.batch([...commands.values()], timeLimits.stalledReply);
-  const left = await pending();
+  const remainingCommands = await readPendingCommands();
   return {
-    changed: names.filter((name) => !left.has(name)),
-    refused: [...left.keys()].map((name) => {
+    changed: names.filter((name) => !remainingCommands.has(name)),
+    refused: [...remainingCommands.keys()].map((name) => {
       const reply = replies[names.indexOf(name)];
       return { name, why: reply instanceof ServerError ? reply.message : 'the server reports another value' };
     }),
@@ -79,21 +80,21 @@ export async function applySettings(
 }
 
 /** Options of SENTINEL SET that no command reports. */
-const UNREPORTED = ['auth-user', 'auth-pass', 'rename-command', 'master-reboot-down-after-period'];
+const UNREPORTED_OPTIONS = ['auth-user', 'auth-pass', 'rename-command', 'master-reboot-down-after-period'];
 
 /**
  * The commands that set those options of a monitored master that only the sentinel's file shows. They may contain a
  * password.
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function savedMonitorOptions(
+export async function readSavedMonitorOptions(
   engine: Engine,
   sentinel: NodeHandle,
   masterName: string,
 ): Promise<string[][]> {
   const path = parseInfo(String(await sentinel.connection.run(['INFO', 'server']))).get('config_file');
-  const file = path ? await readFile(engine, sentinel.containerId, path) : undefined;
-  return sentinelLines(directivesIn(file?.toString('utf8') ?? ''))
-    .filter(({ setting, name }) => name === masterName && UNREPORTED.includes(setting))
+  const file = path ? await readContainerFile(engine, sentinel.containerId, path) : undefined;
+  return sentinelLines(parseDirectives(file?.toString('utf8') ?? ''))
+    .filter(({ setting, name }) => name === masterName && UNREPORTED_OPTIONS.includes(setting))
     .map(({ setting, name, values }) => ['SENTINEL', 'SET', name, setting, ...values]);
 }

@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { editFile } from '../../core/docker/containers/start-server';
+import { editContainerFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { readPlainFile } from '../../core/docker/files/files';
-import { type SettingChange, withSetting } from '../../core/model/config/edit';
-import { type SaveObstacle, type StartConfig, saveObstacle } from '../../core/model/config/saving';
+import { type ConfigSetting, withSetting } from '../../core/model/config/edit';
+import { findSaveObstacle, type SaveObstacle, type StartConfig } from '../../core/model/config/saving';
 import { Failure } from '../../core/model/failure';
-import { isBelow } from '../../core/model/observed/evidence';
+import { isWithinPath } from '../../core/model/observed/evidence';
 import { parseInfo } from '../../core/model/parse/info';
 import type { ContainerNode, TopologySnapshot } from '../../core/model/snapshot';
 import { hasContainer, observedRole } from '../../core/model/topology';
@@ -15,7 +15,7 @@ import { OFFICIAL_ENTRY_POINT } from '../../core/startup/images';
 import { readStartup } from '../../core/startup/read-startup';
 import { settleAll } from './wait';
 
-export interface NodeStart extends StartConfig {
+export interface NodeStartConfig extends StartConfig {
   readonly containerId: string;
 }
 
@@ -23,35 +23,37 @@ export interface NodeStart extends StartConfig {
 export async function readStartConfigs(
   monitor: NodeControl,
   { nodes }: TopologySnapshot,
-): Promise<Map<string, NodeStart>> {
+): Promise<Map<string, NodeStartConfig>> {
   const reachable = nodes.filter(hasContainer).filter(({ container }) => !container.machineIsAway);
-  const all = await settleAll(reachable.map((node) => readOne(monitor, node)));
+  const results = await settleAll(reachable.map((node) => readStartConfig(monitor, node)));
   return new Map(
-    all.map(({ id, place, start }) => [
+    results.map(({ id, fileLocation, start }) => [
       id,
-      { ...start, isShared: all.some((other) => other.id !== id && other.place === place) },
+      { ...start, isShared: results.some((other) => other.id !== id && other.fileLocation === fileLocation) },
     ]),
   );
 }
 
-async function readOne(
+async function readStartConfig(
   monitor: NodeControl,
   node: ContainerNode,
-): Promise<{ id: string; place: string; start: Omit<NodeStart, 'isShared'> }> {
+): Promise<{ id: string; fileLocation: string; start: Omit<NodeStartConfig, 'isShared'> }> {
   const engine = await monitor.connect();
   const containerId = node.container.id;
   const { Path, Args, Mounts, HostConfig } = await inspectContainer(engine, containerId);
   const { configFile, source, isScripted } = await readStartup(engine, containerId);
-  const path = (observedRole(node) ? await fileInUse(monitor, node.id) : configFile) ?? '';
+  const path = (observedRole(node) ? await readConfigFilePath(monitor, node.id) : configFile) ?? '';
   const file = path ? await readPlainFile(engine, containerId, path) : undefined;
-  const [mount] = Mounts.filter(({ Destination }) => isBelow(path, Destination)).sort(
+  const [mount] = Mounts.filter(({ Destination }) => isWithinPath(path, Destination)).sort(
     (a, b) => b.Destination.length - a.Destination.length,
   );
   const isReplaceable = mount ? mount.RW && mount.Destination !== path : !HostConfig.ReadonlyRootfs;
-  const hasEntryPoint = [Path, ...Args].some((word) => word.endsWith(posix.basename(OFFICIAL_ENTRY_POINT)));
+  const hasEntryPoint = [Path, ...Args].some((arg) => arg.endsWith(posix.basename(OFFICIAL_ENTRY_POINT)));
   return {
     id: node.id,
-    place: mount ? (mount.Name ?? mount.Source) + path.slice(mount.Destination.length) : containerId + path,
+    fileLocation: mount
+      ? (mount.Name ?? mount.Source) + path.slice(mount.Destination.length)
+      : containerId + path,
     start: {
       containerId,
       path: path || undefined,
@@ -63,7 +65,7 @@ async function readOne(
   };
 }
 
-async function fileInUse(monitor: ServerAccess, nodeId: string): Promise<string | undefined> {
+async function readConfigFilePath(monitor: ServerAccess, nodeId: string): Promise<string | undefined> {
   const info = await (await monitor.connectionTo(nodeId)).run(['INFO', 'server']);
   const path = parseInfo(String(info)).get('config_file');
   return path && posix.normalize(path);
@@ -84,15 +86,15 @@ async function entryPointMayWrite(engine: Engine, containerId: string, path: str
  */
 export async function saveSettings(
   monitor: EngineAccess,
-  start: NodeStart,
-  changes: readonly SettingChange[],
+  startConfig: NodeStartConfig,
+  changes: readonly ConfigSetting[],
 ): Promise<SaveObstacle | undefined> {
-  const obstacle = saveObstacle(start, changes);
-  const { containerId, path, isWritable, isShared } = start;
+  const obstacle = findSaveObstacle(startConfig, changes);
+  const { containerId, path, isWritable, isShared } = startConfig;
   if (path === undefined || !isWritable || isShared || obstacle === 'overridden') return obstacle;
   try {
     const edit = (conf: string): string => changes.reduce(withSetting, conf);
-    await editFile(await monitor.connect(), containerId, path, edit, undefined);
+    await editContainerFile(await monitor.connect(), containerId, path, edit, undefined);
     return obstacle;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

@@ -5,7 +5,7 @@ import { poll } from '../../core/wait';
 
 /** Returned by a test while its condition is not met yet; says which node is still missing what. */
 export class NotYet {
-  constructor(readonly because: string) {}
+  constructor(readonly reason: string) {}
 }
 
 interface WaitOptions {
@@ -19,7 +19,7 @@ interface WaitOptions {
   /** If given, a wait that lasts is reported as a step, with what is still missing. */
   readonly step?: OperationContext['step'];
   /** The text of that step, if what is awaited does not read as one. */
-  readonly shown?: Text;
+  readonly stepText?: Text;
 }
 
 /**
@@ -30,21 +30,21 @@ interface WaitOptions {
 export async function waitUntil<T>(
   what: Text,
   test: () => Promise<T | NotYet>,
-  { signal, timeoutMs, everyMs = 25, next, step, shown = what }: WaitOptions,
+  { signal, timeoutMs, everyMs = 25, next, step, stepText = what }: WaitOptions,
 ): Promise<T> {
-  const wait = (because?: (cause: string) => void): Promise<T | NotYet> => {
-    const look = async (): Promise<T | NotYet> => {
+  const wait = (reportCause?: (cause: string) => void): Promise<T | NotYet> => {
+    const check = async (): Promise<T | NotYet> => {
       throwIfCancelled(signal);
-      const found = await test();
-      if (found instanceof NotYet) because?.(found.because);
-      return found;
+      const result = await test();
+      if (result instanceof NotYet) reportCause?.(result.reason);
+      return result;
     };
-    return poll(look, (found) => !(found instanceof NotYet), { timeoutMs, everyMs, signal });
+    return poll(check, (result) => !(result instanceof NotYet), { timeoutMs, everyMs, signal });
   };
-  const last = await (step ? reportingWait(step, shown, wait) : wait());
-  if (!(last instanceof NotYet)) return last;
+  const lastResult = await (step ? waitWithProgress(step, stepText, wait) : wait());
+  if (!(lastResult instanceof NotYet)) return lastResult;
   throw new Failure(text('Timed out after {1} s: {0}', what, Math.round(timeoutMs / 1000)), {
-    why: last.because,
+    why: lastResult.reason,
     ...(next && { next }),
     remedies: ['retry', 'showLog'],
   });
@@ -57,14 +57,14 @@ export async function waitUntil<T>(
 export async function forEachLimit<T>(
   items: readonly T[],
   limit: number,
-  act: (item: T) => Promise<void>,
+  run: (item: T) => Promise<void>,
 ): Promise<void> {
   const errors: unknown[] = [];
-  const waiting = [...items];
+  const queue = [...items];
   const worker = async () => {
-    for (let item = waiting.shift(); item !== undefined && errors.length === 0; item = waiting.shift()) {
+    for (let item = queue.shift(); item !== undefined && errors.length === 0; item = queue.shift()) {
       try {
-        await act(item);
+        await run(item);
       } catch (error) {
         errors.push(error);
       }
@@ -78,36 +78,36 @@ export async function forEachLimit<T>(
  * Waits until every promise has settled, then throws the first error. Unlike with Promise.all, nothing continues in the
  * background.
  */
-export async function settleAll<T>(under: Iterable<Promise<T>>): Promise<T[]> {
-  const ended = await Promise.allSettled(under);
-  return ended.map((r) => {
-    if (r.status === 'rejected') throw r.reason;
-    return r.value;
+export async function settleAll<T>(promises: Iterable<Promise<T>>): Promise<T[]> {
+  const results = await Promise.allSettled(promises);
+  return results.map((result) => {
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
   });
 }
 
 /** Most waits are shorter, and would only flicker. In ms. */
-const REPORT_MS = 2000;
+const REPORT_INTERVAL_MS = 2000;
 
 /**
  * Reports a wait as a step once it has lasted a while, and again when its cause changes. A timer does that, because a
  * single request to a silent server can take many seconds.
  * @param wait may say what is still missing
  */
-export async function reportingWait<T>(
+export async function waitWithProgress<T>(
   step: OperationContext['step'],
   what: Text,
-  wait: (because: (cause: string) => void) => Promise<T>,
+  wait: (reportCause: (cause: string) => void) => Promise<T>,
 ): Promise<T> {
   let cause = '';
-  let reported: string | undefined;
+  let reportedCause: string | undefined;
   const timer = setInterval(() => {
-    if (cause !== reported) step(cause ? text('{0}: {1}', what, cause) : what);
-    reported = cause;
-  }, REPORT_MS);
+    if (cause !== reportedCause) step(cause ? text('{0}: {1}', what, cause) : what);
+    reportedCause = cause;
+  }, REPORT_INTERVAL_MS);
   try {
-    return await wait((latest) => {
-      cause = latest;
+    return await wait((latestCause) => {
+      cause = latestCause;
     });
   } finally {
     clearInterval(timer);

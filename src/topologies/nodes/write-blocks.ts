@@ -1,33 +1,33 @@
 /** A backup guards a discard only if the node takes no writes between the two. */
 
-import { debugOf, Failure, warnOf } from '../../core/model/failure';
+import { debugOnError, Failure, warnOnError } from '../../core/model/failure';
 import { LockLost } from '../../core/model/operation-context';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { sentinelsMaster } from '../../core/model/topology';
+import { masterChosenBySentinels } from '../../core/model/topology';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { infoOf, settingOf } from '../compare-data/keyspace';
+import { queryInfo, querySetting } from '../compare-data/keyspace';
 import {
   pauseCommands,
   pauseMethodOf,
-  REFUSING_WRITES,
-  RELEASE,
+  REFUSE_WRITES_SETTINGS,
   type RedisCommand,
+  UNPAUSE_COMMAND,
 } from '../failover/failover-plan';
-import { changeSettings, type NotedChanges } from '../temporary-changes/note-changes';
-import { failWith, ownConnection, type Work } from './node-handle';
+import { changeSettingsTemporarily, type NotedChanges } from '../temporary-changes/note-changes';
+import { failWith, openDedicatedConnection, type Work } from './node-handle';
 import { settleAll } from './wait';
 
 /** If this process dies, clients wait for this long at most. A discard that has been ordered is over by then. In ms. */
-const PAUSE_MS = 15_000;
+const PAUSE_DURATION_MS = 15_000;
 
-const RENEW_MS = 200;
+const RENEW_INTERVAL_MS = 200;
 
 const MIN_REPLICAS = 'min-replicas-to-write';
 
-const takesWrites = (info: Info): boolean =>
+const acceptsWrites = (info: Info): boolean =>
   info.get('role') === 'master' || (info.get('slave_read_only') ?? info.get('replica_read_only')) === '0';
 
 /**
@@ -67,7 +67,7 @@ export class WriteBlocks implements AsyncDisposable {
    * @param nodeIds the nodes that it concerns; all by default
    * @throws Failure if one may have accepted writes, as when this process stood still
    */
-  confirm(nodeIds?: readonly string[]): void {
+  assertUnbroken(nodeIds?: readonly string[]): void {
     for (const { node, hasLapsed } of this.#blocks.values())
       if (hasLapsed && (nodeIds?.includes(node.id) ?? true))
         throw new Failure(text('Writes could not be paused long enough on {0}', node.name), {
@@ -76,10 +76,10 @@ export class WriteBlocks implements AsyncDisposable {
   }
 
   /** The commands between which, in one pipeline, a cluster master accepts a write of ours, such as FLUSHALL. */
-  exemption({ id }: Pick<NodeSnapshot, 'id'>): [before: RedisCommand[], after: RedisCommand[]] {
+  exemptionCommands({ id }: Pick<NodeSnapshot, 'id'>): [before: RedisCommand[], after: RedisCommand[]] {
     if (!this.#blocks.get(id)?.isRefusing) return [[], []];
-    const need = (count: string): RedisCommand[] => [['CONFIG', 'SET', MIN_REPLICAS, count]];
-    return [need('0'), need(REFUSING_WRITES[MIN_REPLICAS])];
+    const setMinReplicas = (count: string): RedisCommand[] => [['CONFIG', 'SET', MIN_REPLICAS, count]];
+    return [setMinReplicas('0'), setMinReplicas(REFUSE_WRITES_SETTINGS[MIN_REPLICAS])];
   }
 
   /** For a node that was stopped, and has not saved its settings meanwhile. Never throws. */
@@ -96,7 +96,7 @@ export class WriteBlocks implements AsyncDisposable {
 
 class WriteBlock {
   readonly #connection: NodeConnection;
-  #before: Info = new Map();
+  #initialInfo: Info = new Map();
   #refusal: NotedChanges | undefined;
   /** When the pause may expire, by the wall clock, which also runs while the machine sleeps. */
   #pausedUntil: number | undefined;
@@ -109,7 +109,7 @@ class WriteBlock {
     private readonly work: Work,
     readonly node: NodeSnapshot,
   ) {
-    this.#connection = ownConnection(work.monitor, node);
+    this.#connection = openDedicatedConnection(work.monitor, node);
   }
 
   get hasEnded(): boolean {
@@ -130,10 +130,10 @@ class WriteBlock {
     const { monitor } = this.work;
     const { node } = this;
     const server = { name: node.name, connection: this.#connection };
-    this.#before = await infoOf(server);
-    if (!takesWrites(this.#before)) return false;
-    if (this.#mustRefuse() && (await settingOf(server, MIN_REPLICAS)) !== undefined)
-      this.#refusal = await changeSettings(monitor, [node], REFUSING_WRITES);
+    this.#initialInfo = await queryInfo(server);
+    if (!acceptsWrites(this.#initialInfo)) return false;
+    if (this.#mustRefuse() && (await querySetting(server, MIN_REPLICAS)) !== undefined)
+      this.#refusal = await changeSettingsTemporarily(monitor, [node], REFUSE_WRITES_SETTINGS);
     else await this.#pause();
     this.#renewLater();
     return true;
@@ -148,34 +148,34 @@ class WriteBlock {
     const { node } = this;
     const topology = this.work.monitor.store.findNode(node.id)?.topology;
     return (
-      this.#before.get('role') === 'master' &&
-      (this.#before.get('cluster_enabled') === '1' ||
+      this.#initialInfo.get('role') === 'master' &&
+      (this.#initialInfo.get('cluster_enabled') === '1' ||
         pauseMethodOf(node) === 'refuse' ||
-        (topology !== undefined && sentinelsMaster(topology)?.id === node.id))
+        (topology !== undefined && masterChosenBySentinels(topology)?.id === node.id))
     );
   }
 
   async #pause(): Promise<void> {
     const sentAt = Date.now();
-    const until = this.#pausedUntil ?? Number.POSITIVE_INFINITY;
-    this.#pausedUntil ??= sentAt + PAUSE_MS;
-    await this.#connection.runAll(pauseCommands('pause', PAUSE_MS), timeLimits.stalledReply);
-    this.#hasGap ||= Date.now() >= until;
-    this.#pausedUntil = sentAt + PAUSE_MS;
+    const previousExpiry = this.#pausedUntil ?? Number.POSITIVE_INFINITY;
+    this.#pausedUntil ??= sentAt + PAUSE_DURATION_MS;
+    await this.#connection.runAll(pauseCommands('pause', PAUSE_DURATION_MS), timeLimits.stalledReply);
+    this.#hasGap ||= Date.now() >= previousExpiry;
+    this.#pausedUntil = sentAt + PAUSE_DURATION_MS;
   }
 
   #renewLater(): void {
     this.#timer = setTimeout(() => {
       this.#renewal = this.#renew();
-    }, RENEW_MS).unref();
+    }, RENEW_INTERVAL_MS).unref();
   }
 
   async #renew(): Promise<void> {
     const { monitor, operation } = this.work;
     try {
       const info = parseInfo(String(await this.#connection.run(['INFO'], timeLimits.stalledReply)));
-      const hasRestarted = info.get('run_id') !== this.#before.get('run_id');
-      this.#hasGap ||= hasRestarted && takesWrites(info);
+      const hasRestarted = info.get('run_id') !== this.#initialInfo.get('run_id');
+      this.#hasGap ||= hasRestarted && acceptsWrites(info);
       if (hasRestarted || this.#isReplaced(info)) return void this.end();
       // Without its lock, the operation discards nothing more, and the node may be another one's.
       await operation.proveLock?.();
@@ -183,17 +183,17 @@ class WriteBlock {
     } catch (error) {
       if (error instanceof LockLost) return void this.end();
       // A node that does not reply may have been stopped on purpose. Otherwise, the pause lapses, which `confirm` reports.
-      debugOf(monitor.log, `keeping writes from ${this.node.name}`)(error);
+      debugOnError(monitor.log, `keeping writes from ${this.node.name}`)(error);
     }
     if (!this.#ending) this.#renewLater();
   }
 
   /** Whether the data that was to be guarded is gone, or can no longer change. */
-  #isReplaced(now: Info): boolean {
-    const differs = (field: string): boolean => now.get(field) !== this.#before.get(field);
+  #isReplaced(info: Info): boolean {
+    const differs = (field: string): boolean => info.get(field) !== this.#initialInfo.get(field);
     const hasSynchronized =
-      now.get('master_link_status') === 'up' && (differs('master_link_status') || differs('master_replid'));
-    return !takesWrites(now) || hasSynchronized;
+      info.get('master_link_status') === 'up' && (differs('master_link_status') || differs('master_replid'));
+    return !acceptsWrites(info) || hasSynchronized;
   }
 
   /** Never throws: a pause expires by itself, and a refusal stays noted. */
@@ -209,10 +209,13 @@ class WriteBlock {
     clearTimeout(this.#timer);
     // A renewal that is under way would pause the node again.
     await this.#renewal;
-    if (hasStopped) await this.#refusal?.forget().catch(warnOf(log, `the note of ${name} was not removed`));
+    if (hasStopped)
+      await this.#refusal?.discardNote().catch(warnOnError(log, `the note of ${name} was not removed`));
     await this.#refusal?.[Symbol.asyncDispose]();
     if (this.#pausedUntil !== undefined && !hasStopped)
-      await this.#connection.run(RELEASE).catch(warnOf(log, `${name} resumes its writes by itself`));
+      await this.#connection
+        .run(UNPAUSE_COMMAND)
+        .catch(warnOnError(log, `${name} resumes its writes by itself`));
     this.#connection.close();
   }
 }

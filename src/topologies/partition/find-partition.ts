@@ -1,25 +1,25 @@
 /** Finds what there is to heal: in the record, and on the nodes themselves, which still have a cut whose record is lost. */
 
-import { type Engine, isBuiltIn } from '../../core/docker/engine';
+import { type Engine, isBuiltInEngine } from '../../core/docker/engine';
 import { readPlainFile } from '../../core/docker/files/files';
-import { observeCut, SIDE_DOOR } from '../../core/docker/networks/observed-cut';
+import { observeCut, PARTITION_LOOPBACK } from '../../core/docker/networks/observed-cut';
 import {
   type CutNode,
   hasSavedCut,
   type PartitionRecord,
-  presentRun,
+  readCurrentRun,
   readPartitionRecord,
 } from '../../core/docker/records/partition-records';
-import { DATA_CONF } from '../../core/model/config/node-paths';
-import { isFailure, warnOf } from '../../core/model/failure';
+import { DATA_CONF_PATH } from '../../core/model/config/node-paths';
+import { isFailure, warnOnError } from '../../core/model/failure';
 import { machinesOf } from '../../core/model/machines';
-import { isUp } from '../../core/model/node-presence';
+import { hasProcess } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { dataNodes, hostOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { settleAll } from '../nodes/wait';
 
-export interface FoundPartition {
+export interface DetectedPartition {
   readonly record: PartitionRecord;
   /** False if the nodes have more of a cut than the stored record says. */
   readonly isRecorded: boolean;
@@ -39,13 +39,17 @@ interface NodeCut {
 export async function findPartition(
   monitor: NodeControl,
   topology: TopologySnapshot,
-): Promise<FoundPartition | undefined> {
+): Promise<DetectedPartition | undefined> {
   const engine = await monitor.connect();
-  if (topology.origin !== 'created' || machinesOf(topology.nodes).length > 0 || (await isBuiltIn(engine)))
+  if (
+    topology.origin !== 'created' ||
+    machinesOf(topology.nodes).length > 0 ||
+    (await isBuiltInEngine(engine))
+  )
     return undefined;
   const [record, cuts] = await Promise.all([
     readPartitionRecord(engine, topology),
-    settleAll(topology.nodes.map((node) => cutOf(monitor, engine, topology, node))),
+    settleAll(topology.nodes.map((node) => detectCut(monitor, engine, topology, node))),
   ]);
   const isInRecord = ({ run, blocked, bind }: NodeCut): boolean =>
     (record?.nodes ?? []).some(
@@ -53,26 +57,30 @@ export async function findPartition(
     ) && blocked.every((ip) => record?.blocked.includes(ip));
   const unrecorded = cuts.filter((cut) => cut !== undefined).filter((cut) => !isInRecord(cut));
   if (unrecorded.length === 0) return record && { record, isRecorded: true };
-  const runs = unrecorded.map(({ run }) => run);
+  const cutNodes = unrecorded.map(({ run }) => run);
   const responding = dataNodes(topology).filter(observedRole);
   return {
     isRecorded: false,
     record: {
       // Nobody knows when the cut was made, but it was not before its containers started.
       since:
-        record?.since ?? Math.max(...runs.map(({ startedAt }) => engine.onOurClock(Date.parse(startedAt)))),
-      nodes: [...(record?.nodes ?? []).filter(({ id }) => !runs.some((run) => run.id === id)), ...runs],
+        record?.since ??
+        Math.max(...cutNodes.map(({ startedAt }) => engine.toLocalTime(Date.parse(startedAt)))),
+      nodes: [
+        ...(record?.nodes ?? []).filter(({ id }) => !cutNodes.some((cutNode) => cutNode.id === id)),
+        ...cutNodes,
+      ],
       blocked: [...new Set([...(record?.blocked ?? []), ...unrecorded.flatMap(({ blocked }) => blocked)])],
       bind: record?.bind ?? unrecorded.find(({ bind }) => bind !== undefined)?.bind,
       masters: record?.masters ?? [],
       // An interrupted heal may have paused any of them, and a server does not tell.
-      paused: record?.paused ?? (await settleAll(responding.map((node) => presentRun(engine, node)))),
+      paused: record?.paused ?? (await settleAll(responding.map((node) => readCurrentRun(engine, node)))),
     },
   };
 }
 
 /** A node that exits or is frozen just now cannot be asked, which must not keep the rest from being healed. */
-async function cutOf(
+async function detectCut(
   monitor: NodeControl,
   engine: Engine,
   { nodes }: TopologySnapshot,
@@ -80,21 +88,23 @@ async function cutOf(
 ): Promise<NodeCut | undefined> {
   const { container, intended } = node;
   if (!container) return undefined;
-  const unread = warnOf(monitor.log, `looking for a cut on ${node.name}`, isFailure);
+  const warnUnreadable = warnOnError(monitor.log, `looking for a cut on ${node.name}`, isFailure);
   // In a shared network, only `bind` can cut a node off, and never a sentinel.
   if (container.sharedNetwork && intended === 'sentinel') return undefined;
-  const seen =
+  const observedCut =
     container.state === 'running'
-      ? await observeCut(engine, container.id, node.port).catch(unread)
+      ? await observeCut(engine, container.id, node.port).catch(warnUnreadable)
       : undefined;
   if (!container.sharedNetwork) {
-    const blocked = seen?.blocked.filter((ip) => nodes.some((other) => hostOf(other) === ip)) ?? [];
-    return blocked.length > 0 ? { run: await presentRun(engine, node), blocked, bind: undefined } : undefined;
+    const blocked = observedCut?.blocked.filter((ip) => nodes.some((other) => hostOf(other) === ip)) ?? [];
+    return blocked.length > 0
+      ? { run: await readCurrentRun(engine, node), blocked, bind: undefined }
+      : undefined;
   }
-  if (isUp(node) && !seen?.usesBind) return undefined;
-  const conf = (await readPlainFile(engine, container.id, DATA_CONF))?.content.toString('latin1') ?? '';
-  if (!isUp(node) && !hasSavedCut(conf)) return undefined;
-  const saved = [...conf.matchAll(/^\s*bind\s+(.+?)\s*$/gim)].at(-1)?.[1];
-  const bind = saved === undefined || saved.includes(SIDE_DOOR) ? DEFAULT_BIND : saved;
-  return { run: await presentRun(engine, node), blocked: [], bind };
+  if (hasProcess(node) && !observedCut?.usesBind) return undefined;
+  const conf = (await readPlainFile(engine, container.id, DATA_CONF_PATH))?.content.toString('latin1') ?? '';
+  if (!hasProcess(node) && !hasSavedCut(conf)) return undefined;
+  const savedBind = [...conf.matchAll(/^\s*bind\s+(.+?)\s*$/gim)].at(-1)?.[1];
+  const bind = savedBind === undefined || savedBind.includes(PARTITION_LOOPBACK) ? DEFAULT_BIND : savedBind;
+  return { run: await readCurrentRun(engine, node), blocked: [], bind };
 }

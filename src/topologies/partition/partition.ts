@@ -1,28 +1,28 @@
-import type { TimelineEntry } from '../../core/activity/entry';
+import type { ActivityEntry } from '../../core/activity/entry';
 import type { Application } from '../../core/application';
 import { describeWrites, type WriteCount } from '../../core/model/format';
-import { countOwnWrites } from '../../core/model/losses/own-writes';
-import { namesOf } from '../../core/model/node-names';
-import { isUp } from '../../core/model/node-presence';
+import { countUnreplicatedWrites } from '../../core/model/losses/own-writes';
+import { joinNames } from '../../core/model/node-names';
+import { hasProcess } from '../../core/model/node-presence';
 import { isPartitioned } from '../../core/model/observed/partition';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { selectNode } from '../../core/select-node';
-import { readOwnWrites } from '../lost-writes/read-own-writes';
+import { readUnreplicatedWrites } from '../lost-writes/read-own-writes';
 import { settleAll } from '../nodes/wait';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
-import { checkPartition, cutOff } from './cut';
+import { checkPartition, cutOffNodes } from './cut';
 import { findPartition } from './find-partition';
-import { mastersAtStake, planHeal, type Stake } from './plan-heal';
+import { type DataAtRisk, mastersAtStake, planHeal } from './plan-heal';
 import { planPartition, replaceableMasters } from './plan-partition';
-import { enterLosses } from './restarted-masters';
-import { type Healed, NOT_PARTITIONED, refuseUnseenLoss, runHeal } from './run-heal';
+import { storeLosses } from './restarted-masters';
+import { type HealResult, NOT_PARTITIONED, refuseLossOnUnresponsiveNodes, runHeal } from './run-heal';
 
-export interface Partitioned {
+export interface PartitionOutcome {
   /** The names of the nodes that are cut off. */
   readonly nodes: readonly string[];
   readonly summary: Text;
@@ -30,24 +30,28 @@ export interface Partitioned {
 
 /**
  * Plans to cut nodes off from the others, while clients still reach all of them.
- * @param wanted names, ids or roles
+ * @param selectors names, ids or roles
  * @throws Failure
  */
 export function proposePartition(
   app: Application,
   topology: TopologySnapshot,
-  wanted: readonly string[],
-): Proposal<Partitioned> {
+  selectors: readonly string[],
+): Proposal<PartitionOutcome> {
   if (isReadOnly(topology)) throw readOnlyFailure();
-  const ids = wanted.map((one) => selectNode(topology, one).id);
+  const ids = selectors.map((one) => selectNode(topology, one).id);
   const plan = planPartition(topology, ids);
-  const names = namesOf(plan.nodes);
+  const names = joinNames(plan.nodes);
   const summary = text('Cut off {0} from the other nodes. Clients still reach both sides.', names);
-  const shown = {
+  const options = {
     doing: text('Cutting off {0}', names),
     // Announced, so that other windows do not take it for an interrupted one.
     effects: {},
-    entry: { nodes: ids, gathers: [], ended: () => ({ severity: 'warning' as const, what: summary }) },
+    entry: {
+      nodes: ids,
+      stepActions: [],
+      describeOutcome: () => ({ severity: 'warning' as const, what: summary }),
+    },
   };
   return {
     title: text('Cut off {0} from the other nodes?', names),
@@ -62,23 +66,26 @@ export function proposePartition(
     ],
     lines: [
       plan.bindTo === undefined
-        ? text('Remove the routes from {0} to {1}', names, namesOf(plan.others))
+        ? text('Remove the routes from {0} to {1}', names, joinNames(plan.others))
         : text('Make {0} stop listening on 127.0.0.1, where the other nodes reach it', names),
     ],
     check: (operation) => checkPartition(app.monitor, plan, operation),
     run: (operation) =>
-      runOperation(app, topology, shown, operation, async (own) => {
-        const now = await app.monitor.query(topology.id, { retry: true });
-        await cutOff({ monitor: app.monitor, operation: own }, planPartition(now, ids));
+      runOperation(app, topology, options, operation, async (innerOperation) => {
+        const currentTopology = await app.monitor.query(topology.id, { retry: true });
+        await cutOffNodes(
+          { monitor: app.monitor, operation: innerOperation },
+          planPartition(currentTopology, ids),
+        );
         return { nodes: plan.nodes.map(({ name }) => name), summary };
       }),
   };
 }
 
-export interface HealOutcome extends Healed {
+export interface HealOutcome extends HealResult {
   readonly summary: Text;
   /** The entries of the activity about what was lost since the cut, unless they are dismissed. */
-  readonly losses: readonly TimelineEntry[];
+  readonly losses: readonly ActivityEntry[];
 }
 
 export interface HealProposal extends Proposal<HealOutcome> {
@@ -90,72 +97,76 @@ export interface HealProposal extends Proposal<HealOutcome> {
  * Plans to end a partition, and to start the nodes that have stopped meanwhile. What a node will discard is backed up first.
  * @throws Failure
  */
-export async function proposeHeal(app: Application, listed: TopologySnapshot): Promise<HealProposal> {
-  if (isReadOnly(listed)) throw readOnlyFailure();
-  const nothing = text('Nothing to do: {0} is not partitioned.', listed.name);
-  const found = listed.partition ? undefined : await findPartition(app.monitor, listed);
+export async function proposeHeal(app: Application, listedTopology: TopologySnapshot): Promise<HealProposal> {
+  if (isReadOnly(listedTopology)) throw readOnlyFailure();
+  const nothingToDo = text('Nothing to do: {0} is not partitioned.', listedTopology.name);
+  const detected = listedTopology.partition ? undefined : await findPartition(app.monitor, listedTopology);
   const partition =
-    listed.partition ??
-    (found && { nodes: found.record.nodes.map(({ id }) => id), since: found.record.since });
+    listedTopology.partition ??
+    (detected && { nodes: detected.record.nodes.map(({ id }) => id), since: detected.record.since });
   if (!partition) {
-    const run = async (): Promise<HealOutcome> => ({ ...NOT_PARTITIONED, summary: nothing, losses: [] });
-    return { title: nothing, remarks: [], lines: [], atStake: [], run };
+    const run = async (): Promise<HealOutcome> => ({ ...NOT_PARTITIONED, summary: nothingToDo, losses: [] });
+    return { title: nothingToDo, remarks: [], lines: [], atStake: [], run };
   }
   // If it is recorded but not listed, restarts have ended the cut.
-  const topology = found?.isRecorded ? listed : { ...listed, partition };
-  const cut = topology.nodes.filter((node) => isPartitioned(topology, node));
+  const topology = detected?.isRecorded ? listedTopology : { ...listedTopology, partition };
+  const cutNodes = topology.nodes.filter((node) => isPartitioned(topology, node));
   const plan = planHeal(topology);
   const atStake = plan.stakes.filter(({ needsBackup }) => needsBackup);
-  const counted = await settleAll(atStake.map((stake) => countWrites(app, topology, stake)));
-  const saved = counted.filter(({ writes }) => writes.most !== 0);
+  const countedStakes = await settleAll(atStake.map((stake) => countWrites(app, topology, stake)));
+  const stakesToBackUp = countedStakes.filter(({ writes }) => writes.most !== 0);
   const masters = mastersAtStake(plan);
-  const ended = ({ summary, remarks }: HealOutcome) => ({
+  const describeEnd = ({ summary, remarks }: HealOutcome) => ({
     severity: remarks.length > 0 ? ('warning' as const) : ('good' as const),
     what: joinTexts([summary, ...remarks], ' ') ?? summary,
   });
-  const shown = {
+  const options = {
     doing: text('Healing the partition of {0}', topology.name),
     // Announced, so that other windows judge what was discarded only once they know its backup.
     effects: {},
     duringPartition: true,
     startsNodes: plan.stopped.length > 0,
-    entry: { nodes: partition.nodes, gathers: ['start' as const], ended },
+    entry: { nodes: partition.nodes, stepActions: ['start' as const], describeOutcome: describeEnd },
   };
-  const about = (nodes: readonly NodeSnapshot[], line: (names: string) => Text): Text[] =>
-    nodes.length > 0 ? [line(namesOf(nodes))] : [];
+  const lineAbout = (nodes: readonly NodeSnapshot[], describe: (names: string) => Text): Text[] =>
+    nodes.length > 0 ? [describe(joinNames(nodes))] : [];
   return {
     title: text('Heal the partition of {0}?', topology.name),
-    remarks: saved.map(describeStake),
+    remarks: stakesToBackUp.map(describeDataAtRisk),
     lines: [
-      ...about(masters, (names) => text('Pause writes on {0} until the nodes agree on their masters', names)),
-      ...about(
-        saved.map(({ node }) => node),
+      ...lineAbout(masters, (names) =>
+        text('Pause writes on {0} until the nodes agree on their masters', names),
+      ),
+      ...lineAbout(
+        stakesToBackUp.map(({ node }) => node),
         (names) => text('Back up the data of {0}', names),
       ),
-      ...about(cut, (names) => text('Reconnect {0} to the other nodes', names)),
-      ...about(plan.stopped, (names) => text('Start {0}', names)),
+      ...lineAbout(cutNodes, (names) => text('Reconnect {0} to the other nodes', names)),
+      ...lineAbout(plan.stopped, (names) => text('Start {0}', names)),
     ],
     atStake: atStake.map(({ node }) => node.name),
-    check: async (operation) => refuseUnseenLoss(plan, operation),
+    check: async (operation) => refuseLossOnUnresponsiveNodes(plan, operation),
     run: (operation) =>
-      runOperation(app, topology, shown, operation, async (own) => {
-        const healed = await runHeal(app.monitor, topology.id, own, (losses) =>
-          enterLosses(app, topology.id, losses),
+      runOperation(app, topology, options, operation, async (innerOperation) => {
+        const result = await runHeal(app.monitor, topology.id, innerOperation, (losses) =>
+          storeLosses(app, topology.id, losses),
         );
-        const entries = await app.timeline.findLosses(topology.id);
+        const entries = await app.activity.findLosses(topology.id);
         const losses = entries.filter(({ loss, at }) => loss === 'new' && at >= partition.since);
-        const done = text(
+        const healedMessage = text(
           'Healed the partition: {0} can reach the other nodes again.',
-          healed.nodes.join(', '),
+          result.nodes.join(', '),
         );
         const summary =
-          healed.started.length > 0 ? text('{0} Started {1}.', done, nameList(healed.started)) : done;
-        return { ...healed, losses, summary: healed.nodes.length > 0 ? summary : nothing };
+          result.started.length > 0
+            ? text('{0} Started {1}.', healedMessage, nameList(result.started))
+            : healedMessage;
+        return { ...result, losses, summary: result.nodes.length > 0 ? summary : nothingToDo };
       }),
   };
 }
 
-interface CountedStake extends Stake {
+interface CountedDataAtRisk extends DataAtRisk {
   /** Those that only it has. */
   readonly writes: WriteCount;
 }
@@ -164,19 +175,21 @@ interface CountedStake extends Stake {
 async function countWrites(
   { monitor }: Application,
   topology: TopologySnapshot,
-  stake: Stake,
-): Promise<CountedStake> {
+  stake: DataAtRisk,
+): Promise<CountedDataAtRisk> {
   const { node, winner } = stake;
-  const task = { monitor, topology, operation: { signal: NEVER, step() {} } };
+  const task = { monitor, topology, operation: { signal: NEVER_ABORTED, step() {} } };
   const count =
-    winner && isUp(winner) ? countOwnWrites(await readOwnWrites(task, node), winner.id) : undefined;
+    winner && hasProcess(winner)
+      ? countUnreplicatedWrites(await readUnreplicatedWrites(task, node), winner.id)
+      : undefined;
   return {
     ...stake,
     writes: count === undefined ? (node.soleWrites ?? { least: 0 }) : { least: count, most: count },
   };
 }
 
-const describeStake = ({ node, winner, writes }: CountedStake): Text =>
+const describeDataAtRisk = ({ node, winner, writes }: CountedDataAtRisk): Text =>
   winner
     ? text(
         '{0} will copy {1}, and discard {2} that only it has. Its data is backed up first.',

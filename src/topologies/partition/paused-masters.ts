@@ -1,28 +1,28 @@
-import { presentRun, writePauseRecords } from '../../core/docker/records/partition-records';
-import { existing } from '../../core/model/failure';
+import { readCurrentRun, writePauseRecords } from '../../core/docker/records/partition-records';
+import { requireExisting } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { failWith, ownConnection, type Task } from '../nodes/node-handle';
+import { pauseCommands, UNPAUSE_COMMAND } from '../failover/failover-plan';
+import { failWith, openDedicatedConnection, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 
 /** A pause that lapsed while this process stands still, or is gone, would let a doomed master accept writes. In ms. */
-const UNTIL_RESUMED_MS = 365 * 24 * 3600 * 1000;
+const INDEFINITE_PAUSE_DURATION_MS = 365 * 24 * 3600 * 1000;
 
 /** The nodes whose writes a heal has paused. They are recorded first, so that a later heal takes them over. */
 export class PausedMasters {
   /** By node id. */
   readonly #connections = new Map<string, NodeConnection>();
 
-  /** @param left the ids of the nodes that an interrupted heal has paused, which may be replicas by now */
+  /** @param alreadyPausedIds the ids of the nodes that an interrupted heal has paused, which may be replicas by now */
   constructor(
     private readonly task: Task,
-    left: readonly string[],
+    alreadyPausedIds: readonly string[],
   ) {
-    for (const node of task.topology.nodes.filter(({ id }) => left.includes(id)))
-      this.#connections.set(node.id, ownConnection(task.monitor, node));
+    for (const node of task.topology.nodes.filter(({ id }) => alreadyPausedIds.includes(id)))
+      this.#connections.set(node.id, openDedicatedConnection(task.monitor, node));
   }
 
   /** @throws Failure */
@@ -30,13 +30,14 @@ export class PausedMasters {
     const { monitor, topology } = this.task;
     const engine = await monitor.connect();
     const unrecorded = masters.filter((node) => !this.has(node));
-    const runs = await settleAll(unrecorded.map((node) => presentRun(engine, node)));
+    const runs = await settleAll(unrecorded.map((node) => readCurrentRun(engine, node)));
     if (runs.length > 0) await writePauseRecords(engine, topology, runs);
-    for (const node of unrecorded) this.#connections.set(node.id, ownConnection(monitor, node));
+    for (const node of unrecorded) this.#connections.set(node.id, openDedicatedConnection(monitor, node));
     for (const node of masters)
-      await this.#order(node, existing(pauseCommands('pause', UNTIL_RESUMED_MS)[0])).catch(
-        failWith(text('Writes could not be paused on {0}', node.name)),
-      );
+      await this.#sendUnderLock(
+        node,
+        requireExisting(pauseCommands('pause', INDEFINITE_PAUSE_DURATION_MS)[0]),
+      ).catch(failWith(text('Writes could not be paused on {0}', node.name)));
   }
 
   has({ id }: NodeSnapshot): boolean {
@@ -44,26 +45,26 @@ export class PausedMasters {
   }
 
   connectionTo({ id }: NodeSnapshot): NodeConnection {
-    return existing(this.#connections.get(id));
+    return requireExisting(this.#connections.get(id));
   }
 
-  /** @param until by `performance.now()`: later than that, the node stays paused @throws Failure, or server trouble */
-  async resume(node: NodeSnapshot, until?: number): Promise<void> {
-    if (!(await this.#order(node, RELEASE, until))) return;
+  /** @param deadline by `performance.now()`: later than that, the node stays paused @throws Failure, or server trouble */
+  async resume(node: NodeSnapshot, deadline?: number): Promise<void> {
+    if (!(await this.#sendUnderLock(node, UNPAUSE_COMMAND, deadline))) return;
     this.connectionTo(node).close();
     this.#connections.delete(node.id);
   }
 
   /** Nothing that takes time comes between the last check and the command. @returns whether it was sent */
-  async #order(
+  async #sendUnderLock(
     node: NodeSnapshot,
     command: readonly string[],
-    until = Number.POSITIVE_INFINITY,
+    deadline = Number.POSITIVE_INFINITY,
   ): Promise<boolean> {
     const connection = this.connectionTo(node);
     await connection.connect(timeLimits.slowReply);
     await this.task.operation.proveLock?.();
-    if (performance.now() >= until) return false;
+    if (performance.now() >= deadline) return false;
     await connection.run(command, timeLimits.slowReply);
     return true;
   }

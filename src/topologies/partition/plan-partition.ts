@@ -1,7 +1,7 @@
-import { assertPossible } from '../../core/model/conditions';
+import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { machinesOf } from '../../core/model/machines';
-import { namesOf } from '../../core/model/node-names';
+import { joinNames } from '../../core/model/node-names';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
@@ -22,7 +22,7 @@ export interface PartitionPlan {
 
 /** @param ids the nodes that are to reach each other, but not the rest @throws Failure if that cannot be done */
 export function planPartition(topology: TopologySnapshot, ids: readonly string[]): PartitionPlan {
-  assertPossible(topology, 'partition');
+  assertActionPossible(topology, 'partition');
   const { name } = topology;
   if (machinesOf(topology.nodes).length > 0)
     throw new Failure(text('{0} is on a Swarm, where nodes cannot be partitioned', name), {
@@ -30,23 +30,23 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
     });
   const nodes = topology.nodes.filter(({ id }) => ids.includes(id));
   const others = topology.nodes.filter(({ id }) => !ids.includes(id));
-  const [first] = nodes;
-  if (!first || others.length === 0)
+  const [firstNode] = nodes;
+  if (!firstNode || others.length === 0)
     throw new Failure(text('A partition needs nodes on both sides'), {
-      next: text('Choose some, but not all, of these: {0}.', namesOf(topology.nodes)),
+      next: text('Choose some, but not all, of these: {0}.', joinNames(topology.nodes)),
     });
-  const silent = topology.nodes.filter((node) => observedRole(node) === undefined);
-  if (silent.length > 0)
+  const unresponsive = topology.nodes.filter((node) => observedRole(node) === undefined);
+  if (unresponsive.length > 0)
     throw new Failure(
-      text('A partition needs all nodes, but these are not responding: {0}', namesOf(silent)),
+      text('A partition needs all nodes, but these are not responding: {0}', joinNames(unresponsive)),
       {
         next: text('{0} shows the cause.', userAction('showStatus')),
         remedies: ['openDashboard'],
         about: topology.id,
       },
     );
-  const shared = first.container?.sharedNetwork;
-  if (shared && (nodes.length > 1 || observedRole(first) !== 'master'))
+  const sharedNetwork = firstNode.container?.sharedNetwork;
+  if (sharedNetwork && (nodes.length > 1 || observedRole(firstNode) !== 'master'))
     throw new Failure(
       text('The nodes of {0} share one network, so only its master can be cut off, alone', name),
       {
@@ -55,11 +55,11 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
         ),
       },
     );
-  return { topology, nodes, others, bindTo: shared && (shared.ip ?? '') };
+  return { topology, nodes, others, bindTo: sharedNetwork && (sharedNetwork.ip ?? '') };
 }
 
 /** The masters that will have the majority, and a replica to elect, on the other side. */
 export function replaceableMasters({ topology, nodes }: PartitionPlan): NodeSnapshot[] {
-  const planned = { ...topology, partition: { nodes: nodes.map(({ id }) => id), since: 0 } };
-  return mastersAtStake(planHeal(planned));
+  const partitionedTopology = { ...topology, partition: { nodes: nodes.map(({ id }) => id), since: 0 } };
+  return mastersAtStake(planHeal(partitionedTopology));
 }

@@ -14,7 +14,7 @@ import {
 } from '../../core/docker/records/partition-records';
 import { TopologyBusy } from '../../core/locks/topology-locks';
 import { startableNodes } from '../../core/model/capabilities';
-import { ignoring } from '../../core/model/failure';
+import { ignoreErrors } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
@@ -26,7 +26,7 @@ import { backupsSince, type NodeBackup } from './heal-backups';
 import { planHeal } from './plan-heal';
 
 /** A master whose server has ended since the cut was made. */
-export interface EndedMaster {
+export interface ExitedMaster {
   readonly id: string;
   readonly stream: string;
   /** It has not run since, so its files are as it has left them. */
@@ -34,25 +34,28 @@ export interface EndedMaster {
 }
 
 /** Has to be read before those masters are started. @throws Failure */
-export async function endedMasters(engine: Engine, { masters }: PartitionRecord): Promise<EndedMaster[]> {
-  const found = await settleAll(
-    masters.map(async ({ id, stream, container, startedAt }): Promise<EndedMaster[]> => {
+export async function findExitedMasters(
+  engine: Engine,
+  { masters }: PartitionRecord,
+): Promise<ExitedMaster[]> {
+  const results = await settleAll(
+    masters.map(async ({ id, stream, container, startedAt }): Promise<ExitedMaster[]> => {
       const state = (await inspectContainer(engine, container).catch(ignoreNotFound))?.State;
       const isUntouched = state?.StartedAt === startedAt;
       return isUntouched && state?.Running ? [] : [{ id, stream, isUntouched }];
     }),
   );
-  return found.flat();
+  return results.flat();
 }
 
 /**
  * The losses of those masters that are replicas now. Nobody can count their writes.
  * @param compared the ids of the nodes that were found to have nothing of their own after their restart
  */
-export function lossesOfEnded(
-  masters: readonly EndedMaster[],
+export function lossesOfExitedMasters(
+  masters: readonly ExitedMaster[],
   topology: TopologySnapshot,
-  found: {
+  evidence: {
     readonly backups: readonly NodeBackup[];
     readonly compared: readonly string[];
     readonly at: number;
@@ -60,29 +63,38 @@ export function lossesOfEnded(
 ): DataLoss[] {
   return masters.flatMap(({ id, stream, isUntouched }): DataLoss[] => {
     const node = topology.nodes.find((one) => one.id === id);
-    const heir = node && masterOf(node, topology);
-    if (!node || !heir) return [];
-    const backup = found.backups.findLast((one) => one.node === node.name)?.backup;
+    const successor = node && masterOf(node, topology);
+    if (!node || !successor) return [];
+    const backup = evidence.backups.findLast((one) => one.node === node.name)?.backup;
     // A start backs up all files that may have writes of their own, but only an append-only file has every write.
-    const wasChecked = topology.spec?.persistence === 'aof' && (isUntouched || found.compared.includes(id));
+    const wasChecked =
+      topology.spec?.persistence === 'aof' && (isUntouched || evidence.compared.includes(id));
     // A full synchronization would have cleared its former replication id.
     const hasContinued = replicationOf(node)?.former !== undefined && topology.spec?.persistence === 'aof';
     if (backup === undefined && (wasChecked || hasContinued)) return [];
     return [
-      { kind: 'discarded', node: id, heir: heir.id, stream, at: found.at, writes: { least: 0 }, backup },
+      {
+        kind: 'discarded',
+        node: id,
+        heir: successor.id,
+        stream,
+        at: evidence.at,
+        writes: { least: 0 },
+        backup,
+      },
     ];
   });
 }
 
 /** Returns once they are stored, because the record from which they were worked out goes next. */
-export async function enterLosses(
-  { timeline }: Application,
+export async function storeLosses(
+  { activity }: Application,
   topologyId: string,
   losses: readonly DataLoss[],
 ): Promise<void> {
-  for (const loss of losses) await timeline.addLoss(topologyId, loss);
+  for (const loss of losses) await activity.addLoss(topologyId, loss);
   // The exchange with the stored activity also writes.
-  if (losses.length > 0) await timeline.readStored();
+  if (losses.length > 0) await activity.readStored();
 }
 
 /**
@@ -92,30 +104,34 @@ export async function enterLosses(
  */
 export async function prepareEndOfPartition(
   app: Application,
-  before: TopologySnapshot,
+  topologyBefore: TopologySnapshot,
 ): Promise<((operation: OperationContext) => Promise<void>) | undefined> {
   const { monitor } = app;
-  if (!before.unhealed || before.partition) return undefined;
+  if (!topologyBefore.unhealed || topologyBefore.partition) return undefined;
   const engine = await monitor.connect();
-  const record = await readPartitionRecord(engine, before);
+  const record = await readPartitionRecord(engine, topologyBefore);
   if (!record) return undefined;
-  const masters = await endedMasters(engine, record);
-  const end = async (operation: OperationContext): Promise<void> => {
-    const topology = await monitor.query(before.id, { relist: true, retry: true });
+  const masters = await findExitedMasters(engine, record);
+  const finishPartition = async (operation: OperationContext): Promise<void> => {
+    const topology = await monitor.query(topologyBefore.id, { relist: true, retry: true });
     const backups = await backupsSince(engine, topology, record.since);
-    await enterLosses(
+    await storeLosses(
       app,
-      before.id,
-      lossesOfEnded(masters, topology, { backups, compared: [], at: monitor.now() }),
+      topologyBefore.id,
+      lossesOfExitedMasters(masters, topology, { backups, compared: [], at: monitor.now() }),
     );
-    const { stakes, silent } = planHeal(topology);
-    if (topology.partition || [stakes, silent, startableNodes(topology)].some(({ length }) => length > 0))
+    const { stakes, unresponsive } = planHeal(topology);
+    if (
+      topology.partition ||
+      [stakes, unresponsive, startableNodes(topology)].some(({ length }) => length > 0)
+    )
       return;
     await operation.proveLock?.();
     await removePartitionRecord(engine, topology);
   };
-  const shown = { doing: text('Removing the record of the partition'), duringPartition: true };
+  const options = { doing: text('Removing the record of the partition'), duringPartition: true };
   // The record then stays for a later start or heal.
-  const ignoreBusy = ignoring((error) => error instanceof TopologyBusy);
-  return (operation) => runOperation(app, before, shown, operation, end).catch(ignoreBusy);
+  const ignoreBusy = ignoreErrors((error) => error instanceof TopologyBusy);
+  return (operation) =>
+    runOperation(app, topologyBefore, options, operation, finishPartition).catch(ignoreBusy);
 }

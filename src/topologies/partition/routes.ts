@@ -5,20 +5,23 @@
 
 import { randomUUID } from 'node:crypto';
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { removeUnstarted, runOnce } from '../../core/docker/containers/helper-container';
+import {
+  removeUnstartedHelpers,
+  runInTemporaryContainer,
+} from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { exec } from '../../core/docker/exec/exec';
+import { execInContainer } from '../../core/docker/exec/exec';
 import { LABEL, writeTopologyLabels } from '../../core/docker/labels';
 import { Failure } from '../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 
 /**
  * SIOCADDRT and SIOCDELRT take a `struct rtentry`: a long, three socket addresses, and the flags, here RTF_UP, RTF_HOST and
  * RTF_REJECT. The rest is zero. Connecting a UDP socket looks up the route, and sends nothing.
  */
-const PERL = String.raw`my $adds = shift eq 'add';
+const PERL_ROUTE_SCRIPT = String.raw`my $adds = shift eq 'add';
 for (@ARGV) {
   my $address = pack 'S n C4 x8', 2, 9, split /\./;
   my $route = pack 'x[L!] a16 x32 S x70', $address, 0x205;
@@ -28,7 +31,7 @@ for (@ARGV) {
 }`;
 
 /** Both ways judge by what the kernel then does with the address, so that repeating them is harmless. */
-const SCRIPT = `command -v ip >/dev/null || LC_ALL=C exec perl -e "$0" "$@"
+const ROUTE_SCRIPT = `command -v ip >/dev/null || LC_ALL=C exec perl -e "$0" "$@"
 how=$1; shift
 for peer; do
   ip route $how unreachable $peer/32
@@ -42,9 +45,15 @@ done`;
 const DROP_PACKETS_FROM_UNREACHABLE = { 'net.ipv4.conf.all.rp_filter': '2' };
 
 /** @throws Failure if a node's image has no program for it; Cancelled */
-export async function assertRoutable(engine: Engine, node: NodeSnapshot, signal: AbortSignal): Promise<void> {
-  const { id, image } = containerOf(node);
-  const { exitCode } = await exec(engine, id, ['sh', '-c', 'command -v ip || command -v perl'], { signal });
+export async function assertCanSetRoutes(
+  engine: Engine,
+  node: NodeSnapshot,
+  signal: AbortSignal,
+): Promise<void> {
+  const { id, image } = requireContainer(node);
+  const { exitCode } = await execInContainer(engine, id, ['sh', '-c', 'command -v ip || command -v perl'], {
+    signal,
+  });
   if (exitCode !== 0)
     throw new Failure(
       text('{0} cannot be cut off, because its image {1} has neither “ip” nor Perl', node.name, image),
@@ -54,29 +63,29 @@ export async function assertRoutable(engine: Engine, node: NodeSnapshot, signal:
     );
 }
 
-const purposeIn = (topologyId: string): string => `partition-${topologyId}-`;
+const helperLabelPrefix = (topologyId: string): string => `partition-${topologyId}-`;
 
 /** Adds or deletes the routes that keep a container from these addresses, and checks the effect. @throws Failure */
 export async function setRoutes(
   engine: Engine,
   { id: topology, name, file }: TopologySnapshot,
-  container: string,
-  how: 'add' | 'del',
+  containerId: string,
+  action: 'add' | 'del',
   addresses: readonly string[],
 ): Promise<void> {
-  const { Image, Name } = await inspectContainer(engine, container);
+  const { Image, Name } = await inspectContainer(engine, containerId);
   const what = text('The routes of container {0} could not be changed', Name.replace(/^\//, ''));
-  const { exitCode, output } = await runOnce(engine, Image, {
-    entrypoint: ['sh', '-c', SCRIPT, PERL, how, ...addresses],
+  const { exitCode, output } = await runInTemporaryContainer(engine, Image, {
+    entrypoint: ['sh', '-c', ROUTE_SCRIPT, PERL_ROUTE_SCRIPT, action, ...addresses],
     labels: {
       ...writeTopologyLabels({ topology, name, file }),
-      [LABEL.held]: purposeIn(topology) + randomUUID(),
+      [LABEL.held]: helperLabelPrefix(topology) + randomUUID(),
     },
-    network: { of: container, what, sysctls: how === 'add' ? DROP_PACKETS_FROM_UNREACHABLE : {} },
+    network: { containerId, what, sysctls: action === 'add' ? DROP_PACKETS_FROM_UNREACHABLE : {} },
   });
   if (exitCode !== 0) throw new Failure(what, { why: output.trim(), remedies: ['retry', 'showLog'] });
 }
 
 /** Removes what a killed process was about to start. @throws Failure */
-export const removeRouteSetters = (engine: Engine, topologyId: string): Promise<void> =>
-  removeUnstarted(engine, purposeIn(topologyId));
+export const removeRouteHelpers = (engine: Engine, topologyId: string): Promise<void> =>
+  removeUnstartedHelpers(engine, helperLabelPrefix(topologyId));

@@ -1,83 +1,83 @@
 /** Brings back the nodes that were killed, stopped or removed during a partition, in which `start` is refused. */
 
-import { startServer } from '../../core/docker/containers/start-server';
+import { startServerContainer } from '../../core/docker/containers/start-server';
 import type { PartitionRecord } from '../../core/docker/records/partition-records';
 import { readSentinelPauses } from '../../core/docker/records/take-down-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import { startableNodes } from '../../core/model/capabilities';
 import { reportsClusterDown } from '../../core/model/cluster-facts';
 import { outageOf } from '../../core/model/health/outage';
-import { someNames } from '../../core/model/node-names';
-import { isPresent, isUp } from '../../core/model/node-presence';
+import { joinFirstNames } from '../../core/model/node-names';
+import { hasProcess, isRunningAndConnected } from '../../core/model/node-presence';
 import { areSeparated } from '../../core/model/observed/partition';
 import { LossRefused } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  containerOf,
   dataNodes,
-  isLocked,
   mastersOf,
   observedRole,
+  refusesOurPassword,
+  requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
 import { poll } from '../../core/wait';
 import type { Remark, Task, Work } from '../nodes/node-handle';
-import { reportingWait, settleAll } from '../nodes/wait';
+import { settleAll, waitWithProgress } from '../nodes/wait';
 import { failsOverByItself, holdReplica } from '../start-stop/holds';
-import { notRunning, rebuild, startNodes } from '../start-stop/lifecycle';
+import { findStoppedNodeIds, startNodes, stopAndRebuild } from '../start-stop/lifecycle';
 import { resumeSentinels } from '../start-stop/misled-sentinels';
 import { releaseHolds } from '../start-stop/release-holds';
-import { BACK_MS } from '../start-stop/topology-return';
+import { NODE_RETURN_TIMEOUT_MS } from '../start-stop/topology-return';
 import { confirmStarted } from '../verify/node-states';
 import { replacementOf, winnerFor } from './plan-heal';
 
 /** A server that was started a moment ago replies within this time, unless it has much data to load. In ms. */
-const RESPONDS_MS = 5000;
+const STARTUP_GRACE_MS = 5000;
 
-const LOADED_MS = 60_000;
+const LOADING_TIMEOUT_MS = 60_000;
 
 /** The topology, once the nodes that Docker has just killed are listed as stopped, and those it has started reply. */
-export async function afterRestarts(
+export async function waitForRestarts(
   { monitor, operation }: Work,
   topologyId: string,
 ): Promise<TopologySnapshot> {
-  const awaitedIn = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-    nodes.filter((node) => isPresent(node) && !observedRole(node) && !isLocked(node));
-  const look = (): Promise<TopologySnapshot> => monitor.query(topologyId, { relist: true, retry: true });
-  const first = await look();
-  const awaited = awaitedIn(first);
-  if (awaited.length === 0) return first;
+  const pendingNodesIn = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+    nodes.filter((node) => isRunningAndConnected(node) && !observedRole(node) && !refusesOurPassword(node));
+  const query = (): Promise<TopologySnapshot> => monitor.query(topologyId, { relist: true, retry: true });
+  const initialTopology = await query();
+  const pendingNodes = pendingNodesIn(initialTopology);
+  if (pendingNodes.length === 0) return initialTopology;
   const { step, signal } = operation;
-  await notRunning(
+  await findStoppedNodeIds(
     monitor,
-    awaited.map(({ id }) => id),
+    pendingNodes.map(({ id }) => id),
     signal,
   );
-  const patientUntil = performance.now() + RESPONDS_MS;
-  const isOver = (now: TopologySnapshot): boolean =>
-    !awaitedIn(now).some((node) => isLoadingData(node) || performance.now() < patientUntil);
-  return reportingWait(step, text('Waiting for {0} to respond', someNames(awaited)), () =>
-    poll(look, isOver, { timeoutMs: LOADED_MS, everyMs: 100, signal }),
+  const graceDeadline = performance.now() + STARTUP_GRACE_MS;
+  const isOver = (currentTopology: TopologySnapshot): boolean =>
+    !pendingNodesIn(currentTopology).some((node) => isLoadingData(node) || performance.now() < graceDeadline);
+  return waitWithProgress(step, text('Waiting for {0} to respond', joinFirstNames(pendingNodes)), () =>
+    poll(query, isOver, { timeoutMs: LOADING_TIMEOUT_MS, everyMs: 100, signal }),
   );
 }
 
 /**
  * Creates the containers of removed nodes, because the others may take one of those for their master. A lost network is left
- * to {@link startStopped}: it needs all nodes stopped.
+ * to {@link startStoppedNodes}: it needs all nodes stopped.
  * @throws Failure, Cancelled
  */
-export async function recreateRemoved(task: Task<Provisioner>): Promise<void> {
+export async function recreateRemovedNodes(task: Task<Provisioner>): Promise<void> {
   const { missing } = task.topology;
-  if (missing && missing.nodes.length > 0 && !missing.network && !missing.holder) await rebuild(task);
+  if (missing && missing.nodes.length > 0 && !missing.network && !missing.holder) await stopAndRebuild(task);
 }
 
 /** The stopped sentinels that have to be asked first, since they may be the only ones to know which master was elected. */
-export const sentinelsToAsk = (topology: TopologySnapshot): NodeSnapshot[] =>
+export const sentinelsToStartFirst = (topology: TopologySnapshot): NodeSnapshot[] =>
   mastersOf(topology).length > 0 && !topology.missing
-    ? sentinelNodes(topology).filter((node) => !isUp(node))
+    ? sentinelNodes(topology).filter((node) => !hasProcess(node))
     : [];
 
 /** @throws Failure, Cancelled */
@@ -87,24 +87,30 @@ export async function startSentinels(
 ): Promise<void> {
   const engine = await monitor.connect();
   await operation.proveLock?.();
-  operation.step(text('Starting {0}', someNames(sentinels)));
-  await settleAll(sentinels.map((node) => startServer(engine, containerOf(node).id, operation.signal)));
+  operation.step(text('Starting {0}', joinFirstNames(sentinels)));
+  await settleAll(
+    sentinels.map((node) => startServerContainer(engine, requireContainer(node).id, operation.signal)),
+  );
 }
 
 /**
  * Keeps the nodes that a stopped master could not reach from being elected in its place, between the end of the cut and
- * its start. {@link startStopped} releases them.
+ * its start. {@link startStoppedNodes} releases them.
  * @throws Failure
  */
-export async function holdOutdated(
+export async function holdOutdatedReplicas(
   { monitor, topology, operation }: Task,
   record: PartitionRecord,
 ): Promise<void> {
   if (!failsOverByItself(topology)) return;
-  const asCut = { partition: { nodes: record.nodes.map(({ id }) => id), since: record.since } };
+  const recordedPartition = { partition: { nodes: record.nodes.map(({ id }) => id), since: record.since } };
   for (const node of dataNodes(topology).filter(observedRole)) {
     const master = winnerFor(node, topology);
-    if (!master || isUp(master) || !(areSeparated(asCut, node, master) || replacementOf(node, topology)))
+    if (
+      !master ||
+      hasProcess(master) ||
+      !(areSeparated(recordedPartition, node, master) || replacementOf(node, topology))
+    )
       continue;
     await operation.proveLock?.();
     await holdReplica(monitor, topology, node);
@@ -117,7 +123,10 @@ export async function holdOutdated(
  * @returns remarks
  * @throws Failure, Cancelled
  */
-export async function startStopped(task: Task<Provisioner>, backedUp: readonly string[]): Promise<Text[]> {
+export async function startStoppedNodes(
+  task: Task<Provisioner>,
+  backedUp: readonly string[],
+): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const ids = startableNodes(topology).map(({ id }) => id);
   const start = (acceptLoss: boolean): Promise<readonly Remark[]> =>
@@ -125,32 +134,35 @@ export async function startStopped(task: Task<Provisioner>, backedUp: readonly s
   const remarks: Remark[] = [];
   if (ids.length > 0) {
     // A start that may lose data makes no backups at all, whereas a heal gives up only those that fail.
-    const started = await start(false).catch((error: unknown) => {
+    const startRemarks = await start(false).catch((error: unknown) => {
       if (error instanceof LossRefused && operation.acceptLoss) return start(true);
       throw error;
     });
-    remarks.push(...started, ...(await confirmStarted(monitor, ids, operation)));
+    remarks.push(...startRemarks, ...(await confirmStarted(monitor, ids, operation)));
   }
   if ((await readSentinelPauses(await monitor.connect(), topology)).length > 0)
     remarks.push(...(await resumeSentinels(monitor, topology.id, operation)));
-  if (ids.length === 0) remarks.push(...(await releaseHolds(task, topology.id, { waitMs: BACK_MS })));
+  if (ids.length === 0)
+    remarks.push(...(await releaseHolds(task, topology.id, { waitMs: NODE_RETURN_TIMEOUT_MS })));
   return remarks.map(({ what }) => what);
 }
 
 /** A cluster node that was in the minority waits for up to 5 s, and an election may have to come first. In ms. */
-const WRITABLE_MS = 30_000;
+const WRITABLE_TIMEOUT_MS = 30_000;
 
 /** @returns a remark if some data has no master that accepts writes by then @throws Failure, Cancelled */
-export async function untilWritable({ monitor, topology, operation }: Task): Promise<Text[]> {
+export async function waitUntilWritable({ monitor, topology, operation }: Task): Promise<Text[]> {
   // The nodes of an exercise may not be connected yet.
   if (topology.exercise) return [];
-  const isWritable = (now: TopologySnapshot): boolean =>
-    !outageOf(now) && !mastersOf(now).some(reportsClusterDown);
-  const pace = { timeoutMs: WRITABLE_MS, everyMs: 100, signal: operation.signal };
-  const last = await reportingWait(operation.step, text('Waiting until {0} is ready', topology.name), () =>
-    poll(() => monitor.query(topology.id), isWritable, pace),
+  const isWritable = (currentTopology: TopologySnapshot): boolean =>
+    !outageOf(currentTopology) && !mastersOf(currentTopology).some(reportsClusterDown);
+  const pollOptions = { timeoutMs: WRITABLE_TIMEOUT_MS, everyMs: 100, signal: operation.signal };
+  const lastTopology = await waitWithProgress(
+    operation.step,
+    text('Waiting until {0} is ready', topology.name),
+    () => poll(() => monitor.query(topology.id), isWritable, pollOptions),
   );
-  return isWritable(last)
+  return isWritable(lastTopology)
     ? []
     : [
         text(

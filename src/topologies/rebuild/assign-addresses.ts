@@ -1,12 +1,12 @@
-import { editFile } from '../../core/docker/containers/start-server';
+import { editContainerFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
-import { networkAddresses } from '../../core/docker/networks/networks';
-import { hostAddresses, isInSubnet } from '../../core/model/addresses/addresses';
+import { readContainerFile } from '../../core/docker/files/files';
+import { readNetworkAddresses } from '../../core/docker/networks/networks';
+import { isInSubnet, subnetAddresses } from '../../core/model/addresses/addresses';
 import { CLUSTER_FILE, configurationFile } from './left-nodes';
 
 /** A node, with or without a container of its own. */
-export interface Addressee {
+export interface NodeToAddress {
   readonly port: number;
   readonly isSentinel: boolean;
   /** The id of a container that has its volume. */
@@ -28,47 +28,51 @@ export interface Addressee {
 export async function assignAddresses(
   engine: Engine,
   network: string,
-  nodes: readonly Addressee[],
+  nodes: readonly NodeToAddress[],
   reserved: readonly (string | undefined)[],
   signal: AbortSignal,
 ): Promise<Map<number, string>> {
-  const { subnet, gateway, held } = await networkAddresses(engine, network, signal);
-  const files: { node: Addressee; path: string; content: string }[] = [];
+  const { subnet, gateway, addressesInUse } = await readNetworkAddresses(engine, network, signal);
+  const files: { node: NodeToAddress; path: string; content: string }[] = [];
   for (const node of nodes)
     for (const path of [configurationFile(node.isSentinel), ...(node.isSentinel ? [] : [CLUSTER_FILE])]) {
-      const content = (await readFile(engine, node.access, path, signal))?.toString() ?? '';
+      const content = (await readContainerFile(engine, node.access, path, signal))?.toString() ?? '';
       files.push({ node, path, content });
     }
-  const known = [
+  const knownAddresses = [
     ...nodes.map(({ address }) => address),
     ...reserved,
     ...files.map(({ content }) => ownAddressIn(content)),
   ].flatMap((address) => address || []);
-  const isNode = ({ node, path }: (typeof files)[number], { address, port }: Mention): boolean =>
+  const refersToNode = ({ node, path }: (typeof files)[number], { address, port }: AddressMention): boolean =>
     // Each node has its own port. So if the node on 7001 has `replicaof 10.0.0.5 7001`, that server is not one of ours.
-    (port !== node.port || path === CLUSTER_FILE) && couldBeNodeAddress(address, subnet, known);
-  const mentions = files.flatMap((file) => mentionsIn(file.content).filter((one) => isNode(file, one)));
+    (port !== node.port || path === CLUSTER_FILE) && couldBeNodeAddress(address, subnet, knownAddresses);
+  const mentions = files.flatMap((file) =>
+    findAddressMentions(file.content).filter((one) => refersToNode(file, one)),
+  );
 
   const assigned = new Map<number, string>();
-  const taken = new Set([gateway, ...held, ...reserved]);
-  const offer = (port: number, address: string | undefined): void => {
-    if (!address || assigned.has(port) || taken.has(address) || !isInSubnet(address, subnet)) return;
+  const usedAddresses = new Set([gateway, ...addressesInUse, ...reserved]);
+  const tryAssign = (port: number, address: string | undefined): void => {
+    if (!address || assigned.has(port) || usedAddresses.has(address) || !isInSubnet(address, subnet)) return;
     assigned.set(port, address);
-    taken.add(address);
+    usedAddresses.add(address);
   };
   for (const { port, address, isUp } of nodes) {
     if (isUp && address) assigned.set(port, address);
-    else offer(port, address);
+    else tryAssign(port, address);
   }
   for (const { port, address } of mentions)
-    if (nodes.some((node) => node.port === port)) offer(port, address);
-  const nth = hostAddresses(subnet, gateway);
-  for (const { port } of nodes) for (let i = 0; !assigned.has(port); i++) offer(port, nth(i));
+    if (nodes.some((node) => node.port === port)) tryAssign(port, address);
+  const addressAt = subnetAddresses(subnet, gateway);
+  for (const { port } of nodes) for (let i = 0; !assigned.has(port); i++) tryAssign(port, addressAt(i));
 
   for (const file of files.filter(({ node }) => !node.isUp)) {
     const edit = (content: string) =>
-      withAddresses(content, (mention) => (isNode(file, mention) ? assigned.get(mention.port) : undefined));
-    await editFile(engine, file.node.access, file.path, edit, signal);
+      replaceAddresses(content, (mention) =>
+        refersToNode(file, mention) ? assigned.get(mention.port) : undefined,
+      );
+    await editContainerFile(engine, file.node.access, file.path, edit, signal);
   }
   return assigned;
 }
@@ -88,17 +92,17 @@ const DEFAULT_POOLS = [
 export function couldBeNodeAddress(address: string, subnet: string, known: readonly string[]): boolean {
   if (known.includes(address)) return true;
   const prefix = Number(subnet.split('/')[1]);
-  if (isInSubnet(address, subnet)) return isAmongFirst(address, prefix);
+  if (isInSubnet(address, subnet)) return isAmongFirstAddresses(address, prefix);
   if (known.length > 0)
     return !address.endsWith('.1') && known.some((one) => isInSubnet(address, `${one}/25`));
   // Nothing records the former subnet, but the same engine chose it.
   const pools = [[subnet.replace(/\d+$/, '8'), prefix] as const, ...DEFAULT_POOLS];
-  return pools.some(([pool, length]) => isInSubnet(address, pool) && isAmongFirst(address, length));
+  return pools.some(([pool, length]) => isInSubnet(address, pool) && isAmongFirstAddresses(address, length));
 }
 
 /** Nodes, of which there are at most 100, get the first addresses of their subnet after the gateway's. */
-function isAmongFirst(address: string, prefix: number): boolean {
-  const gateway = hostAddresses(`${address}/${prefix}`, '')(0);
+function isAmongFirstAddresses(address: string, prefix: number): boolean {
+  const gateway = subnetAddresses(`${address}/${prefix}`, '')(0);
   return address !== gateway && isInSubnet(address, `${gateway}/${Math.max(prefix, 25)}`);
 }
 
@@ -108,27 +112,27 @@ function isAmongFirst(address: string, prefix: number): boolean {
 const LOCALHOST = '127.0.0.1';
 
 /** `replicaof`, and what sentinels write about the master, its replicas and each other. */
-const IN_CONFIGURATION =
+const CONFIG_ADDRESS_PATTERN =
   /^([ \t]*(?:replicaof|slaveof|sentinel (?:monitor|known-\S+) \S+) "?)(\d+\.\d+\.\d+\.\d+)(?="? (\d+))/gim;
 
 /** A line of nodes.conf. With TLS, only the bus port is in the same place in every version. */
-const IN_CLUSTER_FILE = /^([0-9a-f]{40} )(\d+\.\d+\.\d+\.\d+)(?=:\d+@(\d+))/gm;
+const NODES_CONF_ADDRESS_PATTERN = /^([0-9a-f]{40} )(\d+\.\d+\.\d+\.\d+)(?=:\d+@(\d+))/gm;
 
-const BUS_OFFSET = 10_000;
+const BUS_PORT_OFFSET = 10_000;
 
-interface Mention {
+interface AddressMention {
   readonly address: string;
   readonly port: number;
 }
 
 /** The addresses of nodes in a redis.conf, a sentinel.conf or a nodes.conf. */
-function mentionsIn(content: string): Mention[] {
-  const found: Mention[] = [];
-  withAddresses(content, (mention) => {
-    found.push(mention);
+function findAddressMentions(content: string): AddressMention[] {
+  const mentions: AddressMention[] = [];
+  replaceAddresses(content, (mention) => {
+    mentions.push(mention);
     return undefined;
   });
-  return found;
+  return mentions;
 }
 
 /** The address that a cluster node has recorded for itself in its nodes.conf; undefined if there is none. */
@@ -136,8 +140,15 @@ const ownAddressIn = (content: string): string | undefined =>
   /^[0-9a-f]{40} (\d+\.\d+\.\d+\.\d+):\S+ myself\b/m.exec(content)?.[1];
 
 /** Such a file with other addresses. @param addressFor returns undefined to leave one as it is */
-export function withAddresses(content: string, addressFor: (mention: Mention) => string | undefined): string {
-  const replace = (offset: number) => (all: string, before: string, address: string, port: string) =>
-    address === LOCALHOST ? all : before + (addressFor({ address, port: Number(port) - offset }) ?? address);
-  return content.replace(IN_CONFIGURATION, replace(0)).replace(IN_CLUSTER_FILE, replace(BUS_OFFSET));
+export function replaceAddresses(
+  content: string,
+  addressFor: (mention: AddressMention) => string | undefined,
+): string {
+  const replacer = (offset: number) => (match: string, prefix: string, address: string, port: string) =>
+    address === LOCALHOST
+      ? match
+      : prefix + (addressFor({ address, port: Number(port) - offset }) ?? address);
+  return content
+    .replace(CONFIG_ADDRESS_PATTERN, replacer(0))
+    .replace(NODES_CONF_ADDRESS_PATTERN, replacer(BUS_PORT_OFFSET));
 }

@@ -1,22 +1,22 @@
-import { portsIn, type Spec } from '../../core/model/spec';
+import { portRangeOf, type Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import { choosePorts, releasePorts } from '../create/choose-ports';
 import { createTopology, type LoadData } from '../create/create-topology';
-import { secretsFor } from '../create/new-secrets';
-import { portRange } from '../create/spec-summary';
+import { createSecrets } from '../create/new-secrets';
+import { formatPortRange } from '../create/spec-summary';
 import type { Task } from '../nodes/node-handle';
 import { removeByLabel } from '../removal/remove-topology';
-import { assertCreatorGone, specOfUnused } from './unused-remains';
+import { assertCreatorGone, readSpecIfUnused } from './unused-remains';
 
-const portsOf = (spec: Spec): string =>
+const formatPorts = (spec: Spec): string =>
   [
-    portRange(portsIn(spec, 'firstPort')),
-    ...(spec.shape === 'sentinel' ? [portRange(portsIn(spec, 'firstSentinelPort'))] : []),
+    formatPortRange(portRangeOf(spec, 'firstPort')),
+    ...(spec.shape === 'sentinel' ? [formatPortRange(portRangeOf(spec, 'firstSentinelPort'))] : []),
   ].join(', ');
 
 /** What is asked of a topology that is created again. */
-interface SecondAttempt {
+interface RecreationOptions {
   /** By default, what it was going to be. */
   readonly spec?: Spec | undefined;
   /** Identifies the topology file that asks for it. */
@@ -34,9 +34,9 @@ interface SecondAttempt {
  * @returns false, having changed nothing, if the topology is in another state, may hold data, or lacks its seed
  * @throws Failure, Cancelled
  */
-export async function createAgain(
+export async function restartCreation(
   task: Task<Provisioner>,
-  { spec: wanted, file, password, prepareSeed, assertPorts }: SecondAttempt = {},
+  { spec: requestedSpec, file, password, prepareSeed, assertPorts }: RecreationOptions = {},
 ): Promise<boolean> {
   const { monitor, topology, operation } = task;
   const { id, name, state, nodes, missing } = topology;
@@ -44,11 +44,11 @@ export async function createAgain(
   // Before its first container exists, a creation that is running looks the same.
   await assertCreatorGone(monitor, topology);
   const hasOnlyNetwork = nodes.length === 0 && !missing;
-  const planned = hasOnlyNetwork ? wanted : await specOfUnused(task);
-  if (!planned) return false;
+  const originalSpec = hasOnlyNetwork ? requestedSpec : await readSpecIfUnused(task);
+  if (!originalSpec) return false;
   // What can still be refused comes before anything is removed.
-  const spec = wanted ?? planned;
-  const secrets = secretsFor(spec, password);
+  const spec = requestedSpec ?? originalSpec;
+  const secrets = createSecrets(spec, password);
   const loadData = await prepareSeed?.();
   if (spec.seeded && !loadData) return false;
   operation.step(
@@ -64,15 +64,15 @@ export async function createAgain(
   await monitor.refresh();
   const origin = { id, file: file || topology.file, loadData };
   await assertPorts?.();
-  const placed = await choosePorts(engine, spec);
-  await createTopology(monitor, placed, secrets, operation, origin);
-  if (portsOf(placed) !== portsOf(spec))
+  const specWithFreePorts = await choosePorts(engine, spec);
+  await createTopology(monitor, specWithFreePorts, secrets, operation, origin);
+  if (formatPorts(specWithFreePorts) !== formatPorts(spec))
     (operation.onRemark ?? operation.step)(
       text(
         'The ports that {0} was to have ({1}) are not all free, so it has {2} instead.',
         name,
-        portsOf(spec),
-        portsOf(placed),
+        formatPorts(spec),
+        formatPorts(specWithFreePorts),
       ),
     );
   return true;

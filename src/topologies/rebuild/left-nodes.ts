@@ -1,20 +1,20 @@
-import { attachContainer } from '../../core/docker/containers/helper-container';
+import { startHelperContainer } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
-import { COMPLETE_MARK, DATA_DIR } from '../../core/model/config/node-paths';
+import { readContainerFile } from '../../core/docker/files/files';
+import { COMPLETION_MARKER_FILE, DATA_DIR } from '../../core/model/config/node-paths';
 import { parseServerVersion, type ServerVersion } from '../../core/model/images/server-version';
 import type { OperationContext } from '../../core/model/operation-context';
-import { snapshotField } from '../../core/model/rdb/snapshot-fields';
+import { readRdbAuxField } from '../../core/model/rdb/snapshot-fields';
 import { text } from '../../core/model/text';
 import { readConfiguration } from '../../core/startup/configuration';
 import type { NodeVolume } from '../../core/stored/node-volumes';
 import type { NodeFiles } from '../../core/stored/recover-labels';
-import { readSnapshotBeginning } from '../backup/snapshots/decode-snapshot';
-import { confName } from '../create/server-config';
+import { readSnapshotHeader } from '../backup/snapshots/decode-snapshot';
+import { confFileName } from '../create/server-config';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** A node without a container, as its volume shows it. */
-export interface LeftNode extends NodeFiles {
+export interface OrphanedNode extends NodeFiles {
   /** The id of a container that has its volume. */
   readonly access: string;
   readonly isMarked: boolean;
@@ -24,51 +24,52 @@ export interface LeftNode extends NodeFiles {
   readonly hasSyncSnapshot: boolean;
 }
 
-export const configurationFile = (isSentinel: boolean): string => `${DATA_DIR}/${confName(isSentinel)}`;
+export const configurationFile = (isSentinel: boolean): string => `${DATA_DIR}/${confFileName(isSentinel)}`;
 
 export const CLUSTER_FILE = `${DATA_DIR}/nodes.conf`;
 
 /** @throws Failure, Cancelled */
-export async function readLeftNode(
+export async function readOrphanedNode(
   engine: Engine,
   volume: NodeVolume,
-  access: string,
+  volumeContainerId: string,
   signal: AbortSignal,
-): Promise<LeftNode> {
-  const read = async (path: string) => (await readFile(engine, access, path, signal))?.toString() ?? '';
-  const configuration = await read(configurationFile(volume.isSentinel));
+): Promise<OrphanedNode> {
+  const readText = async (path: string) =>
+    (await readContainerFile(engine, volumeContainerId, path, signal))?.toString() ?? '';
+  const configuration = await readText(configurationFile(volume.isSentinel));
   const { port, tls, clusterFile, persistence, snapshotFile, appendOnlyManifest } =
     readConfiguration(configuration);
-  const manifest = persistence === 'aof' ? await read(`${DATA_DIR}/${appendOnlyManifest}`) : '';
-  const base = /^file (\S+) seq \d+ type b\b/m.exec(manifest)?.[1];
-  const data = base ? appendOnlyManifest.replace(/[^/]+$/, base) : snapshotFile;
+  const manifest = persistence === 'aof' ? await readText(`${DATA_DIR}/${appendOnlyManifest}`) : '';
+  const baseFile = /^file (\S+) seq \d+ type b\b/m.exec(manifest)?.[1];
+  const dataFile = baseFile ? appendOnlyManifest.replace(/[^/]+$/, baseFile) : snapshotFile;
   const { bytes, unknown } =
-    (await readSnapshotBeginning(engine, access, `${DATA_DIR}/${data}`, signal)) ?? {};
-  const mayBeReplicated = bytes ? snapshotField(bytes, 'repl-id') !== undefined : unknown !== undefined;
+    (await readSnapshotHeader(engine, volumeContainerId, `${DATA_DIR}/${dataFile}`, signal)) ?? {};
+  const mayBeReplicated = bytes ? readRdbAuxField(bytes, 'repl-id') !== undefined : unknown !== undefined;
   return {
     ...volume,
     port: volume.port ?? tls?.port ?? port,
-    access,
+    access: volumeContainerId,
     configuration,
-    clusterFile: clusterFile ? await read(CLUSTER_FILE) : '',
-    isMarked: (await read(`${DATA_DIR}/${COMPLETE_MARK}`)) !== '',
-    server: unknown ? parseServerVersion(FIRST_TO_COMPRESS) : writerOf(bytes),
-    hasSyncSnapshot: persistence === 'none' && data === 'dump.rdb' && mayBeReplicated,
+    clusterFile: clusterFile ? await readText(CLUSTER_FILE) : '',
+    isMarked: (await readText(`${DATA_DIR}/${COMPLETION_MARKER_FILE}`)) !== '',
+    server: unknown ? parseServerVersion(FIRST_COMPRESSING_VERSION) : writerVersionOf(bytes),
+    hasSyncSnapshot: persistence === 'none' && dataFile === 'dump.rdb' && mayBeReplicated,
   };
 }
 
 /** A file that cannot be decoded does not name its writer, but no earlier release compresses a file as a whole. */
-const FIRST_TO_COMPRESS = 'valkey server v=9.2.0';
+const FIRST_COMPRESSING_VERSION = 'valkey server v=9.2.0';
 
-function writerOf(snapshot: Buffer | undefined): ServerVersion | undefined {
+function writerVersionOf(snapshot: Buffer | undefined): ServerVersion | undefined {
   for (const product of ['valkey', 'redis']) {
-    const version = snapshot && snapshotField(snapshot, `${product}-ver`);
+    const version = snapshot && readRdbAuxField(snapshot, `${product}-ver`);
     if (version) return parseServerVersion(`${product} server v=${version}`);
   }
   return undefined;
 }
 
-const RENAMED_MS = 30_000;
+const RENAME_TIMEOUT_MS = 30_000;
 
 /**
  * Keeps a node without persistence from loading keys that were deleted long ago. Only its log could tell whether somebody
@@ -77,7 +78,7 @@ const RENAMED_MS = 30_000;
  */
 export async function setSyncSnapshotAside(
   engine: Engine,
-  { node, volume, hasSyncSnapshot }: LeftNode,
+  { node, volume, hasSyncSnapshot }: OrphanedNode,
   image: string,
   { signal, step }: OperationContext,
 ): Promise<void> {
@@ -90,10 +91,10 @@ export async function setSyncSnapshotAside(
   step(what);
   const script = `cd ${DATA_DIR} && mv dump.rdb dump.rdb.before-rebuild && echo renamed; read -r _`;
   const options = { image, script, volume: { name: volume, target: DATA_DIR, readOnly: false } };
-  const helper = await attachContainer(engine, options, undefined, signal);
+  const helper = await startHelperContainer(engine, options, undefined, signal);
   try {
     const isDone = async () => helper.output().startsWith('renamed') || new NotYet(helper.output());
-    await waitUntil(what, isDone, { signal, timeoutMs: RENAMED_MS, everyMs: 50 });
+    await waitUntil(what, isDone, { signal, timeoutMs: RENAME_TIMEOUT_MS, everyMs: 50 });
   } finally {
     await helper.release();
   }

@@ -1,21 +1,21 @@
 import { X509Certificate } from 'node:crypto';
-import { holderIn } from '../../core/docker/containers/container-row';
+import { findNetworkHolder } from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
+import { readContainerFile } from '../../core/docker/files/files';
 import { listLocalImages } from '../../core/docker/images/images';
 import { appliedRecordsIn, readAppliedCopy } from '../../core/docker/records/applied-records';
-import { openVolume } from '../../core/docker/volumes/volume-access';
+import { createVolumeAccessContainer } from '../../core/docker/volumes/volume-access';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { Failure, failureSentence } from '../../core/model/failure';
-import { NEWEST_REDIS } from '../../core/model/images/official-images';
+import { Failure, formatFailure } from '../../core/model/failure';
+import { NEWEST_REDIS_IMAGE } from '../../core/model/images/official-images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
-import { wasConnected } from '../../core/monitor/listing/completion-marks';
+import { requireContainer } from '../../core/model/topology';
+import { wasRewrittenByServer } from '../../core/monitor/listing/completion-marks';
 import type { NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
 import { readNodeVolume } from '../../core/stored/node-volumes';
 import { recoverLabels, specFromFiles } from '../../core/stored/recover-labels';
@@ -23,18 +23,18 @@ import { markComplete } from '../create/create-topology';
 import { nodeSpecs } from '../create/plan-topology';
 import { NODE_CERTIFICATE } from '../create/tls';
 import type { Task, Work } from '../nodes/node-handle';
-import { fetchImage } from '../servers/inspect-image';
+import { ensureImage } from '../servers/inspect-image';
 import { issueCertificate } from '../tls/topology-certificates';
-import { imageFor, imageForData, knownImages } from './choose-image';
-import { createAgain } from './create-again';
-import { type LeftNode, readLeftNode, setSyncSnapshotAside } from './left-nodes';
+import { chooseImageForData, chooseNodeImage, knownImages } from './choose-image';
+import { restartCreation } from './create-again';
+import { type OrphanedNode, readOrphanedNode, setSyncSnapshotAside } from './left-nodes';
 import {
-  createNodes,
-  inOwnAddresses,
-  inSharedNetwork,
-  provideNetwork,
+  ensureNetwork,
   type RebuildContext,
-  settingsOf,
+  readOriginalContainerSettings,
+  recreateNodeContainers,
+  setUpNodeAddresses,
+  setUpSharedNetwork,
 } from './recreate-parts';
 
 /**
@@ -46,124 +46,144 @@ import {
  */
 export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
   const { monitor, topology, operation } = task;
-  assertOwnName(monitor, topology);
-  if (await createAgain(task)) return;
+  assertNameUnused(monitor, topology);
+  if (await restartCreation(task)) return;
   const engine = await monitor.connect();
-  const opened: string[] = [];
+  const helperIds: string[] = [];
   try {
-    const left = await readLeftNodes(engine, task, opened);
-    assertFinished(topology, left);
-    const rows = (await listTopologyContainers(engine)).filter(
+    const orphans = await readOrphanedNodes(engine, task, helperIds);
+    assertFinished(topology, orphans);
+    const containers = (await listTopologyContainers(engine)).filter(
       ({ labels }) => labels?.topology === topology.id,
     );
-    const changed = await withPrunedRecord(engine, topology, left);
-    const images = await knownImages(engine, changed);
-    if (images.length === 0) images.push(await imageForData(engine, left, suggestedImage, operation.signal));
-    const [image = NEWEST_REDIS] = images;
-    const spec = changed.spec ?? specFromFiles(topology.name, image, left);
+    const currentTopology = await withAppliedSpecFromVolume(engine, topology, orphans);
+    const images = await knownImages(engine, currentTopology);
+    if (images.length === 0)
+      images.push(await chooseImageForData(engine, orphans, suggestedImage, operation.signal));
+    const [image = NEWEST_REDIS_IMAGE] = images;
+    const spec = currentTopology.spec ?? specFromFiles(topology.name, image, orphans);
     const owner = { topology: topology.id, name: topology.name, file: topology.file };
-    const present = rows.flatMap((row) => row.labels ?? []);
-    const labels = recoverLabels(owner, spec, left, present, nodeSpecs);
+    const existingLabels = containers.flatMap((row) => row.labels ?? []);
+    const labels = recoverLabels(owner, spec, orphans, existingLabels, nodeSpecs);
     const nodes = [];
-    for (const [i, node] of left.entries()) {
-      const own = labels[i];
-      if (own) nodes.push({ ...node, labels: own, image: await imageFor(engine, node, images, operation) });
+    for (const [i, node] of orphans.entries()) {
+      const nodeLabels = labels[i];
+      if (nodeLabels)
+        nodes.push({
+          ...node,
+          labels: nodeLabels,
+          image: await chooseNodeImage(engine, node, images, operation),
+        });
     }
-    const holder = holderIn(await listTopologyContainers(engine), topology.id);
-    const settings = await settingsOf(monitor, left, rows, holder);
-    const rebuild: RebuildContext = { engine, owner, image, settings, rows, holder, nodes, operation };
+    const holder = findNetworkHolder(await listTopologyContainers(engine), topology.id);
+    const settings = await readOriginalContainerSettings(monitor, orphans, containers, holder);
+    const rebuild: RebuildContext = {
+      engine,
+      owner,
+      image,
+      settings,
+      rows: containers,
+      holder,
+      nodes,
+      operation,
+    };
     await operation.proveLock?.();
     for (const node of nodes) await setSyncSnapshotAside(engine, node, node.image, operation);
-    const networkId = await provideNetwork(rebuild);
-    const connect = sharesNetwork(spec) ? inSharedNetwork : inOwnAddresses;
-    await createNodes(rebuild, await connect(rebuild, networkId));
+    const networkId = await ensureNetwork(rebuild);
+    const setUpNetworking = sharesNetwork(spec) ? setUpSharedNetwork : setUpNodeAddresses;
+    await recreateNodeContainers(rebuild, await setUpNetworking(rebuild, networkId));
   } finally {
-    for (const id of opened) await removeContainer(engine, id);
+    for (const id of helperIds) await removeContainer(engine, id);
     // Without containers, the topology seemed to have no passwords.
     monitor.credentials.forget(topology.id);
-    await monitor.relistAfterwards();
+    await monitor.relistAfterOperation();
   }
-  if (topology.state !== 'complete') await markAll(monitor, topology.id);
-  await coverAddresses(task, topology.id);
+  if (topology.state !== 'complete') await restoreCompleteMark(monitor, topology.id);
+  await reissueCertificates(task, topology.id);
 }
 
 /** Without containers, the listing cannot read the copy of a changed spec. Its labels may name an image that is too old for the data. */
-async function withPrunedRecord(
+async function withAppliedSpecFromVolume(
   engine: Engine,
   topology: TopologySnapshot,
-  left: readonly LeftNode[],
+  orphans: readonly OrphanedNode[],
 ): Promise<TopologySnapshot> {
-  const eldest = left.find(({ addition }) => addition === undefined) ?? left[0];
-  if (!eldest || topology.nodes.length > 0) return topology;
+  const originalNode = orphans.find(({ addition }) => addition === undefined) ?? orphans[0];
+  if (!originalNode || topology.nodes.length > 0) return topology;
   if (appliedRecordsIn(await listTopologyVolumes(engine)).has(topology.id)) return topology;
-  const copy = await readAppliedCopy(engine, eldest.access);
+  const copy = await readAppliedCopy(engine, originalNode.access);
   return copy ? { ...topology, spec: copy.spec, unfinishedChange: copy.unfinished } : topology;
 }
 
 /** A second topology of the same name may have been created while the containers of the first were gone. */
-function assertOwnName({ store }: TopologyReader, { id, name }: TopologySnapshot): void {
-  const other = store.topologies.find(
+function assertNameUnused({ store }: TopologyReader, { id, name }: TopologySnapshot): void {
+  const sameNameTopology = store.topologies.find(
     (one) => one.origin === 'created' && one.name === name && one.id !== id && one.nodes.length > 0,
   );
-  if (!other) return;
+  if (!sameNameTopology) return;
   throw new Failure(text('{0} cannot be rebuilt: another topology has the same name', name), {
-    why: `${id}, ${other.id}`,
+    why: `${id}, ${sameNameTopology.id}`,
     next: text(
       'Its data stays in its volumes. To get this data back, first back up the other topology and then remove it. Removing the other topology deletes that topology’s data.',
     ),
   });
 }
 
-/** The missing nodes: data nodes by port, then sentinels. @param opened receives the containers to remove afterwards */
-async function readLeftNodes(engine: Engine, task: Task, opened: string[]): Promise<LeftNode[]> {
+/** The missing nodes: data nodes by port, then sentinels. @param helperIds receives the containers to remove afterwards */
+async function readOrphanedNodes(engine: Engine, task: Task, helperIds: string[]): Promise<OrphanedNode[]> {
   const { topology, operation } = task;
-  const rows = await listTopologyVolumes(engine, operation.signal);
+  const volumeRows = await listTopologyVolumes(engine, operation.signal);
   const volumes = (topology.missing?.nodes ?? []).flatMap(({ remains }) =>
-    rows.flatMap((row) => (row.name === remains.volumeName && readNodeVolume(row)) || []),
+    volumeRows.flatMap((row) => (row.name === remains.volumeName && readNodeVolume(row)) || []),
   );
   if (volumes.length === 0) return [];
   const image =
     (await knownImages(engine, topology))[0] ??
     (await listLocalImages(engine, operation.signal))[0] ??
-    NEWEST_REDIS;
-  await fetchImage(engine, image, operation);
-  const found: LeftNode[] = [];
+    NEWEST_REDIS_IMAGE;
+  await ensureImage(engine, image, operation);
+  const nodes: OrphanedNode[] = [];
   for (const volume of volumes) {
     operation.step(text('Reading the volume of {0}', volume.node));
-    const access = await openVolume(engine, volume, image, operation.signal);
-    opened.push(access);
-    const node = await readLeftNode(engine, volume, access, operation.signal);
+    const helperId = await createVolumeAccessContainer(engine, volume, image, operation.signal);
+    helperIds.push(helperId);
+    const node = await readOrphanedNode(engine, volume, helperId, operation.signal);
     if (node.configuration === '' && node.addition !== undefined && !node.isMarked && !node.server) {
       // An addition was interrupted before any server used this volume.
       await operation.proveLock?.();
-      await removeContainer(engine, access);
+      await removeContainer(engine, helperId);
       await removeVolume(engine, volume.volume);
-    } else found.push(node);
+    } else nodes.push(node);
   }
-  return found;
+  return nodes;
 }
 
 /** @throws Failure unless the topology's creation was finished, and each node still has its configuration */
-function assertFinished({ id, name, state, spec }: TopologySnapshot, left: readonly LeftNode[]): void {
-  const shows = ({ isMarked, configuration }: LeftNode) =>
-    isMarked || (!spec?.seeded && wasConnected(configuration));
-  if (state !== 'complete' && !left.some(shows))
-    throw beyondRepair(id, text('{0} cannot be rebuilt: its creation was never finished', name));
-  const bare = left.find(({ configuration, port }) => configuration === '' || port === undefined);
-  if (!bare) return;
-  throw new Failure(text('{0} cannot be rebuilt: its volume has no configuration file', bare.node), {
-    next: text(
-      'Copy what you need from the volume {0}, then remove that volume to continue without this node.',
-      bare.volume,
-    ),
-  });
+function assertFinished({ id, name, state, spec }: TopologySnapshot, orphans: readonly OrphanedNode[]): void {
+  const provesCompletion = ({ isMarked, configuration }: OrphanedNode) =>
+    isMarked || (!spec?.seeded && wasRewrittenByServer(configuration));
+  if (state !== 'complete' && !orphans.some(provesCompletion))
+    throw beyondRepairFailure(id, text('{0} cannot be rebuilt: its creation was never finished', name));
+  const unconfiguredNode = orphans.find(
+    ({ configuration, port }) => configuration === '' || port === undefined,
+  );
+  if (!unconfiguredNode) return;
+  throw new Failure(
+    text('{0} cannot be rebuilt: its volume has no configuration file', unconfiguredNode.node),
+    {
+      next: text(
+        'Copy what you need from the volume {0}, then remove that volume to continue without this node.',
+        unconfiguredNode.volume,
+      ),
+    },
+  );
 }
 
 /** The node that had the mark may be gone for good. */
-async function markAll(monitor: NodeControl, id: string): Promise<void> {
+async function restoreCompleteMark(monitor: NodeControl, id: string): Promise<void> {
   const { state, nodes = [] } = monitor.store.get(id) ?? {};
   if (state === 'complete') return;
-  await markComplete(await monitor.connect(), nodes.map(containerOf));
+  await markComplete(await monitor.connect(), nodes.map(requireContainer));
   await monitor.relist();
 }
 
@@ -172,28 +192,33 @@ async function markAll(monitor: NodeControl, id: string): Promise<void> {
  * all the same: a finding then names the certificates.
  * @throws Cancelled
  */
-async function coverAddresses(work: Work<Provisioner>, topologyId: string): Promise<void> {
+async function reissueCertificates(work: Work<Provisioner>, topologyId: string): Promise<void> {
   const { monitor, operation } = work;
   const topology = monitor.store.get(topologyId);
   if (!topology?.spec?.tls) return;
   const engine = await monitor.connect();
   try {
     for (const node of topology.nodes) {
-      const { id, ip, state } = containerOf(node);
+      const { id, ip, state } = requireContainer(node);
       if (ip === undefined || (state !== 'created' && state !== 'exited')) continue;
-      const certificate = await readFile(engine, id, `${DATA_DIR}/${NODE_CERTIFICATE}`, operation.signal);
+      const certificate = await readContainerFile(
+        engine,
+        id,
+        `${DATA_DIR}/${NODE_CERTIFICATE}`,
+        operation.signal,
+      );
       if (certificate && new X509Certificate(certificate).checkIP(ip)) continue;
       operation.step(text('Issuing a certificate for the new address of {0}', node.name));
       await issueCertificate({ ...work, topology }, node);
     }
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    monitor.log.warn(failureSentence(error));
+    monitor.log.warn(formatFailure(error));
   }
 }
 
 /** For a topology that can be neither finished nor rebuilt. */
-export const beyondRepair = (topologyId: string, what: Text): Failure =>
+export const beyondRepairFailure = (topologyId: string, what: Text): Failure =>
   new Failure(what, {
     next: text('Remove it, which deletes its data, and create it again.'),
     remedies: ['removeTopology'],

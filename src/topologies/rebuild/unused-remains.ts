@@ -3,28 +3,28 @@
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
-import { readBeginning } from '../../core/docker/files/files';
+import { readFileBeginning } from '../../core/docker/files/files';
 import { LABEL } from '../../core/docker/labels';
 import { listTopologyNetworks } from '../../core/docker/networks/networks';
-import { openVolume } from '../../core/docker/volumes/volume-access';
+import { createVolumeAccessContainer } from '../../core/docker/volumes/volume-access';
 import { listAllLeaseVolumes, listTopologyVolumes } from '../../core/docker/volumes/volumes';
-import { isWorkOn, readAnnouncement } from '../../core/locks/work-lease';
+import { isWorkLeaseOf, readAnnouncement } from '../../core/locks/work-lease';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
-import { isUp } from '../../core/model/node-presence';
+import { hasProcess } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { wasConnected } from '../../core/monitor/listing/completion-marks';
+import { wasRewrittenByServer } from '../../core/monitor/listing/completion-marks';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readNodeVolume } from '../../core/stored/node-volumes';
 import { releasePorts } from '../create/choose-ports';
 import type { Task } from '../nodes/node-handle';
 import { removeByLabel } from '../removal/remove-topology';
-import { fetchImage } from '../servers/inspect-image';
+import { ensureImage } from '../servers/inspect-image';
 import { knownImages } from './choose-image';
-import { type LeftNode, readLeftNode } from './left-nodes';
+import { type OrphanedNode, readOrphanedNode } from './left-nodes';
 
 /**
  * What a topology was to become, if its creation ended before its nodes were connected, and none of them has any data.
@@ -32,7 +32,7 @@ import { type LeftNode, readLeftNode } from './left-nodes';
  * @returns undefined if that is not certain
  * @throws Failure, Cancelled
  */
-export async function specOfUnused(task: Task): Promise<Spec | undefined> {
+export async function readSpecIfUnused(task: Task): Promise<Spec | undefined> {
   const { monitor, operation } = task;
   const { id, state, spec } = task.topology;
   if (state !== 'partial' || !spec) return undefined;
@@ -44,41 +44,42 @@ export async function specOfUnused(task: Task): Promise<Spec | undefined> {
     .flatMap((row) => readNodeVolume(row) ?? [])
     .filter((volume) => volume.topology === id);
   // The sizes in the snapshot's spec count only what is left.
-  const planned = volumes.find(({ labels }) => labels?.spec)?.labels?.spec ?? spec;
+  const plannedSpec = volumes.find(({ labels }) => labels?.spec)?.labels?.spec ?? spec;
   if (topology.nodes.some(({ name }) => !volumes.some(({ node }) => node === name))) return undefined;
   const [image = spec.image] = await knownImages(engine, topology);
-  await fetchImage(engine, image, operation);
+  await ensureImage(engine, image, operation);
   for (const volume of volumes) {
     const node = topology.nodes.find(({ name }) => name === volume.node);
-    const access = node?.container?.id ?? (await openVolume(engine, volume, image, operation.signal));
+    const containerId =
+      node?.container?.id ?? (await createVolumeAccessContainer(engine, volume, image, operation.signal));
     try {
-      const left = await readLeftNode(engine, volume, access, operation.signal);
-      if (await mayBeUsed(engine, left, node, operation.signal)) return undefined;
+      const orphan = await readOrphanedNode(engine, volume, containerId, operation.signal);
+      if (await mayHaveBeenUsed(engine, orphan, node, operation.signal)) return undefined;
     } finally {
-      if (!node) await removeContainer(engine, access);
+      if (!node) await removeContainer(engine, containerId);
     }
   }
-  return planned;
+  return plannedSpec;
 }
 
 /** Where servers keep their data unless their configuration says otherwise. */
 const DATA_FILES = ['dump.rdb', 'appendonly.aof', 'appendonlydir/appendonly.aof.manifest'];
 
-async function mayBeUsed(
+async function mayHaveBeenUsed(
   engine: Engine,
-  { isMarked, isSentinel, addition, configuration, server, access }: LeftNode,
+  { isMarked, isSentinel, addition, configuration, server, access }: OrphanedNode,
   node: NodeSnapshot | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (isMarked || addition !== undefined) return true;
   if (isSentinel) return false;
-  if (wasConnected(configuration)) return true;
+  if (wasRewrittenByServer(configuration)) return true;
   // A server writes its append-only file as soon as it starts, so it is asked instead.
-  if (node && isUp(node))
+  if (node && hasProcess(node))
     return node.answer.kind !== 'data' || node.answer.server.loading || node.answer.server.keys > 0;
   if (server) return true;
   for (const file of DATA_FILES)
-    if (await readBeginning(engine, access, `${DATA_DIR}/${file}`, signal)) return true;
+    if (await readFileBeginning(engine, access, `${DATA_DIR}/${file}`, signal)) return true;
   return false;
 }
 
@@ -88,11 +89,11 @@ export async function assertCreatorGone(
   { id, name }: Pick<TopologySnapshot, 'id' | 'name'>,
 ): Promise<void> {
   const leases = await listAllLeaseVolumes(await monitor.connect());
-  const hasEnded = await monitor.endedWork(id);
-  const names = leases
+  const hasEnded = await monitor.readWorkEndedCheck(id);
+  const leaseNames = leases
     .filter(({ labels }) => !readAnnouncement(labels[LABEL.leaseHolder]))
     .map(({ labels }) => labels[LABEL.lease] ?? '');
-  if (names.some((lease) => isWorkOn(id, lease) && !hasEnded(lease)))
+  if (leaseNames.some((lease) => isWorkLeaseOf(id, lease) && !hasEnded(lease)))
     throw new Failure(text('{0} is still being created', name), { next: text('Wait until it is ready.') });
 }
 

@@ -1,12 +1,12 @@
-import { type ContainerRow, holderIn } from '../../core/docker/containers/container-row';
+import { type ContainerRow, findNetworkHolder } from '../../core/docker/containers/container-row';
 import { removeContainer } from '../../core/docker/containers/containers';
 import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
-import { engineTrouble } from '../../core/docker/engine-errors';
+import { connectionProblemOf } from '../../core/docker/engine-errors';
 import { LABEL } from '../../core/docker/labels';
 import { listTopologyNetworks, removeNetwork } from '../../core/docker/networks/networks';
 import { listActivityVolumes, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
-import { revokeWork } from '../../core/locks/work-lease';
+import { revokeWorkLeases } from '../../core/locks/work-lease';
 import { causedBy, Failure } from '../../core/model/failure';
 import { machinesOf } from '../../core/model/machines';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -17,13 +17,13 @@ import { forEachLimit, settleAll } from '../nodes/wait';
 
 /** Only what is on machines of a Swarm that do not respond is left of a topology. */
 export class PartlyRemoved extends Failure {
-  constructor(topology: string, machines: readonly string[], cause: unknown) {
+  constructor(topologyName: string, machines: readonly string[], cause: unknown) {
     const names = machines.join(', ');
-    super(text('{0} was removed, except for its parts on {1}', topology, names), {
+    super(text('{0} was removed, except for its parts on {1}', topologyName, names), {
       ...causedBy(cause),
       next: text(
         'The rest is removed when {1} responds again, if VS Code is still open. Otherwise, remove {0} again.',
-        topology,
+        topologyName,
         names,
       ),
     });
@@ -49,24 +49,24 @@ export async function removeTopology(
       operation.step(text('Removing {0}', name));
     });
   } catch (error) {
-    await monitor.relistAfterwards();
+    await monitor.relistAfterOperation();
     const { name = '', nodes = [] } = monitor.store.get(topologyId) ?? {};
     const machines = machinesOf(nodes);
-    const isReached = nodes.some(({ container }) => !container?.machineIsAway);
-    if (machines.length === 0 || isReached || engineTrouble(error) === undefined) throw error;
+    const hasReachableNode = nodes.some(({ container }) => !container?.machineIsAway);
+    if (machines.length === 0 || hasReachableNode || connectionProblemOf(error) === undefined) throw error;
     throw new PartlyRemoved(name, machines, error);
   }
   await monitor.relist();
-  const left = monitor.store.get(topologyId);
-  if (left && left.nodes.length > 0)
-    throw new Failure(text('{0} was not removed completely', left.name), {
-      why: `still listed: ${left.nodes.map(({ container }) => container?.name).join(', ')}`,
+  const remainingTopology = monitor.store.get(topologyId);
+  if (remainingTopology && remainingTopology.nodes.length > 0)
+    throw new Failure(text('{0} was not removed completely', remainingTopology.name), {
+      why: `still listed: ${remainingTopology.nodes.map(({ container }) => container?.name).join(', ')}`,
       remedies: ['retry'],
     });
 }
 
 /** Most of a removal is spent waiting for the kernel. */
-const AT_A_TIME = 8;
+const MAX_CONCURRENT_REMOVALS = 8;
 
 /**
  * Removes everything labeled with a topology's id: containers, then volumes and networks. Because it looks for labels
@@ -81,16 +81,16 @@ export async function removeByLabel(
   onContainer?: (name: string) => Promise<void>,
 ): Promise<void> {
   const containers = (await listTopologyContainers(engine)).filter(
-    (c) => c.rawLabels[LABEL.topology] === topologyId,
+    (container) => container.rawLabels[LABEL.topology] === topologyId,
   );
-  const remove = (some: readonly ContainerRow[]) =>
-    forEachLimit(some, AT_A_TIME, async (c) => {
-      await onContainer?.(c.facts.name);
-      await removeContainer(engine, c.facts.id);
+  const remove = (rows: readonly ContainerRow[]) =>
+    forEachLimit(rows, MAX_CONCURRENT_REMOVALS, async (container) => {
+      await onContainer?.(container.facts.name);
+      await removeContainer(engine, container.facts.id);
     });
-  const reached = containers.filter(({ facts }) => !facts.machineIsAway);
-  const holder = holderIn(reached, topologyId);
-  const others = reached.filter((container) => container !== holder);
+  const reachable = containers.filter(({ facts }) => !facts.machineIsAway);
+  const holder = findNetworkHolder(reachable, topologyId);
+  const others = reachable.filter((container) => container !== holder);
   // With all its ports, the holder takes longest. But Podman does not remove it while others share its network.
   if (holder && engine.dockerVersion !== undefined) await remove([holder, ...others]);
   else {
@@ -98,22 +98,22 @@ export async function removeByLabel(
     if (holder) await remove([holder]);
   }
   const [volumes, networks] = await Promise.all([listTopologyVolumes(engine), listTopologyNetworks(engine)]);
-  const ours = <T extends { labels: Readonly<Record<string, string>> }>(rows: readonly T[]) =>
+  const ofThisTopology = <T extends { labels: Readonly<Record<string, string>> }>(rows: readonly T[]) =>
     rows.filter((r) => r.labels[LABEL.topology] === topologyId);
-  const away = containers.filter(({ facts }) => facts.machineIsAway);
+  const unreachable = containers.filter(({ facts }) => facts.machineIsAway);
   await settleAll([
-    forEachLimit(away.length > 0 ? [] : ours(networks), 1, (n) =>
-      removeNetwork(engine, n.id, undefined, n.name),
+    forEachLimit(unreachable.length > 0 ? [] : ofThisTopology(networks), 1, (network) =>
+      removeNetwork(engine, network.id, undefined, network.name),
     ),
-    forEachLimit(ours(volumes), AT_A_TIME, (v) => removeVolume(engine, v.name)),
+    forEachLimit(ofThisTopology(volumes), MAX_CONCURRENT_REMOVALS, (v) => removeVolume(engine, v.name)),
   ]);
-  if (away.length > 0) {
+  if (unreachable.length > 0) {
     // Fails unless their machine has just come back, with more volumes.
-    await remove(away);
+    await remove(unreachable);
     return removeByLabel(engine, topologyId, onContainer);
   }
   for (const { name } of await listActivityVolumes(engine, topologyId)) await removeVolume(engine, name);
-  await revokeWork(engine, topologyId);
+  await revokeWorkLeases(engine, topologyId);
 }
 
 /** @throws Failure if the topology was created elsewhere */

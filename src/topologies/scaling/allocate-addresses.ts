@@ -1,6 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
-import { networkAddresses } from '../../core/docker/networks/networks';
-import { hostAddresses } from '../../core/model/addresses/addresses';
+import { readNetworkAddresses } from '../../core/docker/networks/networks';
+import { subnetAddresses } from '../../core/model/addresses/addresses';
 import { Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
@@ -11,7 +11,7 @@ import {
   type AdditionRequest,
   type AddressAllocation,
   additionObstacle,
-  requestedNodes,
+  requestedNodeCount,
 } from './plan-addition';
 
 /** First sentinel port for a topology without sentinels. */
@@ -23,66 +23,67 @@ export async function allocateAddresses(
   topology: TopologySnapshot,
   request: AdditionRequest,
 ): Promise<AddressAllocation> {
-  const count = requestedNodes(request);
-  const sentinels = request.kind === 'sentinels';
+  const count = requestedNodeCount(request);
+  const isSentinels = request.kind === 'sentinels';
   if (sharesNetwork(topology.spec))
-    return allocateSparePorts(engine, topology, sentinels ? 'sentinels' : 'data', count);
+    return allocateSparePorts(engine, topology, isSentinels ? 'sentinels' : 'data', count);
   // A node whose container was removed still has its volume, which is named after its port.
-  const kin = [...topology.nodes, ...(topology.missing?.nodes ?? [])]
-    .filter((n) => (n.intended === 'sentinel') === sentinels && n.port > 0)
+  const sameKindPorts = [...topology.nodes, ...(topology.missing?.nodes ?? [])]
+    .filter((n) => (n.intended === 'sentinel') === isSentinels && n.port > 0)
     .map((n) => n.port);
   // The numbering continues after the ports of the same kind of node.
-  const from = kin.length > 0 ? Math.max(...kin) + 1 : FIRST_SENTINEL_PORT;
-  const [first, addresses] = await Promise.all([
+  const from = sameKindPorts.length > 0 ? Math.max(...sameKindPorts) + 1 : FIRST_SENTINEL_PORT;
+  const [firstPort, addresses] = await Promise.all([
     firstFreePort(engine, from, count, highestPort(topology.shape)),
-    freeAddresses(engine, topology, count),
+    findFreeAddresses(engine, topology, count),
   ]);
-  const ports = Array.from({ length: count }, (_, i) => first + i);
+  const ports = Array.from({ length: count }, (_, i) => firstPort + i);
   return { addresses, ports, machines: engine.machines };
 }
 
-async function freeAddresses(
+async function findFreeAddresses(
   engine: Engine,
   { name, nodes, joining = [] }: TopologySnapshot,
   count: number,
 ): Promise<string[]> {
   const network = nodes.find((n) => n.container?.networkName)?.container?.networkName;
   if (network === undefined) throw new Failure(text('{0} has no network', name));
-  const { subnet, gateway, held } = await networkAddresses(engine, network);
-  const address = hostAddresses(subnet, gateway);
-  const taken = new Set([...held, ...[...nodes, ...joining].map((n) => hostOf(n))]);
-  const found: string[] = [];
+  const { subnet, gateway, addressesInUse } = await readNetworkAddresses(engine, network);
+  const addressAt = subnetAddresses(subnet, gateway);
+  const usedAddresses = new Set([...addressesInUse, ...[...nodes, ...joining].map((n) => hostOf(n))]);
+  const addresses: string[] = [];
   try {
-    for (let i = 0; found.length < count; i++) if (!taken.has(address(i))) found.push(address(i));
+    for (let i = 0; addresses.length < count; i++)
+      if (!usedAddresses.has(addressAt(i))) addresses.push(addressAt(i));
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw new Failure(text('The network {0} has no free address', network), { why: subnet, cause: error });
   }
-  return found;
+  return addresses;
 }
 
 /**
  * Makes sure that several additions can be made one after the other. Changes nothing.
  * @throws Failure, Cancelled
  */
-export async function assertAddressesFor(
+export async function assertRoomForAdditions(
   engine: Engine,
   topology: TopologySnapshot,
   requests: readonly AdditionRequest[],
 ): Promise<void> {
-  const [first] = requests;
-  if (!first) return;
+  const [firstRequest] = requests;
+  if (!firstRequest) return;
   // What an interrupted change has left is cleaned up first.
-  const cleaned = topology.unfinishedChange ? { ...topology, joining: [] } : topology;
-  const obstacle = topology.unfinishedChange ? undefined : additionObstacle(topology, first);
+  const cleanedTopology = topology.unfinishedChange ? { ...topology, joining: [] } : topology;
+  const obstacle = topology.unfinishedChange ? undefined : additionObstacle(topology, firstRequest);
   if (obstacle) throw new Failure(text('No nodes can be added to {0} now: {1}', topology.name, obstacle));
-  const count = (some: readonly AdditionRequest[]): number =>
-    some.reduce((sum, request) => sum + requestedNodes(request), 0);
+  const countNodes = (subset: readonly AdditionRequest[]): number =>
+    subset.reduce((sum, request) => sum + requestedNodeCount(request), 0);
   if (!sharesNetwork(topology.spec)) {
-    await freeAddresses(engine, cleaned, count(requests));
+    await findFreeAddresses(engine, cleanedTopology, countNodes(requests));
     return;
   }
-  const sentinels = count(requests.filter(({ kind }) => kind === 'sentinels'));
-  await allocateSparePorts(engine, cleaned, 'sentinels', sentinels);
-  await allocateSparePorts(engine, cleaned, 'data', count(requests) - sentinels);
+  const sentinelCount = countNodes(requests.filter(({ kind }) => kind === 'sentinels'));
+  await allocateSparePorts(engine, cleanedTopology, 'sentinels', sentinelCount);
+  await allocateSparePorts(engine, cleanedTopology, 'data', countNodes(requests) - sentinelCount);
 }

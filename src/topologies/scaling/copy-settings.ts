@@ -1,14 +1,14 @@
 import type { Engine } from '../../core/docker/engine';
 import { keepsOwnValue } from '../../core/model/config/server-settings';
-import { serverFacts } from '../../core/model/parse/info';
-import { fieldsOf, moduleNames } from '../../core/model/parse/sentinel';
+import { parseServerFacts } from '../../core/model/parse/info';
+import { flatReplyToMap, moduleNames } from '../../core/model/parse/sentinel';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { indexesOf } from '../compare-data/beside-keys';
-import { infoOf } from '../compare-data/keyspace';
-import { monitorCommands } from '../create/configure-sentinels';
+import { listSearchIndexes } from '../compare-data/beside-keys';
+import { queryInfo } from '../compare-data/keyspace';
+import { readRemonitorCommands } from '../create/configure-sentinels';
 import type { NodeHandle } from '../nodes/node-handle';
-import { applySettings, readSettings, savedMonitorOptions } from '../nodes/server-settings';
+import { applySettings, readSavedMonitorOptions, readSettings } from '../nodes/server-settings';
 import { settleAll } from '../nodes/wait';
 
 /**
@@ -18,68 +18,78 @@ import { settleAll } from '../nodes/wait';
  * @throws NoRoute, NoReply, ServerError
  */
 export async function copySettings(
-  model: NodeHandle,
-  added: NodeHandle,
+  source: NodeHandle,
+  newNode: NodeHandle,
   peers: readonly NodeHandle[],
 ): Promise<Text[]> {
-  const kind = added.role === 'sentinel' ? 'sentinel' : 'data';
-  const wanted = await readSettings(model.connection, kind);
-  const all = await settleAll(peers.map(({ connection }) => readSettings(connection, kind)));
+  const kind = newNode.role === 'sentinel' ? 'sentinel' : 'data';
+  const sourceSettings = await readSettings(source.connection, kind);
+  const peerSettings = await settleAll(peers.map(({ connection }) => readSettings(connection, kind)));
   const { changed, refused } = await applySettings(
-    added.connection,
-    wanted,
-    (name) => keepsOwnValue(name, all),
+    newNode.connection,
+    sourceSettings,
+    (name) => keepsOwnValue(name, peerSettings),
     kind,
   );
-  if (changed.length > 0) await save(added);
-  const remarks = refused.map(({ name, why }) => differs(added, model, `${name} (${why})`));
-  if (!wanted.config || !wanted.users)
+  if (changed.length > 0) await saveConfig(newNode);
+  const remarks = refused.map(({ name, why }) => describeDifference(newNode, source, `${name} (${why})`));
+  if (!sourceSettings.config || !sourceSettings.users)
     remarks.push(
-      text('The settings and users of {0} were not checked, because it refuses CONFIG or ACL.', model.name),
+      text('The settings and users of {0} were not checked, because it refuses CONFIG or ACL.', source.name),
     );
-  const [needed, loaded] = await Promise.all([modulesOf(model), modulesOf(added)]);
-  for (const name of needed)
-    if (!loaded.includes(name)) remarks.push(differs(added, model, `loadmodule ${name}`));
+  const [sourceModules, loadedModules] = await Promise.all([
+    readModuleNames(source),
+    readModuleNames(newNode),
+  ]);
+  for (const name of sourceModules)
+    if (!loadedModules.includes(name))
+      remarks.push(describeDifference(newNode, source, `loadmodule ${name}`));
   return remarks;
 }
 
 /** A new node gets the image of its peers, unless that was deleted by force. @throws NoRoute, NoReply, ServerError */
-export async function otherVersion(model: NodeHandle, added: NodeHandle): Promise<Text[]> {
+export async function versionMismatchRemarks(source: NodeHandle, newNode: NodeHandle): Promise<Text[]> {
   const versionOf = async (node: NodeHandle): Promise<string> => {
-    const { product, version } = serverFacts(await infoOf(node, 'server'));
+    const { product, version } = parseServerFacts(await queryInfo(node, 'server'));
     return `${product} ${version}`;
   };
-  const wanted = await versionOf(model);
-  const found = await versionOf(added);
-  return wanted === found
+  const sourceVersion = await versionOf(source);
+  const newVersion = await versionOf(newNode);
+  return sourceVersion === newVersion
     ? []
-    : [text('{0} runs {1}, whereas {2} runs {3}.', added.name, found, model.name, wanted)];
+    : [text('{0} runs {1}, whereas {2} runs {3}.', newNode.name, newVersion, source.name, sourceVersion)];
 }
 
 /** A replica gets the search indexes with its master's data. A master gets them only with an atomic migration. */
-export async function missingIndexes(model: NodeHandle, added: NodeHandle): Promise<Text[]> {
-  const [needed, present] = await Promise.all([indexesOf(model), indexesOf(added)]);
-  const missing = needed.filter((name) => !present.includes(name));
+export async function missingIndexRemarks(source: NodeHandle, newNode: NodeHandle): Promise<Text[]> {
+  const [sourceIndexes, existingIndexes] = await Promise.all([
+    listSearchIndexes(source),
+    listSearchIndexes(newNode),
+  ]);
+  const missing = sourceIndexes.filter((name) => !existingIndexes.includes(name));
   if (missing.length === 0) return [];
   return [
     text(
       '{0} started without the search indexes of {1} ({2}). If FT._LIST on the new node does not show them, create them with FT.CREATE. Otherwise, searches will miss the keys on that node.',
-      added.name,
-      model.name,
+      newNode.name,
+      source.name,
       missing.join(', '),
     ),
   ];
 }
 
-async function save({ role, connection }: NodeHandle): Promise<void> {
+async function saveConfig({ role, connection }: NodeHandle): Promise<void> {
   await connection.run(role === 'sentinel' ? ['SENTINEL', 'FLUSHCONFIG'] : ['CONFIG', 'REWRITE']);
   // With an ACL file, the users are not written to the configuration file.
-  if (role !== 'sentinel' && fieldsOf(await connection.run(['CONFIG', 'GET', 'aclfile']))?.get('aclfile'))
+  if (
+    role !== 'sentinel' &&
+    flatReplyToMap(await connection.run(['CONFIG', 'GET', 'aclfile']))?.get('aclfile')
+  )
     await connection.run(['ACL', 'SAVE']);
 }
 
 /** None for a sentinel, which lacks the command. */
-async function modulesOf({ connection }: NodeHandle): Promise<string[]> {
+async function readModuleNames({ connection }: NodeHandle): Promise<string[]> {
   const [reply] = await connection.batch([['MODULE', 'LIST']]);
   return moduleNames(reply);
 }
@@ -91,18 +101,20 @@ async function modulesOf({ connection }: NodeHandle): Promise<string[]> {
  */
 export async function copyMonitorOptions(
   engine: Engine,
-  model: NodeHandle,
-  added: NodeHandle,
+  source: NodeHandle,
+  newNode: NodeHandle,
   masterName: string,
 ): Promise<Text[]> {
-  const { settings } = await monitorCommands(model.connection, masterName, undefined);
-  const commands = [...settings, ...(await savedMonitorOptions(engine, model, masterName))];
-  const replies = await added.connection.batch(commands);
+  const { settings } = await readRemonitorCommands(source.connection, masterName, undefined);
+  const commands = [...settings, ...(await readSavedMonitorOptions(engine, source, masterName))];
+  const replies = await newNode.connection.batch(commands);
   return commands.flatMap(([, , , option], i) => {
     const reply = replies[i];
-    return reply instanceof ServerError ? differs(added, model, `${option} (${reply.message})`) : [];
+    return reply instanceof ServerError
+      ? describeDifference(newNode, source, `${option} (${reply.message})`)
+      : [];
   });
 }
 
-const differs = (added: NodeHandle, model: NodeHandle, what: string): Text =>
-  text('{0} differs from {1} in: {2}.', added.name, model.name, what);
+const describeDifference = (newNode: NodeHandle, source: NodeHandle, setting: string): Text =>
+  text('{0} differs from {1} in: {2}.', newNode.name, source.name, setting);

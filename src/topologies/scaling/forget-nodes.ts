@@ -1,13 +1,13 @@
 import { errorMessage, Failure } from '../../core/model/failure';
-import { monitoredName } from '../../core/model/health/node-health';
-import { namesOf } from '../../core/model/node-names';
+import { monitoredMasterName } from '../../core/model/health/node-health';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
-import { parseInfo, replicationFacts } from '../../core/model/parse/info';
+import { parseInfo, parseReplicationFacts } from '../../core/model/parse/info';
 import type { SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { introduce, monitorCommands } from '../create/configure-sentinels';
+import { introduceSentinels, readRemonitorCommands } from '../create/configure-sentinels';
 import {
   type NodeHandle,
   type RemovedNode,
@@ -15,12 +15,12 @@ import {
   readSentinelView,
   singleMaster,
 } from '../nodes/node-handle';
-import { savedMonitorOptions } from '../nodes/server-settings';
+import { readSavedMonitorOptions } from '../nodes/server-settings';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { replicasOf } from './join-nodes';
+import { countConnectedReplicas } from './join-nodes';
 import { isListedAt } from './plan-removal';
 
-const FORGET_MS = 20_000;
+const FORGET_TIMEOUT_MS = 20_000;
 
 /**
  * Makes every node of a cluster forget the removed nodes. CLUSTER FORGET goes to all at the same time: a node learns
@@ -34,40 +34,48 @@ export async function forgetInCluster(
   signal: AbortSignal,
 ): Promise<void> {
   await waitUntil(
-    text('waiting for every node to forget {0}', namesOf(removed)),
+    text('waiting for every node to forget {0}', joinNames(removed)),
     async () => {
-      const knowing = (await Promise.all(nodes.map((m) => forget(m, removed)))).filter(
-        (w) => w !== undefined,
+      const reports = (await Promise.all(nodes.map((m) => forgetRemovedOn(m, removed)))).filter(
+        (report) => report !== undefined,
       );
-      return knowing.length === 0 ? true : new NotYet(knowing.join('; '));
+      return reports.length === 0 ? true : new NotYet(reports.join('; '));
     },
-    { signal, timeoutMs: FORGET_MS, everyMs: 100 },
+    { signal, timeoutMs: FORGET_TIMEOUT_MS, everyMs: 100 },
   );
 }
 
 /** @returns which of them the node still knew, in words; undefined when none */
-async function forget(node: NodeHandle, removed: readonly RemovedNode[]): Promise<string | undefined> {
+async function forgetRemovedOn(
+  node: NodeHandle,
+  removed: readonly RemovedNode[],
+): Promise<string | undefined> {
   const view = await readClusterView(node);
-  const known = view.peers.filter((p) => p.id !== view.myId && removed.some((l) => isListedAt(l, p)));
-  if (known.length === 0) return undefined;
-  const holder = known.find((p) => p.slots.length > 0);
-  if (holder)
+  const knownPeers = view.peers.filter(
+    (p) => p.id !== view.myId && removed.some((removedNode) => isListedAt(removedNode, p)),
+  );
+  if (knownPeers.length === 0) return undefined;
+  const slotOwner = knownPeers.find((p) => p.slots.length > 0);
+  if (slotOwner)
     throw new Failure(
-      text('{0} still owns slots, so it cannot be removed from the cluster', `${holder.ip}:${holder.port}`),
+      text(
+        '{0} still owns slots, so it cannot be removed from the cluster',
+        `${slotOwner.ip}:${slotOwner.port}`,
+      ),
       {
-        why: `${node.name}: ${holder.id.slice(0, 8)} owns ${holder.slots.map((s) => s.join('-')).join(' ')}`,
+        why: `${node.name}: ${slotOwner.id.slice(0, 8)} owns ${slotOwner.slots.map((s) => s.join('-')).join(' ')}`,
         remedies: ['retry', 'showLog'],
       },
     );
-  const replies = await node.connection.batch(known.map((p) => ['CLUSTER', 'FORGET', p.id]));
-  const refused = replies.find((r) => r instanceof ServerError && !/unknown node/i.test(r.message));
-  return refused instanceof ServerError
-    ? `${node.name}: ${refused.message}`
-    : `${node.name} knew ${known.map((p) => p.id.slice(0, 8)).join(', ')}`;
+  const replies = await node.connection.batch(knownPeers.map((p) => ['CLUSTER', 'FORGET', p.id]));
+  const refusal = replies.find((r) => r instanceof ServerError && !/unknown node/i.test(r.message));
+  return refusal instanceof ServerError
+    ? `${node.name}: ${refusal.message}`
+    : `${node.name} knew ${knownPeers.map((p) => p.id.slice(0, 8)).join(', ')}`;
 }
 
 /** Time within which a master notices that a stopped replica is gone. In ms. */
-const UNLINK_MS = 20_000;
+const REPLICA_DISCONNECT_TIMEOUT_MS = 20_000;
 
 /**
  * Makes every sentinel forget the removed replicas and sentinels, one sentinel after another. The next one only starts
@@ -89,31 +97,43 @@ export async function forgetInSentinels(
   const sentinels = nodes.filter((m) => m.role === 'sentinel');
   if (sentinels.length === 0) return;
   const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
-  const name = monitoredName(topology);
+  const masterName = monitoredMasterName(topology);
   const master = singleMaster(nodes);
-  await unlinked(master, removed, operation.signal);
+  await waitForReplicasGone(master, removed, operation.signal);
   for (const sentinel of sentinels) {
-    const view = await readSentinelView(sentinel, name);
-    if (!knows(view, removed)) continue;
+    const view = await readSentinelView(sentinel, masterName);
+    if (!knowsRemovedNode(view, removed)) continue;
     operation.step(text('{0} rediscovers the other nodes', sentinel.name));
-    const saved = await savedMonitorOptions(await monitor.connect(), sentinel, name);
-    const again = await monitorCommands(sentinel.connection, name, login);
+    const savedOptionCommands = await readSavedMonitorOptions(await monitor.connect(), sentinel, masterName);
+    const remonitor = await readRemonitorCommands(sentinel.connection, masterName, login);
     // Sent in one batch: after half of it, the sentinel would monitor nothing.
-    const commands = [...again.master(master.address, master.port), ...again.settings, ...saved];
+    const commands = [
+      ...remonitor.master(master.address, master.port),
+      ...remonitor.settings,
+      ...savedOptionCommands,
+    ];
     for (const reply of await sentinel.connection.batch(commands))
       if (reply instanceof ServerError) throw new ServerError(`${sentinel.name}: ${errorMessage(reply)}`);
-    await introduce(sentinels, master, await replicasOf(master), name, operation.signal);
-    monitor.log.debug(`${sentinel.name} forgot ${namesOf(removed)}`);
+    await introduceSentinels(
+      sentinels,
+      master,
+      await countConnectedReplicas(master),
+      masterName,
+      operation.signal,
+    );
+    monitor.log.debug(`${sentinel.name} forgot ${joinNames(removed)}`);
   }
 }
 
-const knows = (view: SentinelView, removed: readonly RemovedNode[]) =>
-  [...view.replicas, ...view.otherSentinels].some((p) => removed.some((l) => isListedAt(l, p)));
+const knowsRemovedNode = (view: SentinelView, removed: readonly RemovedNode[]) =>
+  [...view.replicas, ...view.otherSentinels].some((p) =>
+    removed.some((removedNode) => isListedAt(removedNode, p)),
+  );
 
 /**
  * Waits until the master no longer lists the removed replicas: a sentinel that polls it earlier would add them again.
  */
-async function unlinked(
+async function waitForReplicasGone(
   master: NodeHandle,
   removed: readonly RemovedNode[],
   signal: AbortSignal,
@@ -121,12 +141,14 @@ async function unlinked(
   await waitUntil(
     text('waiting for {0} to disconnect the removed replicas', master.name),
     async () => {
-      const facts = replicationFacts(parseInfo(String(await master.connection.run(['INFO', 'replication']))));
-      if (!facts) return new NotYet(`${master.name} names no role`);
-      const replicas = facts.role === 'master' ? facts.replicas : [];
-      const linked = removed.filter((l) => replicas.some((r) => isListedAt(l, r)));
-      return linked.length === 0 ? true : new NotYet(`${namesOf(linked)}: still linked`);
+      const replication = parseReplicationFacts(
+        parseInfo(String(await master.connection.run(['INFO', 'replication']))),
+      );
+      if (!replication) return new NotYet(`${master.name} names no role`);
+      const replicas = replication.role === 'master' ? replication.replicas : [];
+      const linked = removed.filter((removedNode) => replicas.some((r) => isListedAt(removedNode, r)));
+      return linked.length === 0 ? true : new NotYet(`${joinNames(linked)}: still linked`);
     },
-    { signal, timeoutMs: UNLINK_MS, everyMs: 50 },
+    { signal, timeoutMs: REPLICA_DISCONNECT_TIMEOUT_MS, everyMs: 50 },
   );
 }

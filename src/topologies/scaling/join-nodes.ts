@@ -1,28 +1,33 @@
 import type { Engine } from '../../core/docker/engine';
-import { exec } from '../../core/docker/exec/exec';
+import { execInContainer } from '../../core/docker/exec/exec';
 import { assertChecks } from '../../core/model/checks';
 import { ownSlots } from '../../core/model/cluster-facts';
-import { Failure, isFailure, warnOf } from '../../core/model/failure';
-import { namesOf } from '../../core/model/node-names';
+import { Failure, isFailure, warnOnError } from '../../core/model/failure';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { removeUnkeptSnapshots } from '../backup/snapshots/data-files';
+import { removeUnwantedSnapshots } from '../backup/snapshots/data-files';
 import { replicateFrom, waitForServer } from '../create/configure-replication';
-import { introduce, monitor } from '../create/configure-sentinels';
-import { markComplete, PROOF_MS } from '../create/create-topology';
+import { introduceSentinels, monitorMaster } from '../create/configure-sentinels';
+import { markComplete, VERIFICATION_TIMEOUT_MS } from '../create/create-topology';
 import { cliCommand } from '../nodes/cli-command';
-import { isData, type NodeHandle, remainingNodes, singleMaster, type Task } from '../nodes/node-handle';
+import { isDataHandle, type NodeHandle, remainingNodes, singleMaster, type Task } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { checkTopology } from '../verify/verify-topology';
-import { copyMonitorOptions, copySettings, missingIndexes, otherVersion } from './copy-settings';
-import { COPY_DATA_MS, joinCluster, replicasNeeded } from './join-cluster';
+import {
+  copyMonitorOptions,
+  copySettings,
+  missingIndexRemarks,
+  versionMismatchRemarks,
+} from './copy-settings';
+import { FULL_SYNC_TIMEOUT_MS, joinCluster, readMinReplicasToWrite } from './join-cluster';
 
 /**
  * Joins running servers to a topology, checks all nodes together, and marks the new ones as complete. May be repeated
@@ -33,95 +38,101 @@ import { COPY_DATA_MS, joinCluster, replicasNeeded } from './join-cluster';
  * @returns remarks on how the new nodes still differ from their peers
  * @throws Failure, Cancelled
  */
-export async function join(
+export async function joinNodes(
   { monitor, topology, operation }: Task,
-  added: readonly NodeHandle[],
+  newNodes: readonly NodeHandle[],
   spec: Spec,
   { of, slotsFollow }: { readonly of?: string | undefined; readonly slotsFollow?: boolean } = {},
 ): Promise<Text[]> {
   const engine = await monitor.connect();
-  const present = await remainingNodes(monitor, topology);
-  const copied = await settleAll(
-    added.map(async (node) => {
+  const existingNodes = await remainingNodes(monitor, topology);
+  const remarksByNode = await settleAll(
+    newNodes.map(async (node) => {
       await waitForServer(node, operation.signal);
-      const peers = present.filter((peer) => isData(peer) === isData(node));
-      const master = modelMaster(topology, of, node.shard);
-      const model = peers.find(({ containerId }) => containerId === master?.container?.id) ?? peers[0];
-      if (!model) return [];
-      const remarks = [...(await copySettings(model, node, peers)), ...(await otherVersion(model, node))];
+      const peers = existingNodes.filter((peer) => isDataHandle(peer) === isDataHandle(node));
+      const master = findTemplateMaster(topology, of, node.shard);
+      const source = peers.find(({ containerId }) => containerId === master?.container?.id) ?? peers[0];
+      if (!source) return [];
+      const remarks = [
+        ...(await copySettings(source, node, peers)),
+        ...(await versionMismatchRemarks(source, node)),
+      ];
       return node.role === 'master' && !slotsFollow
-        ? [...remarks, ...(await missingIndexes(model, node))]
+        ? [...remarks, ...(await missingIndexRemarks(source, node))]
         : remarks;
     }),
   );
-  const remarks = copied.flat();
+  const remarks = remarksByNode.flat();
   if (spec.shape === 'cluster') {
-    const container = topology.nodes.find(({ id }) => id === of)?.container?.id;
-    const chosen = present.find(({ containerId }) => containerId === container);
-    const masterOf = (r: NodeHandle) => chosen ?? masterFor(r, topology, [...present, ...added]);
-    await joinCluster(present, added, masterOf, operation);
-    for (const master of added.filter(({ role }) => role === 'master'))
-      remarks.push(...(await tooFewReplicas(master)));
+    const masterContainerId = topology.nodes.find(({ id }) => id === of)?.container?.id;
+    const chosenMaster = existingNodes.find(({ containerId }) => containerId === masterContainerId);
+    const masterOf = (r: NodeHandle) =>
+      chosenMaster ?? masterFor(r, topology, [...existingNodes, ...newNodes]);
+    await joinCluster(existingNodes, newNodes, masterOf, operation);
+    for (const master of newNodes.filter(({ role }) => role === 'master'))
+      remarks.push(...(await tooFewReplicasRemarks(master)));
   } else {
-    const master = singleMaster(present);
-    const sentinels = present.filter((m) => m.role === 'sentinel');
-    const data = added.filter((m) => m.role !== 'sentinel');
-    const watchers = added.filter((m) => m.role === 'sentinel');
+    const master = singleMaster(existingNodes);
+    const sentinels = existingNodes.filter((m) => m.role === 'sentinel');
+    const newReplicas = newNodes.filter((m) => m.role !== 'sentinel');
+    const newSentinels = newNodes.filter((m) => m.role === 'sentinel');
     await Promise.all(
-      data.map(async (replica) => {
+      newReplicas.map(async (replica) => {
         operation.step(text('{0} synchronizes with {1}', replica.name, master.name));
-        await replicateFrom(replica, master, operation.signal, COPY_DATA_MS);
+        await replicateFrom(replica, master, operation.signal, FULL_SYNC_TIMEOUT_MS);
       }),
     );
-    if (data.length > 0 && sentinels.length > 0) {
-      const ours = topology.origin === 'created' ? topology.nodes : [];
-      const hurry = async ({ containerId }: NodeHandle): Promise<void> => {
-        const node = ours.find(({ container }) => container?.id === containerId);
-        if (node) await hurrySentinel(monitor, node);
+    if (newReplicas.length > 0 && sentinels.length > 0) {
+      const ownNodes = topology.origin === 'created' ? topology.nodes : [];
+      const refreshSentinel = async ({ containerId }: NodeHandle): Promise<void> => {
+        const node = ownNodes.find(({ container }) => container?.id === containerId);
+        if (node) await triggerSentinelRefresh(monitor, node);
       };
-      await untilDetected(master, sentinels, masterNameOf(spec), hurry, operation);
+      await waitForReplicaDiscovery(master, sentinels, masterNameOf(spec), refreshSentinel, operation);
     }
-    if (watchers.length > 0 && spec.shape === 'sentinel') {
+    if (newSentinels.length > 0 && spec.shape === 'sentinel') {
       const login = await monitor.credentials.loginOf(topology.id, 'sentinel');
-      remarks.push(...(await joinSentinels(engine, master, sentinels, watchers, spec, login, operation)));
+      remarks.push(...(await joinSentinels(engine, master, sentinels, newSentinels, spec, login, operation)));
     }
   }
   operation.step(text('Checking that the topology is ready'));
-  assertChecks(await checkTopology(spec, [...present, ...added], PROOF_MS, operation.signal));
-  if (added.some(({ role }) => role === 'replica')) {
-    const followed = modelMaster(topology, of, added[0]?.shard)?.container?.id;
-    const master = added.some(({ role }) => role === 'master')
+  assertChecks(
+    await checkTopology(spec, [...existingNodes, ...newNodes], VERIFICATION_TIMEOUT_MS, operation.signal),
+  );
+  if (newNodes.some(({ role }) => role === 'replica')) {
+    const followedContainerId = findTemplateMaster(topology, of, newNodes[0]?.shard)?.container?.id;
+    const master = newNodes.some(({ role }) => role === 'master')
       ? []
-      : present.filter(({ containerId }) => containerId === followed);
-    await removeUnkeptSnapshots(monitor, [...master, ...added]);
+      : existingNodes.filter(({ containerId }) => containerId === followedContainerId);
+    await removeUnwantedSnapshots(monitor, [...master, ...newNodes]);
   }
-  for (const m of added) await markComplete(engine, [{ id: m.containerId }]);
+  for (const node of newNodes) await markComplete(engine, [{ id: node.containerId }]);
   return remarks;
 }
 
-async function tooFewReplicas(master: NodeHandle): Promise<Text[]> {
-  const needed = await replicasNeeded(master);
-  const present = await replicasOf(master);
-  if (present >= needed) return [];
+async function tooFewReplicasRemarks(master: NodeHandle): Promise<Text[]> {
+  const minReplicas = await readMinReplicasToWrite(master);
+  const replicaCount = await countConnectedReplicas(master);
+  if (replicaCount >= minReplicas) return [];
   return [
     text(
       '{0} rejects writes, because it has {1} replicas and min-replicas-to-write is {2}. Add replicas before you move slots to it.',
       master.name,
-      present,
-      needed,
+      replicaCount,
+      minReplicas,
     ),
   ];
 }
 
 /** The master whose settings a new data node gets: the one that it may have to replace, or else one that serves slots. */
-export function modelMaster(
+export function findTemplateMaster(
   { nodes }: TopologySnapshot,
-  of: string | undefined,
+  masterId: string | undefined,
   shard?: number,
 ): NodeSnapshot | undefined {
   const masters = nodes.filter((node) => observedRole(node) === 'master');
   return (
-    masters.find(({ id }) => id === of) ??
+    masters.find(({ id }) => id === masterId) ??
     masters.find((node) => node.shard === shard) ??
     masters.find((node) => ownSlots(node).length > 0) ??
     masters[0]
@@ -137,52 +148,56 @@ function masterFor(
   const masters = nodes.filter((m) => m.role === 'master');
   // Nodes can move to other shards, but their labels do not change. So the node that reports being master comes first,
   // then the one that was created as master.
-  const kin = topology.nodes.find((n) => n.shard === replica.shard && observedRole(n) === 'master');
-  const found =
-    masters.find((m) => m.containerId === kin?.container?.id) ??
+  const reportedMaster = topology.nodes.find(
+    (n) => n.shard === replica.shard && observedRole(n) === 'master',
+  );
+  const master =
+    masters.find((m) => m.containerId === reportedMaster?.container?.id) ??
     masters.find((m) => m.shard === replica.shard);
-  if (!found) throw new Failure(text('The shard that {0} was created for has no master', replica.name));
-  return found;
+  if (!master) throw new Failure(text('The shard that {0} was created for has no master', replica.name));
+  return master;
 }
 
 /** Sentinels ask a master for its replicas every 10 s. In ms. */
-const SENTINELS_SEE_MS = 25_000;
+const REPLICA_DISCOVERY_TIMEOUT_MS = 25_000;
 
 /** After how many looks a sentinel is hurried again. */
-const HURRIED_EVERY = 20;
+const POLLS_BETWEEN_REFRESHES = 20;
 
 /** Waits until the sentinels know all replicas of their master. @throws Failure, Cancelled */
-async function untilDetected(
+async function waitForReplicaDiscovery(
   master: NodeHandle,
   sentinels: readonly NodeHandle[],
-  name: string,
-  hurry: (sentinel: NodeHandle) => Promise<void>,
+  masterName: string,
+  refreshSentinel: (sentinel: NodeHandle) => Promise<void>,
   operation: OperationContext,
 ): Promise<void> {
   operation.step(text('Waiting for the sentinels to detect the new replica'));
-  let looks = 0;
+  let pollCount = 0;
   await waitUntil(
     text('waiting for every sentinel to detect the new replica'),
     async () => {
-      const replicas = await replicasOf(master);
-      const known = await Promise.all(sentinels.map((s) => replicasKnownTo(s, name)));
-      const blind = sentinels.filter((_, i) => (known[i] ?? 0) < replicas);
+      const replicaCount = await countConnectedReplicas(master);
+      const knownCounts = await Promise.all(sentinels.map((s) => countReplicasKnownTo(s, masterName)));
+      const pendingSentinels = sentinels.filter((_, i) => (knownCounts[i] ?? 0) < replicaCount);
       // On a busy machine, a sentinel may miss its moment.
-      if (looks++ % HURRIED_EVERY === 0) await settleAll(blind.map(hurry));
-      return blind.length === 0 ? true : new NotYet(`${namesOf(blind)} know fewer than ${replicas} replicas`);
+      if (pollCount++ % POLLS_BETWEEN_REFRESHES === 0) await settleAll(pendingSentinels.map(refreshSentinel));
+      return pendingSentinels.length === 0
+        ? true
+        : new NotYet(`${joinNames(pendingSentinels)} know fewer than ${replicaCount} replicas`);
     },
-    { signal: operation.signal, timeoutMs: SENTINELS_SEE_MS, everyMs: 50 },
+    { signal: operation.signal, timeoutMs: REPLICA_DISCOVERY_TIMEOUT_MS, everyMs: 50 },
   );
 }
 
 /** Number of replicas connected to a master. @throws NoRoute, NoReply, ServerError */
-export async function replicasOf(master: NodeHandle): Promise<number> {
+export async function countConnectedReplicas(master: NodeHandle): Promise<number> {
   const info = parseInfo(String(await master.connection.run(['INFO', 'replication'])));
   return Number(info.get('connected_slaves') ?? 0);
 }
 
-async function replicasKnownTo(sentinel: NodeHandle, name: string): Promise<number> {
-  const fields = fieldsOf(await sentinel.connection.run(['SENTINEL', 'MASTER', name]));
+async function countReplicasKnownTo(sentinel: NodeHandle, masterName: string): Promise<number> {
+  const fields = flatReplyToMap(await sentinel.connection.run(['SENTINEL', 'MASTER', masterName]));
   return Number(fields?.get('num-slaves') ?? 0);
 }
 
@@ -194,44 +209,56 @@ async function replicasKnownTo(sentinel: NodeHandle, name: string): Promise<numb
 async function joinSentinels(
   engine: Engine,
   master: NodeHandle,
-  present: readonly NodeHandle[],
-  added: readonly NodeHandle[],
+  existingSentinels: readonly NodeHandle[],
+  newSentinels: readonly NodeHandle[],
   spec: SentinelSpec,
   login: Login | undefined,
   operation: OperationContext,
 ): Promise<Text[]> {
   operation.step(text('The new sentinels start monitoring {0}', master.name));
-  const name = masterNameOf(spec);
-  await Promise.all(added.map((s) => monitor(s, master, { ...spec, name }, login)));
-  const [model] = present;
-  const remarks = model ? await settleAll(added.map((s) => copyMonitorOptions(engine, model, s, name))) : [];
-  await introduce([...present, ...added], master, await replicasOf(master), name, operation.signal);
-  await setQuorum([...present, ...added], name, spec.quorum);
+  const masterName = masterNameOf(spec);
+  await Promise.all(newSentinels.map((s) => monitorMaster(s, master, { ...spec, name: masterName }, login)));
+  const [source] = existingSentinels;
+  const remarks = source
+    ? await settleAll(newSentinels.map((s) => copyMonitorOptions(engine, source, s, masterName)))
+    : [];
+  await introduceSentinels(
+    [...existingSentinels, ...newSentinels],
+    master,
+    await countConnectedReplicas(master),
+    masterName,
+    operation.signal,
+  );
+  await setQuorum([...existingSentinels, ...newSentinels], masterName, spec.quorum);
   return remarks.flat();
 }
 
 /** Sets the quorum of sentinels, which save it, and reads it back. @throws Failure, ServerError, NoRoute, NoReply */
 export async function setQuorum(
   sentinels: readonly NodeHandle[],
-  name: string,
+  masterName: string,
   quorum: number,
 ): Promise<void> {
   await Promise.all(
-    sentinels.map(async (s) => {
-      await s.connection.run(['SENTINEL', 'SET', name, 'quorum', String(quorum)]);
-      const found = Number(fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('quorum'));
-      if (found !== quorum)
-        throw new Failure(text('{0} reports quorum {1} instead of {2}', s.name, found, quorum));
+    sentinels.map(async (sentinel) => {
+      await sentinel.connection.run(['SENTINEL', 'SET', masterName, 'quorum', String(quorum)]);
+      const reportedQuorum = Number(
+        flatReplyToMap(await sentinel.connection.run(['SENTINEL', 'MASTER', masterName]))?.get('quorum'),
+      );
+      if (reportedQuorum !== quorum)
+        throw new Failure(
+          text('{0} reports quorum {1} instead of {2}', sentinel.name, reportedQuorum, quorum),
+        );
     }),
   );
 }
 
 /** A sentinel trusts a reply for only two or three periods, so this must not be shorter than its timer's tick. ms */
-const SHORT_MS = 100;
+const SHORT_INFO_INTERVAL_MS = 100;
 
 /** Runs in the sentinel's container, so it sets the period back even if this process dies or stands still. */
-const HURRY_SCRIPT = `exec >/dev/null 2>&1
-"$@" SENTINEL DEBUG INFO-PERIOD ${SHORT_MS}; sleep 0.2; "$@" SENTINEL DEBUG INFO-PERIOD "$0"`;
+const SHORTEN_INFO_PERIOD_SCRIPT = `exec >/dev/null 2>&1
+"$@" SENTINEL DEBUG INFO-PERIOD ${SHORT_INFO_INTERVAL_MS}; sleep 0.2; "$@" SENTINEL DEBUG INFO-PERIOD "$0"`;
 
 /**
  * Makes a sentinel that was created here ask its master for replicas now, instead of within 10 s. Only the period decides
@@ -239,15 +266,19 @@ const HURRY_SCRIPT = `exec >/dev/null 2>&1
  * the other sentinels. Before Redis 7 the period is fixed, and this does nothing.
  * @throws NoRoute, NoReply, ServerError
  */
-async function hurrySentinel(monitor: NodeControl, sentinel: NodeSnapshot): Promise<void> {
+async function triggerSentinelRefresh(monitor: NodeControl, sentinel: NodeSnapshot): Promise<void> {
   const connection = await monitor.connectionTo(sentinel.id);
   const [periods] = await connection.batch([['SENTINEL', 'DEBUG']]);
-  const usual = fieldsOf(periods)?.get('INFO-PERIOD');
+  const usualPeriod = flatReplyToMap(periods)?.get('INFO-PERIOD');
   // The script of a process that was just killed may not have ended yet.
-  if (usual === undefined || Number(usual) <= SHORT_MS) return;
-  const command = ['sh', '-c', HURRY_SCRIPT, usual, ...cliCommand(sentinel, false)];
-  const late = warnOf(monitor.log, `${sentinel.name} looks for replicas at its usual time`, isFailure);
-  await exec(await monitor.connect(), containerOf(sentinel).id, command).catch(late);
+  if (usualPeriod === undefined || Number(usualPeriod) <= SHORT_INFO_INTERVAL_MS) return;
+  const command = ['sh', '-c', SHORTEN_INFO_PERIOD_SCRIPT, usualPeriod, ...cliCommand(sentinel, false)];
+  const warnOnFailure = warnOnError(
+    monitor.log,
+    `${sentinel.name} looks for replicas at its usual time`,
+    isFailure,
+  );
+  await execInContainer(await monitor.connect(), requireContainer(sentinel).id, command).catch(warnOnFailure);
   // In case the script was cut short.
-  await connection.run(['SENTINEL', 'DEBUG', 'INFO-PERIOD', usual]);
+  await connection.run(['SENTINEL', 'DEBUG', 'INFO-PERIOD', usualPeriod]);
 }

@@ -1,7 +1,7 @@
-import { warnOf } from '../../core/model/failure';
+import { warnOnError } from '../../core/model/failure';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { NodeControl } from '../../core/monitor/roles';
-import { changeSettings } from '../temporary-changes/note-changes';
+import { changeSettingsTemporarily } from '../temporary-changes/note-changes';
 
 /**
  * Drains shards that are about to be removed. Left to themselves, a master that loses its last slot and its replicas
@@ -10,17 +10,17 @@ import { changeSettings } from '../temporary-changes/note-changes';
  * The setting that prevents this does not affect failovers, so no data is at risk if a node refuses the change.
  * @throws Failure; what `drain` throws
  */
-export async function keepingRoles<T>(
+export async function withoutReplicaMigration<T>(
   monitor: NodeControl,
-  members: readonly Pick<NodeRef, 'id'>[],
+  nodeRefs: readonly Pick<NodeRef, 'id'>[],
   drain: () => Promise<T>,
 ): Promise<T> {
-  const nodes = members.flatMap(({ id }) => monitor.store.findNode(id)?.node ?? []);
-  await using _ = await changeSettings(
+  const nodes = nodeRefs.flatMap(({ id }) => monitor.store.findNode(id)?.node ?? []);
+  await using _ = await changeSettingsTemporarily(
     monitor,
     nodes,
     { 'cluster-allow-replica-migration': 'no' },
-    ({ name }, error) => warnOf(monitor.log, `${name} may become a replica of the receiver`)(error),
+    ({ name }, error) => warnOnError(monitor.log, `${name} may become a replica of the receiver`)(error),
   );
   return await drain();
 }

@@ -2,17 +2,17 @@ import { ownSlots } from '../../core/model/cluster-facts';
 import { formatCount } from '../../core/model/format';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, observedRole, topologyStructure } from '../../core/model/topology';
+import { keyCountOf, observedRole, topologyStructure } from '../../core/model/topology';
 
 /**
  * The loss if a node is removed that may have the last copy of some data; undefined if a responding node has it too. A
  * node that is down is no copy: it may come back empty, or not at all. A master's data moves before it is removed.
  */
-export function lastCopyLoss(snapshot: TopologySnapshot, node: NodeSnapshot): Text | undefined {
+export function describeLastCopyLoss(snapshot: TopologySnapshot, node: NodeSnapshot): Text | undefined {
   if (node.intended === 'sentinel') return undefined;
   if (node.answer.kind !== 'data') {
     const shard = topologyStructure(snapshot).shards.find(({ replicas }) => replicas.includes(node));
-    return shard?.master || shard?.replicas.some((other) => keysOf(other) > 0)
+    return shard?.master || shard?.replicas.some((other) => keyCountOf(other) > 0)
       ? undefined
       : text(
           '{0} may have the last copy of its shard’s data, because no responding node has that data. Removing {0} deletes that copy.',
@@ -23,21 +23,24 @@ export function lastCopyLoss(snapshot: TopologySnapshot, node: NodeSnapshot): Te
     observedRole(node) === 'master'
       ? snapshot.shape !== 'cluster' || ownSlots(node).length > 0
       : snapshot.nodes.some((other) => other !== node && hasDataOf(other, node));
-  return isSafe || keysOf(node) === 0
+  return isSafe || keyCountOf(node) === 0
     ? undefined
     : text(
         '{0} may have the last copy of its {1} keys, because no responding node has all of its data. Removing {0} deletes that copy.',
         node.name,
-        formatCount(keysOf(node)),
+        formatCount(keyCountOf(node)),
       );
 }
 
 /** Whether a node has the replication history of a replica. A master that restarted empty has another one. */
 function hasDataOf({ answer }: NodeSnapshot, replica: NodeSnapshot): boolean {
   if (answer.kind !== 'data' || replica.answer.kind !== 'data') return false;
-  const theirs = answer.replication;
-  const own = replica.answer.replication;
-  if (theirs.replicationId === own.replicationId)
-    return theirs.role === 'master' || theirs.offset >= own.offset;
-  return theirs.former?.id === own.replicationId && theirs.former.until > own.offset;
+  const nodeReplication = answer.replication;
+  const replicaReplication = replica.answer.replication;
+  if (nodeReplication.replicationId === replicaReplication.replicationId)
+    return nodeReplication.role === 'master' || nodeReplication.offset >= replicaReplication.offset;
+  return (
+    nodeReplication.former?.id === replicaReplication.replicationId &&
+    nodeReplication.former.until > replicaReplication.offset
+  );
 }

@@ -1,6 +1,6 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import { monitoredName } from '../../core/model/health/node-health';
-import { namesOf } from '../../core/model/node-names';
+import { monitoredMasterName } from '../../core/model/health/node-health';
+import { joinNames } from '../../core/model/node-names';
 import { quorumRemarks } from '../../core/model/sizes';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { IntendedRole, TopologySnapshot } from '../../core/model/snapshot';
@@ -10,8 +10,8 @@ import { hostOf, mastersOf, observedRole, sentinelNodes } from '../../core/model
 import { MAX_NODES } from '../../core/model/validate-spec';
 import { machineToWaitFor, placeNodes } from '../create/placement';
 import type { AddressedNode } from '../create/plan-topology';
-import { type FailoverStep, settingQuorum, stepOn } from '../failover/failover-plan';
-import { failingOver } from '../failover/plan-failover';
+import { type FailoverStep, setQuorumStep, stepOn } from '../failover/failover-plan';
+import { findFailingOverSentinel } from '../failover/plan-failover';
 
 export type AdditionRequest =
   /** A master without slots, and its replicas. */
@@ -46,31 +46,31 @@ export interface AdditionPlan {
   /** The topology's spec after the addition, which is written to the labels of the new containers. */
   readonly spec: Spec;
   readonly network: string;
-  readonly places: readonly AddressedNode[];
+  readonly newNodes: readonly AddressedNode[];
   readonly steps: readonly FailoverStep[];
   /** What the user should know, one sentence each. */
   readonly remarks: readonly Text[];
 }
 
-interface NoAddition {
+interface ImpossibleAddition {
   readonly kind: 'cannot';
   readonly why: Text;
 }
 
 /** Why this addition is not possible right now; undefined if it is. */
 export function additionObstacle(snapshot: TopologySnapshot, request: AdditionRequest): Text | undefined {
-  return general(snapshot, request) ?? stateObstacle(snapshot) ?? requestObstacle(snapshot, request);
+  return generalObstacle(snapshot, request) ?? stateObstacle(snapshot) ?? requestObstacle(snapshot, request);
 }
 
-function general(snapshot: TopologySnapshot, request: AdditionRequest): Text | undefined {
+function generalObstacle(snapshot: TopologySnapshot, request: AdditionRequest): Text | undefined {
   const { name, origin, state, spec, nodes, joining = [] } = snapshot;
   if (origin !== 'created')
     return text('{0} was not created by this extension, so nodes cannot be added to it here', name);
   if (state !== 'complete' || !spec) return text('{0} is incomplete', name);
   if (joining.length > 0)
-    return text('{0} is still being added. First finish adding it, or remove it', namesOf(joining));
+    return text('{0} is still being added. First finish adding it, or remove it', joinNames(joining));
   if (request.kind === 'sentinels' && request.count < 1) return text('At least 1 sentinel.');
-  if (nodes.length + requestedNodes(request) > MAX_NODES)
+  if (nodes.length + requestedNodeCount(request) > MAX_NODES)
     return text('At most {0} nodes on one engine.', MAX_NODES);
   return undefined;
 }
@@ -82,19 +82,22 @@ function stateObstacle(snapshot: TopologySnapshot): Text | undefined {
     snapshot.absentMachines?.find(({ state }) => state !== 'unreachable')?.name ?? machineToWaitFor(snapshot);
   if (machine !== undefined)
     return text('The machine {0} is not responding, and more nodes of this topology may be on it', machine);
-  const silent = snapshot.nodes.find((n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel');
-  if (silent && isLoadingData(silent)) return text('{0} is loading its data', silent.name);
-  if (silent)
+  const unresponsiveNode = snapshot.nodes.find(
+    (n) => n.answer.kind !== 'data' && n.answer.kind !== 'sentinel',
+  );
+  if (unresponsiveNode && isLoadingData(unresponsiveNode))
+    return text('{0} is loading its data', unresponsiveNode.name);
+  if (unresponsiveNode)
     return text(
       '{0} is not responding: start or remove it first, so that every node learns about the new one',
-      silent.name,
+      unresponsiveNode.name,
     );
   if (snapshot.shape === 'cluster') return clusterObstacle(snapshot);
   const masters = mastersOf(snapshot);
   if (masters.length !== 1)
     return text('{0} nodes claim to be master, but there must be exactly one master', masters.length);
-  const busy = failingOver(snapshot);
-  return busy === undefined ? undefined : text('{0} is already failing over', busy);
+  const busySentinel = findFailingOverSentinel(snapshot);
+  return busySentinel === undefined ? undefined : text('{0} is already failing over', busySentinel);
 }
 
 function clusterObstacle(snapshot: TopologySnapshot): Text | undefined {
@@ -125,62 +128,72 @@ function requestObstacle(
   }
 }
 
-function creating(place: AddressedNode): FailoverStep {
-  const { container, port, address, machine } = place;
-  const facts = [container, port, address];
+function createStep(node: AddressedNode): FailoverStep {
+  const { container, port, address, machine } = node;
+  const args = [container, port, address];
   const what =
     machine === undefined
-      ? text('Container {0} is created and started, with port {1} and address {2}', ...facts)
+      ? text('Container {0} is created and started, with port {1} and address {2}', ...args)
       : text(
           'Container {0} is created and started on machine {3}, with port {1} and address {2}',
-          ...facts,
+          ...args,
           machine,
         );
-  return stepOn(place, what);
+  return stepOn(node, what);
 }
 
-function joining(
+function joinSteps(
   snapshot: TopologySnapshot,
   request: AdditionRequest,
-  places: readonly AddressedNode[],
+  newNodes: readonly AddressedNode[],
 ): FailoverStep[] {
   const { nodes } = snapshot;
-  const { name: master = '?', address = '?', port = '?' } = masterFor(snapshot, request, places) ?? {};
+  const { name: master = '?', address = '?', port = '?' } = masterFor(snapshot, request, newNodes) ?? {};
   if (request.kind === 'sentinels') {
     const { quorum } = request;
-    const name = monitoredName(snapshot);
-    const monitor = `SENTINEL MONITOR ${name} ${address} ${port} ${quorum}`;
+    const masterName = monitoredMasterName(snapshot);
+    const monitorCommand = `SENTINEL MONITOR ${masterName} ${address} ${port} ${quorum}`;
     return [
-      ...sentinelNodes(snapshot).map((s) => settingQuorum(s, name, quorum)),
-      ...places.map((p) => stepOn(p, text('{0} monitors {1}', p.name, master), monitor)),
+      ...sentinelNodes(snapshot).map((s) => setQuorumStep(s, masterName, quorum)),
+      ...newNodes.map((p) => stepOn(p, text('{0} monitors {1}', p.name, master), monitorCommand)),
     ];
   }
-  const follows = ({ name }: AddressedNode): Text => text('{0} follows {1}', name, master);
+  const describeFollow = ({ name }: AddressedNode): Text => text('{0} follows {1}', name, master);
   if (snapshot.shape !== 'cluster')
-    return places.map((p) => stepOn(p, follows(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'));
-  const meet = places.map((p) => `CLUSTER MEET ${p.address} ${p.port}`);
-  const copies = ({ name }: AddressedNode): Text =>
+    return newNodes.map((p) =>
+      stepOn(p, describeFollow(p), `REPLICAOF ${address} ${port}`, 'CONFIG REWRITE'),
+    );
+  const meetCommands = newNodes.map((p) => `CLUSTER MEET ${p.address} ${p.port}`);
+  const describeFunctionCopy = ({ name }: AddressedNode): Text =>
     text('{0} gets a copy of the function libraries that the other masters have', name);
   return [
-    stepOn(nodes[0] ?? { name: '' }, text('Each of the {0} nodes meets the new ones', nodes.length), ...meet),
-    ...places.filter((p) => p.role === 'master').map((p) => stepOn(p, copies(p), 'FUNCTION RESTORE')),
-    ...places.filter((p) => p.role === 'replica').map((p) => stepOn(p, follows(p), 'CLUSTER REPLICATE')),
+    stepOn(
+      nodes[0] ?? { name: '' },
+      text('Each of the {0} nodes meets the new ones', nodes.length),
+      ...meetCommands,
+    ),
+    ...newNodes
+      .filter((p) => p.role === 'master')
+      .map((p) => stepOn(p, describeFunctionCopy(p), 'FUNCTION RESTORE')),
+    ...newNodes
+      .filter((p) => p.role === 'replica')
+      .map((p) => stepOn(p, describeFollow(p), 'CLUSTER REPLICATE')),
   ];
 }
 
 function masterFor(
   { nodes }: TopologySnapshot,
   request: AdditionRequest,
-  places: readonly AddressedNode[],
+  newNodes: readonly AddressedNode[],
 ): { name: string; address: string | undefined; port: number } | undefined {
-  if (request.kind === 'shard') return places[0];
-  const found = nodes.find((n) =>
+  if (request.kind === 'shard') return newNodes[0];
+  const master = nodes.find((n) =>
     request.kind === 'replica' ? n.id === request.of : observedRole(n) === 'master',
   );
-  return found && { name: found.name, address: hostOf(found), port: found.port };
+  return master && { name: master.name, address: hostOf(master), port: master.port };
 }
 
-export function requestedNodes(request: AdditionRequest): number {
+export function requestedNodeCount(request: AdditionRequest): number {
   switch (request.kind) {
     case 'shard':
       return 1 + request.replicas;
@@ -192,49 +205,49 @@ export function requestedNodes(request: AdditionRequest): number {
 }
 
 /** The new nodes, with unused names and indexes and the allocated addresses and ports. */
-function newPlaces(
+function planNewNodes(
   snapshot: TopologySnapshot,
   request: AdditionRequest,
   allocation: AddressAllocation,
 ): AddressedNode[] {
   const nodes = [...snapshot.nodes, ...(snapshot.joining ?? [])];
   // A node whose container was removed still has its volume, which is named after it.
-  const known = [...nodes, ...(snapshot.missing?.nodes ?? [])];
-  const firstIndex = 1 + Math.max(-1, ...known.map((n) => n.index));
-  const firstSentinel = 1 + Math.max(0, ...known.map((n) => sentinelNumber(n.name)));
-  const shard = shardFor(snapshot, request);
-  const places = Array.from({ length: requestedNodes(request) }, (_, i): AddressedNode => {
+  const knownNodes = [...nodes, ...(snapshot.missing?.nodes ?? [])];
+  const firstNewIndex = 1 + Math.max(-1, ...knownNodes.map((n) => n.index));
+  const firstSentinelNumber = 1 + Math.max(0, ...knownNodes.map((n) => sentinelNumber(n.name)));
+  const shard = shardOfNewNodes(snapshot, request);
+  const newNodes = Array.from({ length: requestedNodeCount(request) }, (_, i): AddressedNode => {
     const port = allocation.ports[i] ?? 0;
-    const role = roleOf(request, i);
-    const plain = `${snapshot.name}-${port}`;
-    const name = role === 'sentinel' ? `sentinel-${firstSentinel + i}` : plain;
-    const container = role === 'sentinel' ? `${snapshot.name}-${name}` : plain;
+    const role = roleOfNewNode(request, i);
+    const dataNodeName = `${snapshot.name}-${port}`;
+    const name = role === 'sentinel' ? `sentinel-${firstSentinelNumber + i}` : dataNodeName;
+    const container = role === 'sentinel' ? `${snapshot.name}-${name}` : dataNodeName;
     return {
       name,
       container,
       role,
-      index: firstIndex + i,
+      index: firstNewIndex + i,
       shard,
       port,
       address: allocation.addresses[i] ?? '',
     };
   });
-  const present = nodes.map((node) => ({
+  const existingNodes = nodes.map((node) => ({
     role: ('answer' in node && observedRole(node)) || node.intended,
     shard: node.shard,
     machine: node.container?.machine,
   }));
-  return placeNodes(places, allocation.machines, present);
+  return placeNodes(newNodes, allocation.machines, existingNodes);
 }
 
 const sentinelNumber = (name: string) => Number(/^sentinel-(\d+)$/.exec(name)?.[1] ?? 0);
 
-function roleOf(request: AdditionRequest, i: number): IntendedRole {
+function roleOfNewNode(request: AdditionRequest, index: number): IntendedRole {
   if (request.kind === 'sentinels') return 'sentinel';
-  return request.kind === 'shard' && i === 0 ? 'master' : 'replica';
+  return request.kind === 'shard' && index === 0 ? 'master' : 'replica';
 }
 
-function shardFor({ nodes }: TopologySnapshot, request: AdditionRequest): number | undefined {
+function shardOfNewNodes({ nodes }: TopologySnapshot, request: AdditionRequest): number | undefined {
   switch (request.kind) {
     case 'shard':
       return 1 + Math.max(-1, ...nodes.map((n) => n.shard ?? -1));
@@ -250,10 +263,10 @@ export function planAddition(
   snapshot: TopologySnapshot,
   request: AdditionRequest,
   allocation: AddressAllocation,
-): AdditionPlan | NoAddition {
+): AdditionPlan | ImpossibleAddition {
   const why = additionObstacle(snapshot, request);
   if (why) return { kind: 'cannot', why };
-  const places = newPlaces(snapshot, request, allocation);
+  const newNodes = planNewNodes(snapshot, request, allocation);
   const spec = snapshot.spec && specAfter(snapshot.spec, request, allocation.ports[0] ?? 0);
   const network = snapshot.nodes.find((n) => n.container?.networkName)?.container?.networkName;
   if (!spec || network === undefined)
@@ -264,19 +277,19 @@ export function planAddition(
     topologyId: snapshot.id,
     spec,
     network,
-    places,
-    steps: [...places.map(creating), ...joining(snapshot, request, places)],
-    remarks: remarks(snapshot, request),
+    newNodes,
+    steps: [...newNodes.map(createStep), ...joinSteps(snapshot, request, newNodes)],
+    remarks: additionRemarks(snapshot, request),
   };
 }
 
-export const NO_SLOTS_YET: Text = text('The new master has no slots until some are moved to it.');
+export const NO_SLOTS_YET_REMARK: Text = text('The new master has no slots until some are moved to it.');
 
-function remarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
+function additionRemarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
   switch (request.kind) {
     case 'shard':
       return [
-        NO_SLOTS_YET,
+        NO_SLOTS_YET_REMARK,
         ...(request.replicas === 0
           ? [text('Without replicas, the slots of a master are unavailable while it is stopped.')]
           : []),
@@ -284,9 +297,10 @@ function remarks(snapshot: TopologySnapshot, request: AdditionRequest): Text[] {
     case 'replica':
       return [text('The new replica gets a copy of its master’s data.')];
     case 'sentinels': {
-      const present = sentinelNodes(snapshot).length;
-      const changed = present === 0 ? [text('{0} becomes a Sentinel topology', snapshot.name)] : [];
-      return [...changed, ...quorumRemarks(present + request.count, request.quorum)];
+      const sentinelCount = sentinelNodes(snapshot).length;
+      const shapeRemarks =
+        sentinelCount === 0 ? [text('{0} becomes a Sentinel topology', snapshot.name)] : [];
+      return [...shapeRemarks, ...quorumRemarks(sentinelCount + request.count, request.quorum)];
     }
   }
 }
@@ -301,6 +315,6 @@ function specAfter(spec: Spec, request: AdditionRequest, firstPort: number): Spe
   if (request.kind === 'replica') return { ...spec, replicas: spec.replicas + 1 };
   const { count, quorum } = request;
   if (spec.shape === 'sentinel') return { ...spec, sentinels: spec.sentinels + count, quorum };
-  const usual = defaultSpec('sentinel', spec.name, spec.image) as SentinelSpec;
-  return { ...usual, ...spec, shape: 'sentinel', sentinels: count, quorum, firstSentinelPort: firstPort };
+  const defaults = defaultSpec('sentinel', spec.name, spec.image) as SentinelSpec;
+  return { ...defaults, ...spec, shape: 'sentinel', sentinels: count, quorum, firstSentinelPort: firstPort };
 }

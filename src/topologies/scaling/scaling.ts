@@ -1,23 +1,23 @@
 import type { Application } from '../../core/application';
-import { assertPossible } from '../../core/model/conditions';
+import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
-import { removing } from '../../core/model/health/effects';
-import { namesOf } from '../../core/model/node-names';
+import { removeEffects } from '../../core/model/health/effects';
+import { joinNames } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
 import { majorityOf } from '../../core/model/sizes';
 import type { JoiningNode, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName, mastersOf, sentinelNodes } from '../../core/model/topology';
 import { selectNode } from '../../core/select-node';
-import { settlePorts } from '../create/published-ports';
+import { waitForPortsOrNotify } from '../create/published-ports';
 import { proposeFailover } from '../failover/failover';
 import { stepLines } from '../failover/failover-plan';
-import { type Proposal, without } from '../proposal';
-import { endedWith, runOperation } from '../run-operation';
-import { checkInheritance, checkMoves } from '../slots/check-moves';
+import { type Proposal, withoutRoutineRemarks } from '../proposal';
+import { outcomeWithRemarks, runOperation } from '../run-operation';
+import { checkMoves, checkNonKeyDataPreserved } from '../slots/check-moves';
 import { addNodes, finishAddition, prepareAddition, removeAddition } from './add-nodes';
 import type { AdditionPlan, AdditionRequest } from './plan-addition';
-import { planRemoval, type RemovalPlan } from './plan-removal';
+import { planNodeRemoval, type RemovalPlan } from './plan-removal';
 import { removeNode } from './remove-node';
 
 /** Adds nodes as planned. @returns what was done, in a sentence. @throws Failure, Cancelled; nothing is left behind */
@@ -27,20 +27,20 @@ export async function growTopology(
   plan: AdditionPlan,
   operation: OperationContext,
 ): Promise<Text> {
-  const names = namesOf(plan.places);
-  const nodes = plan.places.map((p) => `${topology.id}/${p.name}`);
-  const added = text('Added to {1}: {0}', names, topology.name);
-  const ended = endedWith(added);
-  const shown = {
+  const names = joinNames(plan.newNodes);
+  const nodes = plan.newNodes.map((p) => `${topology.id}/${p.name}`);
+  const addedMessage = text('Added to {1}: {0}', names, topology.name);
+  const describeEnd = outcomeWithRemarks(addedMessage);
+  const options = {
     doing: text('Adding {0}', names),
     effects: { starts: nodes },
-    entry: { nodes, gathers: ['making', 'start'] as const, ended },
+    entry: { nodes, stepActions: ['making', 'start'] as const, describeOutcome: describeEnd },
   };
-  const remarks = await runOperation(app, topology, shown, operation, (own) =>
-    addNodes(app.monitor, plan, own),
+  const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
+    addNodes(app.monitor, plan, innerOperation),
   );
-  await settlePorts(app, topology.id, operation);
-  return ended(remarks).what;
+  await waitForPortsOrNotify(app, topology.id, operation);
+  return describeEnd(remarks).what;
 }
 
 /** Finishes an addition that was interrupted because its window closed. @returns remarks. @throws Failure, Cancelled */
@@ -50,8 +50,8 @@ export const resumeAddition = (
   { id, name }: JoiningNode,
   operation: OperationContext,
 ): Promise<Text[]> =>
-  runOperation(app, topology, { doing: text('Adding {0}', name) }, operation, (own) =>
-    finishAddition(app.monitor, id, own),
+  runOperation(app, topology, { doing: text('Adding {0}', name) }, operation, (innerOperation) =>
+    finishAddition(app.monitor, id, innerOperation),
   );
 
 /** Removes what is left of an interrupted addition. @throws Failure, Cancelled */
@@ -62,8 +62,8 @@ export function discardAddition(
   operation: OperationContext,
 ): Promise<void> {
   const doing = text('Removing nodes that were only partly added');
-  return runOperation(app, topology, { doing }, operation, async (own) => {
-    await removeAddition({ monitor: app.monitor, topology, operation: own }, addition);
+  return runOperation(app, topology, { doing }, operation, async (innerOperation) => {
+    await removeAddition({ monitor: app.monitor, topology, operation: innerOperation }, addition);
     await app.monitor.relist();
   });
 }
@@ -76,29 +76,29 @@ export async function shrinkTopology(
   operation: OperationContext,
 ): Promise<Text> {
   const { monitor, migrations } = app;
-  const names = namesOf(plan.leavers);
+  const names = joinNames(plan.leavers);
   const nodes = plan.leavers.map((l) => l.id);
-  const removed = text('Removed from {1}: {0}', names, topology.name);
-  const ended = endedWith(removed);
-  const shown = {
+  const removedMessage = text('Removed from {1}: {0}', names, topology.name);
+  const describeEnd = outcomeWithRemarks(removedMessage);
+  const options = {
     doing: text('Removing {0}', names),
-    effects: removing(topology, nodes),
-    entry: { nodes, gathers: ['end', 'removal'] as const, ended },
+    effects: removeEffects(topology, nodes),
+    entry: { nodes, stepActions: ['end', 'removal'] as const, describeOutcome: describeEnd },
   };
-  const options = { budgetMs: app.blockBudgetMs() };
-  const remarks = await runOperation(app, topology, shown, operation, (own) =>
-    removeNode(monitor, migrations, topology.id, plan.node.id, plan.way, own, options),
+  const moveOptions = { budgetMs: app.blockBudgetMs() };
+  const remarks = await runOperation(app, topology, options, operation, (innerOperation) =>
+    removeNode(monitor, migrations, topology.id, plan.node.id, plan.way, innerOperation, moveOptions),
   );
-  return ended(remarks).what;
+  return describeEnd(remarks).what;
 }
 
-export interface Scaled {
+export interface ScalingOutcome {
   /** Names of the nodes that were added or removed. */
   readonly nodes: readonly string[];
   readonly summary: Text;
 }
 
-export interface NamedAddition {
+export interface AdditionInput {
   readonly kind: 'replica' | 'shard' | 'sentinels';
   /** The master that a new replica follows; the only one if omitted. */
   readonly of?: string;
@@ -114,11 +114,11 @@ export interface NamedAddition {
 export async function proposeAddition(
   app: Application,
   topology: TopologySnapshot,
-  wanted: NamedAddition,
-): Promise<Proposal<Scaled>> {
-  assertPossible(topology, 'addNodes');
-  const plan = await prepareAddition(app.monitor, topology.id, additionRequest(topology, wanted));
-  const nodes = plan.places.map(({ name }) => name);
+  input: AdditionInput,
+): Promise<Proposal<ScalingOutcome>> {
+  assertActionPossible(topology, 'addNodes');
+  const plan = await prepareAddition(app.monitor, topology.id, additionRequest(topology, input));
+  const nodes = plan.newNodes.map(({ name }) => name);
   return {
     title: text('Add {0}?', nodes.join(', ')),
     remarks: plan.remarks,
@@ -129,7 +129,7 @@ export async function proposeAddition(
 
 function additionRequest(
   topology: TopologySnapshot,
-  { kind, of, replicas = 1, count, quorum }: NamedAddition,
+  { kind, of, replicas = 1, count, quorum }: AdditionInput,
 ): AdditionRequest {
   switch (kind) {
     case 'shard':
@@ -144,14 +144,14 @@ function additionRequest(
       return { kind, of: selectNode(topology, of).id };
     }
     case 'sentinels': {
-      const present = sentinelNodes(topology).length;
-      const added = count ?? (present === 0 ? 3 : 1);
-      return { kind, count: added, quorum: quorum ?? majorityOf(present + added) };
+      const existingCount = sentinelNodes(topology).length;
+      const addedCount = count ?? (existingCount === 0 ? 3 : 1);
+      return { kind, count: addedCount, quorum: quorum ?? majorityOf(existingCount + addedCount) };
     }
   }
 }
 
-export interface RemovalProposal extends Proposal<Scaled> {
+export interface RemovalProposal extends Proposal<ScalingOutcome> {
   readonly plan: RemovalPlan;
 }
 
@@ -163,17 +163,17 @@ export interface RemovalProposal extends Proposal<Scaled> {
 export function proposeNodeRemovals(
   app: Application,
   topology: TopologySnapshot,
-  node: string,
+  nodeName: string,
   strategy: string | number | undefined,
 ): RemovalProposal[] {
-  assertPossible(topology, 'removeNode');
-  const removal = planRemoval(topology, findNodeByName(topology, node).id);
-  if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', node, removal.why));
+  assertActionPossible(topology, 'removeNode');
+  const removal = planNodeRemoval(topology, findNodeByName(topology, nodeName).id);
+  if (removal.kind === 'cannot') throw new Failure(text('{0} cannot be removed: {1}', nodeName, removal.why));
   const plans = removal.plans.filter(
     ({ way }, i) => strategy === undefined || strategy === way || strategy === i + 1,
   );
   if (plans.length === 0)
-    throw new Failure(text('{0} cannot be removed with this strategy', node), {
+    throw new Failure(text('{0} cannot be removed with this strategy', nodeName), {
       why: `possible: ${removal.plans.map(({ way }) => way).join(', ')}`,
     });
   return plans.map((plan) => {
@@ -186,7 +186,10 @@ export function proposeNodeRemovals(
         ...(plan.successor ? [text('{0} becomes master first.', plan.successor.name)] : []),
         ...(plan.moves.length > 0 ? [text('Its slots move to other masters first, with their keys.')] : []),
         text('Containers and volumes are deleted, with the data in them. This cannot be undone.'),
-        ...without(plan.remarks, text('For 60 s, the other nodes do not let {0} rejoin the cluster', '')),
+        ...withoutRoutineRemarks(
+          plan.remarks,
+          text('For 60 s, the other nodes do not let {0} rejoin the cluster', ''),
+        ),
       ],
       lines: stepLines(plan.steps),
       async check(operation) {
@@ -194,7 +197,7 @@ export function proposeNodeRemovals(
           await proposeFailover(app, topology, { node: plan.successor.name }).check?.(operation);
         else if (plan.moves.length > 0)
           await checkMoves({ monitor: app.monitor, topology, operation }, plan.moves);
-        else await checkInheritance({ monitor: app.monitor, topology, operation }, plan.leavers);
+        else await checkNonKeyDataPreserved({ monitor: app.monitor, topology, operation }, plan.leavers);
       },
       run: async (operation) => ({ nodes, summary: await shrinkTopology(app, topology, plan, operation) }),
     };

@@ -1,17 +1,17 @@
-import { directivesIn, lastOf } from '../../core/model/config/directives';
+import { lastDirectiveArgs, parseDirectives } from '../../core/model/config/directives';
 import {
-  differingSettings,
-  isOwnSetting,
+  differingSettingNames,
+  isNodeSpecificSetting,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { redisConf } from '../create/server-config';
+import { dataNodeConf } from '../create/server-config';
 import { readSettings } from '../nodes/server-settings';
-import { serverStartOf, serverVersionOf } from './inspect-image';
-import { asBytes } from './node-config';
+import { readImageStartOptions, readServerVersion } from './inspect-image';
+import { utf8AsLatin1 } from './node-config';
 import { runningImage } from './running-image';
 import { withTrialServer } from './trial-server';
 
@@ -21,7 +21,7 @@ import { withTrialServer } from './trial-server';
  * @param options `withLogLevel` replaces the log level with which a temporary server starts
  * @throws Failure, Cancelled, and connection errors
  */
-export async function describedSettings(
+export async function readBaselineSettings(
   monitor: NodeControl,
   topology: TopologySnapshot,
   spec: Spec,
@@ -30,20 +30,20 @@ export async function describedSettings(
   { withLogLevel = false } = {},
 ): Promise<ServerSettings> {
   const engine = await monitor.connect();
-  const image = await runningImage(engine, containerOf(node).id, signal);
+  const image = await runningImage(engine, requireContainer(node).id, signal);
   const secrets = await monitor.credentials.secretsOf(topology.id);
-  const timeout = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
+  const nodeTimeoutMs = spec.shape === 'cluster' ? spec.nodeTimeoutMs : undefined;
   const conf =
-    redisConf(spec, node.port, secrets, await serverVersionOf(engine, image, signal), timeout) +
-    (await serverStartOf(engine, image, signal)).moduleConf;
-  const trial = { topology, node, image, config: { conf: asBytes(conf) } };
+    dataNodeConf(spec, node.port, secrets, await readServerVersion(engine, image, signal), nodeTimeoutMs) +
+    (await readImageStartOptions(engine, image, signal)).moduleConf;
+  const trial = { topology, node, image, config: { conf: utf8AsLatin1(conf) } };
   return withTrialServer(monitor, trial, signal, async ({ connection }) => {
-    const [level] = lastOf('loglevel', directivesIn(conf)) ?? [];
+    const [level] = lastDirectiveArgs('loglevel', parseDirectives(conf)) ?? [];
     if (withLogLevel && level) await connection.run(['CONFIG', 'SET', 'loglevel', level]);
     return readSettings(connection);
   });
 }
 
-/** The names of the settings that were changed by hand. @param described see {@link describedSettings} */
-export const handMadeSettings = (running: ServerSettings, described: ServerSettings): string[] =>
-  differingSettings(running, described).filter((name) => !isOwnSetting(name));
+/** The names of the settings that were changed by hand. @param baseline see {@link readBaselineSettings} */
+export const manuallyChangedSettings = (running: ServerSettings, baseline: ServerSettings): string[] =>
+  differingSettingNames(running, baseline).filter((name) => !isNodeSpecificSetting(name));

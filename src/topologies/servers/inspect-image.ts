@@ -1,22 +1,22 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { runOnce } from '../../core/docker/containers/helper-container';
-import { bundledModulesOf } from '../../core/docker/containers/start-server';
+import { runInTemporaryContainer } from '../../core/docker/containers/helper-container';
+import { readBundledModules } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
-import { ownerOfFolder } from '../../core/docker/files/file-owners';
+import { readFolderOwner } from '../../core/docker/files/file-owners';
 import { readPlainFile } from '../../core/docker/files/files';
 import {
   copyImage,
   hasImage,
   type ImageFacts,
   inspectImage,
-  lookIntoImage,
+  withProbeContainer,
 } from '../../core/docker/images/images';
 import { pullImage } from '../../core/docker/images/pull-image';
 import { LABEL } from '../../core/docker/labels';
 import { askOncePerImage } from '../../core/docker/records/image-records';
-import { cleaningEntryPoint, moduleConf } from '../../core/model/config/bundled-modules';
-import { bundlesAnnouncedSearch, relayingEntryPoint } from '../../core/model/config/loopback-relay';
-import { DATA_CONF, DATA_DIR } from '../../core/model/config/node-paths';
+import { moduleCleanupEntryPoint, moduleConf } from '../../core/model/config/bundled-modules';
+import { bundledSearchNeedsRelay, relayingEntryPoint } from '../../core/model/config/loopback-relay';
+import { DATA_CONF_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
 import { CHOOSE_OFFICIAL_IMAGE } from '../../core/model/images/official-images';
 import { parseServerVersion, type ServerVersion } from '../../core/model/images/server-version';
@@ -28,7 +28,7 @@ import { isBoolean, listOf, matching, objectWith, oneOf, optional } from '../../
 import { isRecord } from '../../core/model/util/json';
 
 /** Makes sure that the engine has an image, pulling it if necessary. @throws Failure, Cancelled */
-export async function fetchImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {
+export async function ensureImage(engine: Engine, image: string, operation: OperationContext): Promise<void> {
   if (!(await hasImage(engine, image, operation.signal))) {
     operation.step(text('Pulling {0}', image));
     await pullImage(engine, image, {
@@ -45,11 +45,11 @@ export async function fetchImage(engine: Engine, image: string, operation: Opera
 /** Copies an image to those machines of a Swarm that lack it. They may not reach its registry. */
 async function copyToMachines(engine: Engine, image: string, operation: OperationContext): Promise<void> {
   if (engine.members.length === 1) return;
-  const asked = engine.members.map(async (member) => ({
+  const checks = engine.members.map(async (member) => ({
     member,
     has: await hasImage(member, image, operation.signal),
   }));
-  const outcomes = await Promise.allSettled(asked);
+  const outcomes = await Promise.allSettled(checks);
   // Machines that do not respond get no containers.
   const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
   const source = replies.find(({ has }) => has)?.member;
@@ -83,7 +83,7 @@ interface ServerUser {
  * The capabilities needed by an entry point that starts as root, changes the owner of the data folder and then drops
  * root.
  */
-const TO_GIVE_ROOT_UP = ['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID'];
+const DROP_ROOT_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'SETGID', 'SETPCAP', 'SETUID'];
 
 /** The content of a file in an image; empty if there is none. */
 type ReadFromImage = (path: string) => Promise<string>;
@@ -95,7 +95,7 @@ type ReadFromImage = (path: string) => Promise<string>;
  * root itself.
  * @throws Failure, Cancelled
  */
-async function serverUserIn(
+async function chooseServerUser(
   read: ReadFromImage,
   imageUser: string,
   owner: { readonly uid: number; readonly gid: number } | undefined,
@@ -109,61 +109,65 @@ async function serverUserIn(
   }
   return owner?.uid === SERVER_UID
     ? { user: `${owner.uid}:${owner.gid}`, capabilities: [] }
-    : { capabilities: TO_GIVE_ROOT_UP };
+    : { capabilities: DROP_ROOT_CAPABILITIES };
 }
 
 /** How container runtimes report that an image has no shell. */
-const NO_PROGRAM = /executable file .*not found|no such file or directory/i;
+const NO_EXECUTABLE_PATTERN = /executable file .*not found|no such file or directory/i;
 
 /**
  * Finds out which server an image contains, from the environment variables of official images or by running the server
  * with `--version`. The format of nodes.conf depends on it.
  * @throws Failure when the image contains no Redis or Valkey server
  */
-export async function serverVersionOf(
+export async function readServerVersion(
   engine: Engine,
   image: string,
   signal: AbortSignal,
 ): Promise<ServerVersion> {
-  return versionIn(engine, await inspectImage(engine, image, signal), signal);
+  return detectVersion(engine, await inspectImage(engine, image, signal), signal);
 }
 
-async function versionIn(engine: Engine, image: ImageFacts, signal: AbortSignal): Promise<ServerVersion> {
+async function detectVersion(engine: Engine, image: ImageFacts, signal: AbortSignal): Promise<ServerVersion> {
   const question = {
     name: 'version',
     isAnswer: isVersion,
-    ask: () => printed(engine, image.reference, signal),
+    ask: () => runVersionCommand(engine, image.reference, signal),
   };
-  return declared(image.env) ?? askOncePerImage(engine, image, question, signal);
+  return versionFromEnv(image.env) ?? askOncePerImage(engine, image, question, signal);
 }
 
 const isVersion = (value: unknown): value is ServerVersion =>
   isRecord(value) && deepEqual(value, parseServerVersion(`${value.product} server v=${value.full}`));
 
-function declared(env: readonly string[]): ServerVersion | undefined {
+function versionFromEnv(env: readonly string[]): ServerVersion | undefined {
   for (const line of env) {
-    const m = /^(REDIS|VALKEY)_VERSION=(\d+\.\d+\S*)$/.exec(line);
-    if (m) return parseServerVersion(`${m[1]} server v=${m[2]}`);
+    const match = /^(REDIS|VALKEY)_VERSION=(\d+\.\d+\S*)$/.exec(line);
+    if (match) return parseServerVersion(`${match[1]} server v=${match[2]}`);
   }
   return undefined;
 }
 
-async function printed(engine: Engine, image: string, signal: AbortSignal): Promise<ServerVersion> {
-  const ask = 'redis-server --version 2>/dev/null || valkey-server --version';
+async function runVersionCommand(engine: Engine, image: string, signal: AbortSignal): Promise<ServerVersion> {
+  const script = 'redis-server --version 2>/dev/null || valkey-server --version';
   const labels = { [LABEL.probe]: 'version' };
-  const { output } = await runOnce(engine, image, { entrypoint: ['sh', '-c', ask], labels }, signal).catch(
-    (error: unknown) => {
-      // Other failures concern the engine, not the image.
-      if (error instanceof Failure && NO_PROGRAM.test(error.why ?? '')) throw notAServer(image, error.why);
-      throw error;
-    },
-  );
+  const { output } = await runInTemporaryContainer(
+    engine,
+    image,
+    { entrypoint: ['sh', '-c', script], labels },
+    signal,
+  ).catch((error: unknown) => {
+    // Other failures concern the engine, not the image.
+    if (error instanceof Failure && NO_EXECUTABLE_PATTERN.test(error.why ?? ''))
+      throw notAServerFailure(image, error.why);
+    throw error;
+  });
   const version = parseServerVersion(output);
-  if (!version) throw notAServer(image, output.trim().split('\n')[0] ?? '');
+  if (!version) throw notAServerFailure(image, output.trim().split('\n')[0] ?? '');
   return version;
 }
 
-function notAServer(image: string, why = ''): Failure {
+function notAServerFailure(image: string, why = ''): Failure {
   return new Failure(text('There is no Redis or Valkey server in the image {0}', image), {
     why,
     next: CHOOSE_OFFICIAL_IMAGE,
@@ -175,8 +179,12 @@ function notAServer(image: string, why = ''): Failure {
  * Makes sure that an image's server was built with TLS, before anything is created.
  * @throws Failure when it was not, or when it cannot be checked; Cancelled
  */
-export async function assertTls(engine: Engine, image: string, signal: AbortSignal): Promise<void> {
-  const question = { name: 'tls', isAnswer: isBoolean, ask: () => speaksTls(engine, image, signal) };
+export async function assertImageSupportsTls(
+  engine: Engine,
+  image: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const question = { name: 'tls', isAnswer: isBoolean, ask: () => supportsTls(engine, image, signal) };
   if (await askOncePerImage(engine, await inspectImage(engine, image, signal), question, signal)) return;
   throw new Failure(text('The server in the image {0} was built without TLS', image), {
     next: CHOOSE_OFFICIAL_IMAGE,
@@ -188,16 +196,16 @@ export async function assertTls(engine: Engine, image: string, signal: AbortSign
  * Servers read their options in order and stop at the first invalid one: `--tls-port` without TLS support, otherwise
  * `--port none`.
  */
-async function speaksTls(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
-  const ask =
+async function supportsTls(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
+  const script =
     'server=$(command -v redis-server || command -v valkey-server); "$server" --tls-port 0 --port none 2>&1';
-  const program = { entrypoint: ['sh', '-c', ask], labels: { [LABEL.probe]: 'tls' } };
-  const { output } = await runOnce(engine, image, program, signal);
+  const runOptions = { entrypoint: ['sh', '-c', script], labels: { [LABEL.probe]: 'tls' } };
+  const { output } = await runInTemporaryContainer(engine, image, runOptions, signal);
   return !output.includes("'tls-port");
 }
 
 /** How an image's servers are started in the containers we create. */
-export interface ServerStart {
+export interface ImageStartOptions {
   readonly runsAs: ServerUser;
   /** Whether the image's data folder belongs to {@link SERVER_UID} already. */
   readonly ownsFolder: boolean;
@@ -215,40 +223,44 @@ export interface ServerStart {
 }
 
 /** The part that is read from the image's files. */
-type StartFacts = Pick<ServerStart, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
+type StartFacts = Pick<ImageStartOptions, 'runsAs' | 'ownsFolder' | 'modules' | 'moduleConf'>;
 
 /** They reach a shell, a configuration file and the rights of a container, so only what an image can yield passes. */
 const areStartFacts = objectWith<StartFacts>({
   runsAs: objectWith({
     user: optional(matching(new RegExp(`^${SERVER_UID}:[\\w.-]+$`))),
-    capabilities: (value) => [[], TO_GIVE_ROOT_UP].some((known) => deepEqual(value, known)),
+    capabilities: (value) => [[], DROP_ROOT_CAPABILITIES].some((known) => deepEqual(value, known)),
   }),
   ownsFolder: isBoolean,
-  modules: optional(objectWith({ configFile: oneOf([DATA_CONF]), from: listOf(matching(/^\/[\w./-]+$/)) })),
+  modules: optional(
+    objectWith({ configFile: oneOf([DATA_CONF_PATH]), from: listOf(matching(/^\/[\w./-]+$/)) }),
+  ),
   moduleConf: matching(/^(?:loadmodule[\w./ \t-]+\n)*$/),
 });
 
 /** Finds out how to start an image's servers. @throws Failure, Cancelled */
-export async function serverStartOf(
+export async function readImageStartOptions(
   engine: Engine,
   image: string,
   signal: AbortSignal,
-): Promise<ServerStart> {
-  const facts = await inspectImage(engine, image, signal);
+): Promise<ImageStartOptions> {
+  const imageFacts = await inspectImage(engine, image, signal);
   const question = {
     name: 'start',
     isAnswer: areStartFacts,
-    ask: () => readStartFacts(engine, facts, signal),
+    ask: () => readStartFacts(engine, imageFacts, signal),
   };
-  const found = await askOncePerImage(engine, facts, question, signal);
-  const cleaning = found.modules && cleaningEntryPoint(facts.entrypoint, found.modules);
-  const relays = cleaning && bundlesAnnouncedSearch(await versionIn(engine, facts, signal));
-  const { user, capabilities } = found.runsAs;
+  const startFacts = await askOncePerImage(engine, imageFacts, question, signal);
+  const cleanupEntryPoint =
+    startFacts.modules && moduleCleanupEntryPoint(imageFacts.entrypoint, startFacts.modules);
+  const needsRelay =
+    cleanupEntryPoint && bundledSearchNeedsRelay(await detectVersion(engine, imageFacts, signal));
+  const { user, capabilities } = startFacts.runsAs;
   return {
-    ...found,
+    ...startFacts,
     runsAs: { ...(user && { user }), capabilities },
-    entryPoint: relays ? relayingEntryPoint(cleaning) : cleaning,
-    exportedEntryPoint: cleaning,
+    entryPoint: needsRelay ? relayingEntryPoint(cleanupEntryPoint) : cleanupEntryPoint,
+    exportedEntryPoint: cleanupEntryPoint,
   };
 }
 
@@ -259,18 +271,18 @@ function readStartFacts(
 ): Promise<StartFacts> {
   const probe = {
     image: reference,
-    command: ['redis-server', DATA_CONF],
+    command: ['redis-server', DATA_CONF_PATH],
     labels: { [LABEL.probe]: 'start' },
   };
-  return lookIntoImage(engine, probe, async (containerId) => {
+  return withProbeContainer(engine, probe, async (containerId) => {
     const container = await inspectContainer(engine, containerId, signal);
-    const owner = await ownerOfFolder(engine, containerId, DATA_DIR, signal);
+    const owner = await readFolderOwner(engine, containerId, DATA_DIR, signal);
     const read: ReadFromImage = async (path) =>
       String((await readPlainFile(engine, containerId, path, signal))?.content ?? '');
     const facts = {
-      runsAs: await serverUserIn(read, user, owner),
+      runsAs: await chooseServerUser(read, user, owner),
       ownsFolder: owner?.uid === SERVER_UID,
-      modules: await bundledModulesOf(engine, container, signal),
+      modules: await readBundledModules(engine, container, signal),
       moduleConf: moduleConf(await withScripts(read, cmd)),
     };
     // Had a prune removed the container meanwhile, its files would have seemed not to exist.
@@ -281,6 +293,6 @@ function readStartFacts(
 
 /** A command, followed by the content of the scripts in it. */
 async function withScripts(read: ReadFromImage, command: readonly string[]): Promise<string> {
-  const paths = command.filter((word) => /^\/.*\.sh$/.test(word));
+  const paths = command.filter((arg) => /^\/.*\.sh$/.test(arg));
   return [command.join(' '), ...(await Promise.all(paths.map(read)))].join('\n');
 }

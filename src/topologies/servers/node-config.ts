@@ -1,29 +1,34 @@
 import type { Engine } from '../../core/docker/engine';
-import { readFile } from '../../core/docker/files/files';
+import { readContainerFile } from '../../core/docker/files/files';
 import type { TarFile } from '../../core/docker/files/tar';
-import { withoutBundled } from '../../core/model/config/bundled-modules';
-import { directivesIn, linesOf } from '../../core/model/config/directives';
-import { type ConfigChange, changedDirectives, withChange } from '../../core/model/config/edit';
+import { withoutBundledModules } from '../../core/model/config/bundled-modules';
+import { directiveLines, parseDirectives } from '../../core/model/config/directives';
+import { applyConfigChange, type ConfigChange, changedDirectives } from '../../core/model/config/edit';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { withMastersShardIds } from '../../core/model/config/shard-ids';
 import { Failure } from '../../core/model/failure';
-import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
-import { NEVER } from '../../core/model/operation-context';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { isVersionAtLeast, type ServerVersion } from '../../core/model/images/server-version';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { isDataNode, type NodeChange, needsImage } from '../apply/rolling-restart/restart-plan';
-import type { Values } from '../apply/settings';
+import { isDataNode, needsImage, type RestartChange } from '../apply/rolling-restart/restart-plan';
+import type { SettingValues } from '../apply/settings';
 import { withBusSetting } from '../create/cluster-bus';
-import { confName, dataAuthLines, samePasswords, sentinelAuthLines } from '../create/server-config';
-import { REWRITE } from '../failover/failover-plan';
+import {
+  confFileName,
+  dataAuthLines,
+  samePasswordForAllUsers,
+  sentinelAuthLines,
+} from '../create/server-config';
+import { REWRITE_COMMAND } from '../failover/failover-plan';
 import { failWith } from '../nodes/node-handle';
-import { PRIVATE_FILE, serverStartOf, serverVersionOf } from './inspect-image';
+import { PRIVATE_FILE, readImageStartOptions, readServerVersion } from './inspect-image';
 import { runningImage } from './running-image';
 
 /** The files that configure a server, as Latin-1, which preserves every byte: a password may not be valid text. */
@@ -34,30 +39,31 @@ export interface NodeConfig {
 
 const NODES_CONF = 'nodes.conf';
 
-const confOf = (node: NodeSnapshot): string => confName(!isDataNode(node));
+const confFileNameOf = (node: NodeSnapshot): string => confFileName(!isDataNode(node));
 
 /** Makes a server write what was set while it ran, and its role, to its file. @throws Failure */
-export async function saveConfig(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
+export async function saveNodeConfig(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
   const connection = await monitor.connectionTo(node.id);
   await connection
-    .run(isDataNode(node) ? REWRITE : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
+    .run(isDataNode(node) ? REWRITE_COMMAND : ['SENTINEL', 'FLUSHCONFIG'], timeLimits.stalledReply)
     .catch(failWith(text('{0} could not save its configuration', node.name)));
 }
 
 /** Reads a node's files, or their copies in another container. @throws Failure */
-export async function readConfig(
+export async function readNodeConfig(
   engine: Engine,
   node: NodeSnapshot,
-  containerId: string = containerOf(node).id,
+  containerId: string = requireContainer(node).id,
   folder: string = DATA_DIR,
 ): Promise<NodeConfig> {
   const read = async (name: string): Promise<string | undefined> =>
-    (await readFile(engine, containerId, `${folder}/${name}`))?.toString('latin1');
-  const conf = await read(confOf(node));
-  if (conf === undefined) throw new Failure(text('{0} no longer has a file {1}', node.name, confOf(node)));
+    (await readContainerFile(engine, containerId, `${folder}/${name}`))?.toString('latin1');
+  const conf = await read(confFileNameOf(node));
+  if (conf === undefined)
+    throw new Failure(text('{0} no longer has a file {1}', node.name, confFileNameOf(node)));
   return {
     conf,
-    nodesConf: linesOf('cluster-enabled', conf).length > 0 ? await read(NODES_CONF) : undefined,
+    nodesConf: directiveLines('cluster-enabled', conf).length > 0 ? await read(NODES_CONF) : undefined,
   };
 }
 
@@ -68,54 +74,60 @@ export const serverFile = (path: string, latin1: string): TarFile => ({
 });
 
 export const configFiles = (node: NodeSnapshot, { conf, nodesConf }: NodeConfig): TarFile[] => [
-  serverFile(confOf(node), conf),
+  serverFile(confFileNameOf(node), conf),
   ...(nodesConf === undefined ? [] : [serverFile(NODES_CONF, nodesConf)]),
 ];
 
 /** Text as the bytes of its UTF-8 form, which is how {@link NodeConfig} holds it. */
-export const asBytes = (lines: string): string => Buffer.from(lines).toString('latin1');
+export const utf8AsLatin1 = (lines: string): string => Buffer.from(lines).toString('latin1');
 
 const inLatin1 = ({ remove, add }: ConfigChange): ConfigChange => ({
   remove,
-  add: add.map((line) => asBytes(line.trim())),
+  add: add.map((line) => utf8AsLatin1(line.trim())),
 });
 
-/** A node's files after a change. @param writer the image whose server wrote them, if not its own @throws Failure */
-export async function changedConfig(
+/** A node's files after a change. @param writerImage the image whose server wrote them, if not its own @throws Failure */
+export async function configAfterChange(
   engine: Engine,
   spec: Spec | undefined,
   node: NodeSnapshot,
   { conf, nodesConf }: NodeConfig,
-  { image, config }: NodeChange,
-  writer?: string,
+  { image, config }: RestartChange,
+  writerImage?: string,
 ): Promise<NodeConfig> {
-  const from = writer ?? (await runningImage(engine, containerOf(node).id));
+  const sourceImage = writerImage ?? (await runningImage(engine, requireContainer(node).id));
   const kind = isDataNode(node) ? 'data' : 'sentinel';
-  const before = await traitsOf(engine, from);
-  const adapted = forImage(conf, kind, spec, before, await traitsOf(engine, image ?? from));
+  const sourceTraits = await readImageTraits(engine, sourceImage);
+  const adapted = adaptConfigToImage(
+    conf,
+    kind,
+    spec,
+    sourceTraits,
+    await readImageTraits(engine, image ?? sourceImage),
+  );
   return {
-    conf: config && kind === 'data' ? withChange(adapted, inLatin1(config)) : adapted,
+    conf: config && kind === 'data' ? applyConfigChange(adapted, inLatin1(config)) : adapted,
     nodesConf: nodesConf && withMastersShardIds(nodesConf),
   };
 }
 
-async function traitsOf(engine: Engine, image: string): Promise<ImageTraits> {
-  const server = await serverVersionOf(engine, image, NEVER);
-  const { modules, moduleConf } = await serverStartOf(engine, image, NEVER);
-  const loaded = directivesIn(moduleConf).flatMap(([, path]) => path ?? []);
-  return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loaded] };
+async function readImageTraits(engine: Engine, image: string): Promise<ImageTraits> {
+  const server = await readServerVersion(engine, image, NEVER_ABORTED);
+  const { modules, moduleConf } = await readImageStartOptions(engine, image, NEVER_ABORTED);
+  const loadedModulePaths = parseDirectives(moduleConf).flatMap(([, path]) => path ?? []);
+  return { server, moduleConf, modulePaths: [...(modules?.from ?? []), ...loadedModulePaths] };
 }
 
 /**
  * The values of those directives that a server reports. Asks for each by name, because a pattern leaves out hidden ones.
  * @throws NoRoute, NoReply, ServerError
  */
-export async function reportedValues(
+export async function readConfigValues(
   connection: NodeConnection,
   directives: readonly string[],
-): Promise<Values> {
+): Promise<SettingValues> {
   const replies = await Promise.all(directives.map((name) => connection.run(['CONFIG', 'GET', name])));
-  return new Map(replies.flatMap((reply) => [...(fieldsOf(reply) ?? [])]));
+  return new Map(replies.flatMap((reply) => [...(flatReplyToMap(reply) ?? [])]));
 }
 
 /**
@@ -124,31 +136,31 @@ export async function reportedValues(
  *   the node's file
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function nodesLacking(
+export async function findNodesLackingChange(
   monitor: NodeControl,
   { nodes }: TopologySnapshot,
-  change: NodeChange,
-  settings: Values,
+  change: RestartChange,
+  settings: SettingValues,
 ): Promise<Set<string>> {
   const lacksConfig = async (node: NodeSnapshot, config: ConfigChange): Promise<boolean> => {
     const directives = changedDirectives(config);
-    const values = await reportedValues(await monitor.connectionTo(node.id), directives);
-    const { conf } = await readConfig(await monitor.connect(), node);
-    const wanted = withChange(conf, inLatin1(config));
+    const values = await readConfigValues(await monitor.connectionTo(node.id), directives);
+    const { conf } = await readNodeConfig(await monitor.connect(), node);
+    const changedConf = applyConfigChange(conf, inLatin1(config));
     return directives.some((name) =>
       settings.has(name)
         ? values.get(name) !== settings.get(name)
-        : linesOf(name, conf).join('\n') !== linesOf(name, wanted).join('\n'),
+        : directiveLines(name, conf).join('\n') !== directiveLines(name, changedConf).join('\n'),
     );
   };
-  const lacking = new Set<string>();
+  const nodeIds = new Set<string>();
   for (const node of nodes)
     if (
       needsImage(node, change) ||
       (change.config && isDataNode(node) && (await lacksConfig(node, change.config)))
     )
-      lacking.add(node.id);
-  return lacking;
+      nodeIds.add(node.id);
+  return nodeIds;
 }
 
 /** What a configuration file has to take into account about an image. */
@@ -161,38 +173,45 @@ export interface ImageTraits {
 }
 
 /** Adapts what we wrote for one image to another: its modules, and the permissions and settings that depend on the version. */
-export function forImage(
+export function adaptConfigToImage(
   conf: string,
   kind: 'data' | 'sentinel',
   spec: Spec | undefined,
   from: ImageTraits,
   to: ImageTraits,
 ): string {
-  const lines = withoutBundled(conf, [...from.modulePaths, ...to.modulePaths])
+  const lines = withoutBundledModules(conf, [...from.modulePaths, ...to.modulePaths])
     .trimEnd()
     .split('\n');
-  const before = ownUsers(kind, spec, from);
-  const after = ownUsers(kind, spec, to);
+  const oldUsers = generatedUserLines(kind, spec, from);
+  const newUsers = generatedUserLines(kind, spec, to);
   const adapted = lines.map((line) => {
-    const words = line.split(' ');
-    const [old, wanted] = [before, after].map((users) => users.find(([, name]) => name === words[1]));
-    if (words[0] !== 'user' || !old || !wanted) return line;
+    const tokens = line.split(' ');
+    const [oldRules, newRules] = [oldUsers, newUsers].map((users) =>
+      users.find(([, name]) => name === tokens[1]),
+    );
+    if (tokens[0] !== 'user' || !oldRules || !newRules) return line;
     return [
-      ...words.filter((rule) => wanted.includes(rule) || !old.includes(rule)),
-      ...wanted.filter((rule) => !old.includes(rule) && !words.includes(rule)),
+      ...tokens.filter((rule) => newRules.includes(rule) || !oldRules.includes(rule)),
+      ...newRules.filter((rule) => !oldRules.includes(rule) && !tokens.includes(rule)),
     ].join(' ');
   });
   const lacksDebug =
-    !atLeast(from.server, 7, 0) && !lines.some((line) => /^enable-debug-command /.test(line));
-  if (kind === 'data' && lacksDebug && atLeast(to.server, 7, 0)) adapted.push('enable-debug-command local');
-  const joined = `${adapted.join('\n')}\n`;
-  return kind === 'data' ? withBusSetting(joined, to.server) + to.moduleConf : joined;
+    !isVersionAtLeast(from.server, 7, 0) && !lines.some((line) => /^enable-debug-command /.test(line));
+  if (kind === 'data' && lacksDebug && isVersionAtLeast(to.server, 7, 0))
+    adapted.push('enable-debug-command local');
+  const adaptedConf = `${adapted.join('\n')}\n`;
+  return kind === 'data' ? withBusSetting(adaptedConf, to.server) + to.moduleConf : adaptedConf;
 }
 
 /** The words of the `user` lines that a new node would get, without passwords. */
-function ownUsers(kind: 'data' | 'sentinel', spec: Spec | undefined, { server }: ImageTraits): string[][] {
+function generatedUserLines(
+  kind: 'data' | 'sentinel',
+  spec: Spec | undefined,
+  { server }: ImageTraits,
+): string[][] {
   if (!spec || spec.auth === 'none') return [];
-  const secrets = spec.auth === 'users' ? { users: samePasswords('') } : { password: '' };
+  const secrets = spec.auth === 'users' ? { users: samePasswordForAllUsers('') } : { password: '' };
   const authLines = kind === 'data' ? dataAuthLines : sentinelAuthLines;
   return authLines(spec, secrets, server)
     .map((line) => line.split(' '))

@@ -4,7 +4,7 @@ import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { inspectImage } from '../../core/docker/images/images';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, dataNodes } from '../../core/model/topology';
+import { dataNodes, requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
 
 /** The id of the image that a name means now; undefined if the engine has none. @throws Failure, Cancelled */
@@ -23,14 +23,14 @@ export async function runningImage(
   signal?: AbortSignal,
 ): Promise<string> {
   const { Image: id, Config } = await inspectContainer(engine, containerId, signal);
-  const actual = await imageIdOf(engine, id, signal);
-  return actual === undefined || actual === (await imageIdOf(engine, Config.Image, signal))
+  const runningId = await imageIdOf(engine, id, signal);
+  return runningId === undefined || runningId === (await imageIdOf(engine, Config.Image, signal))
     ? Config.Image
     : id;
 }
 
 /** Says that a tag means another image than a topology runs under that name. @throws Failure, Cancelled */
-export async function movedTag(
+export async function movedTagRemarks(
   monitor: EngineAccess,
   topology: TopologySnapshot,
   image: string,
@@ -38,9 +38,9 @@ export async function movedTag(
   const [node] = dataNodes(topology);
   if (!node || image !== topology.spec?.image || topology.unfinishedChange?.image !== undefined) return [];
   const engine = await monitor.connect();
-  const meant = await imageIdOf(engine, image);
-  const running = await imageIdOf(engine, await runningImage(engine, containerOf(node).id));
-  return meant === undefined || meant === running
+  const taggedId = await imageIdOf(engine, image);
+  const runningId = await imageIdOf(engine, await runningImage(engine, requireContainer(node).id));
+  return taggedId === undefined || taggedId === runningId
     ? []
     : [text('{0} now refers to a different image from the one that {1} is running.', image, topology.name)];
 }

@@ -1,15 +1,15 @@
 import { randomInt } from 'node:crypto';
 import {
-  type AttachedOptions,
-  attachContainer,
   type HelperContainer,
+  type HelperContainerOptions,
+  startHelperContainer,
 } from '../../core/docker/containers/helper-container';
-import { exitReport } from '../../core/docker/containers/logs';
+import { readExitReport } from '../../core/docker/containers/logs';
 import type { Engine } from '../../core/docker/engine';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { NEVER } from '../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
-import { hasGivenUp } from '../../core/model/rdb/load-failure';
+import { hasLoggedFatalError } from '../../core/model/rdb/load-failure';
 import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -19,15 +19,15 @@ import { NodeConnection } from '../../core/redis/connection';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** Loading several gigabytes takes a while. In ms. */
-export const LOADED_MS = 600_000;
+export const DATA_LOAD_TIMEOUT_MS = 600_000;
 
 /** Until a server has logged this, whoever answers on its port may be another one, with other data. */
-const READY = /ready to accept connections|Sentinel ID is/i;
+const READY_PATTERN = /ready to accept connections|Sentinel ID is/i;
 
 /** On the built-in engine, all containers share this machine's ports. */
-const PORT_TAKEN = /address already in use/i;
+const PORT_TAKEN_PATTERN = /address already in use/i;
 
-interface ServerOptions extends Omit<AttachedOptions, 'script' | 'name'> {
+interface TemporaryServerOptions extends Omit<HelperContainerOptions, 'script' | 'name'> {
   readonly name: string;
   /** Shell commands: what has to succeed first, and the server itself. */
   readonly setup: string;
@@ -52,35 +52,40 @@ export interface TemporaryServer extends Pick<HelperContainer, 'output' | 'hasEn
 /** Returns when the server has loaded its data. @throws Failure, Cancelled; nothing is left behind then */
 export async function startTemporaryServer(
   engine: Engine,
-  options: ServerOptions,
+  options: TemporaryServerOptions,
   signal: AbortSignal,
 ): Promise<TemporaryServer> {
-  const { name, setup, command, waitingFor, fill, login, failure, ...held } = options;
+  const { name, setup, command, waitingFor, fill, login, failure, ...attachOptions } = options;
   // The shell turns into the server; a process beside it stops the server when the input closes.
   const script = `${setup} || exit; exec 3<&0; (cat <&3 >/dev/null; kill -TERM $$ 2>/dev/null) & exec ${command}`;
-  for (let portsLeft = 30; ; portsLeft--) {
+  for (let attemptsLeft = 30; ; attemptsLeft--) {
     const port = randomInt(10_000, 22_000);
-    const helper = await attachContainer(engine, { ...held, script }, (id) => fill(id, port), signal);
+    const helper = await startHelperContainer(
+      engine,
+      { ...attachOptions, script },
+      (id) => fill(id, port),
+      signal,
+    );
     const container = { id: helper.id, ip: undefined, publishedPort: undefined };
     const connection = new NodeConnection(serverTarget(engine, { name, port, container }, login));
     const end = async (): Promise<void> => {
       connection.close();
       await helper.release();
     };
-    const hasEnded = (): boolean => helper.hasEnded() || hasGivenUp(helper.output());
-    let isLost = false;
+    const hasEnded = (): boolean => helper.hasEnded() || hasLoggedFatalError(helper.output());
+    let hasFailed = false;
     const isReady = async (): Promise<true | NotYet> => {
-      if (isLost || helper.hasEnded()) throw failure(helper.output());
+      if (hasFailed || helper.hasEnded()) throw failure(helper.output());
       // It is refused in the next round, because the cause follows the first line of a crash report.
-      isLost = hasEnded();
-      return READY.test(helper.output()) || new NotYet(`${name}: still loading`);
+      hasFailed = hasEnded();
+      return READY_PATTERN.test(helper.output()) || new NotYet(`${name}: still loading`);
     };
     try {
-      await waitUntil(waitingFor, isReady, { signal, timeoutMs: LOADED_MS, everyMs: 50 });
+      await waitUntil(waitingFor, isReady, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 50 });
       return { ...helper, name, connection, containerId: helper.id, hasEnded, end };
     } catch (error) {
       await end();
-      if (portsLeft === 0 || !PORT_TAKEN.test(helper.output())) throw error;
+      if (attemptsLeft === 0 || !PORT_TAKEN_PATTERN.test(helper.output())) throw error;
     }
   }
 }
@@ -92,7 +97,7 @@ export async function waitUntilLoaded(
   containerId: string,
 ): Promise<void> {
   const hasLoaded = async (): Promise<true | NotYet> => {
-    const exit = await exitReport(await monitor.connect(), containerId);
+    const exit = await readExitReport(await monitor.connect(), containerId);
     if (exit !== undefined) throw new Failure(text('{0}: its server exited', node.name), { why: exit });
     return (await monitor.connectionTo(node.id)).run(['INFO']).then(
       (info) => parseInfo(String(info)).get('loading') !== '1' || new NotYet('loading:1'),
@@ -100,8 +105,8 @@ export async function waitUntilLoaded(
     );
   };
   await waitUntil(text('{0} is loading its data', node.name), hasLoaded, {
-    signal: NEVER,
-    timeoutMs: LOADED_MS,
+    signal: NEVER_ABORTED,
+    timeoutMs: DATA_LOAD_TIMEOUT_MS,
     everyMs: 50,
   });
 }

@@ -1,7 +1,7 @@
 import { Failure } from '../../core/model/failure';
-import type { MoveMethod } from '../../core/model/slots/migration-progress';
+import type { MigrationMethod } from '../../core/model/slots/migration-progress';
 import { type Text, text } from '../../core/model/text';
-import { type Command, ServerError } from '../../core/redis/reply';
+import { type RedisCommand, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
 import { failWith } from '../nodes/node-handle';
@@ -10,10 +10,10 @@ import type { CountedMove } from './count-keys';
 import type { MigrationNode, MigrationNodes } from './migration-node';
 
 /** A replica that has just connected counts once it has acknowledged, which it does every second. In ms. */
-const ACKNOWLEDGED_MS = 2500;
+const REPLICA_ACK_TIMEOUT_MS = 2500;
 
 /** What to do about each error with which a server rejects writes. */
-const ADVICE: Readonly<Record<string, () => Text>> = {
+const ADVICE_BY_ERROR_CODE: Readonly<Record<string, () => Text>> = {
   NOREPLICAS: () => text('Start or add a replica of this master, or lower its min-replicas-to-write.'),
   MISCONF: () => text('Check that its data folder exists, is writable and has free space.'),
   OOM: () => text('Raise the memory limit, delete keys, or move fewer slots.'),
@@ -25,7 +25,7 @@ const ADVICE: Readonly<Record<string, () => Text>> = {
  * From version 7 on, a script that has this first line is rejected whenever a write would be (script.c,
  * scriptPrepareForRun), so nothing has to be written to find out.
  */
-const probe = (flags: string): string => `#!lua${flags}
+const probeScript = (flags: string): string => `#!lua${flags}
 if #ARGV > 0 and not redis.acl_check_cmd(unpack(ARGV)) then
   return redis.error_reply('NOPERM this user may not run ' .. ARGV[1])
 end`;
@@ -36,21 +36,23 @@ end`;
  * @param command one that the ACL must allow
  * @throws Failure if it does not respond
  */
-export async function writeRefusal(
+export async function probeWriteRefusal(
   { name, control }: MigrationNode,
   side: 'source' | 'target',
-  command: Command = [],
+  command: RedisCommand = [],
 ): Promise<ServerError | undefined> {
-  const script = probe(side === 'source' ? ' flags=allow-oom' : '');
-  const [pong, info, ran] = await control
+  const script = probeScript(side === 'source' ? ' flags=allow-oom' : '');
+  const [pong, info, scriptReply] = await control
     .batchBytes(
       [['PING'], ['INFO', 'replication'], ['EVAL', script, '0', ...command]],
       timeLimits.stalledReply,
     )
     .catch(failWith(text('{0} does not respond to writes', name)));
-  const refusal = [pong, ran].find(
+  const refusal = [pong, scriptReply].find(
     (reply): reply is ServerError =>
-      reply instanceof ServerError && reply.code in ADVICE && !/'(eval|ping)'/.test(reply.message),
+      reply instanceof ServerError &&
+      reply.code in ADVICE_BY_ERROR_CODE &&
+      !/'(eval|ping)'/.test(reply.message),
   );
   // Without scripts, this is all that can be known.
   if (!refusal && /^min_slaves_good_slaves:0\s/m.test(String(info)))
@@ -65,22 +67,22 @@ export async function writeRefusal(
 export async function assertAcceptWrites(
   nodes: Pick<MigrationNodes, 'of'>,
   moves: readonly CountedMove[],
-  method: MoveMethod,
+  method: MigrationMethod,
 ): Promise<void> {
   await settleAll(
     moves.map(async ({ from, to, slots }) => {
-      const used = slots.find(({ keys }) => keys > 0);
-      if (!used) return;
+      const slotWithKeys = slots.find(({ keys }) => keys > 0);
+      if (!slotWithKeys) return;
       const source = nodes.of(from);
       const target = nodes.of(to);
       const cannotTake = text('{0} rejects writes, so no keys can be moved to it', target.name);
       if (method === 'atomic') return assertWritable(target, 'target', [], cannotTake);
       // The ACL may depend on the key.
-      const [listed] = await source.control.batchBytes(
-        [['CLUSTER', 'GETKEYSINSLOT', String(used.slot), '1']],
+      const [keysReply] = await source.control.batchBytes(
+        [['CLUSTER', 'GETKEYSINSLOT', String(slotWithKeys.slot), '1']],
         timeLimits.stalledReply,
       );
-      const key = [listed].flat().find(Buffer.isBuffer);
+      const key = [keysReply].flat().find(Buffer.isBuffer);
       await assertWritable(target, 'target', key ? ['RESTORE-ASKING', key, '0', ''] : [], cannotTake);
       const cannotSend = text('{0} rejects writes, so no keys can be moved away from it', source.name);
       await assertWritable(source, 'source', key ? ['MIGRATE', '', '0', key, '0', '0'] : [], cannotSend);
@@ -91,19 +93,19 @@ export async function assertAcceptWrites(
 async function assertWritable(
   node: MigrationNode,
   side: 'source' | 'target',
-  command: Command,
+  command: RedisCommand,
   what: Text,
 ): Promise<void> {
-  const pace = { timeoutMs: ACKNOWLEDGED_MS, everyMs: 100 };
+  const pollOptions = { timeoutMs: REPLICA_ACK_TIMEOUT_MS, everyMs: 100 };
   const refusal = await poll(
-    () => writeRefusal(node, side, command),
-    (found) => found?.code !== 'NOREPLICAS',
-    pace,
+    () => probeWriteRefusal(node, side, command),
+    (error) => error?.code !== 'NOREPLICAS',
+    pollOptions,
   );
   if (!refusal) return;
   throw new Failure(what, {
     why: refusal.message,
-    next: ADVICE[refusal.code]?.(),
+    next: ADVICE_BY_ERROR_CODE[refusal.code]?.(),
     remedies: ['retry', 'openDashboard'],
   });
 }

@@ -2,59 +2,61 @@
 
 import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
-import { namesOf } from '../../core/model/node-names';
+import { joinNames } from '../../core/model/node-names';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
-import type { MoveMethod } from '../../core/model/slots/migration-progress';
+import type { MigrationMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { indexesOf, loadCommands, readBesideKeys } from '../compare-data/beside-keys';
-import { tryIn } from '../compare-data/keyspace';
+import { functionLoadCommands, listSearchIndexes, readNonKeyData } from '../compare-data/beside-keys';
+import { tryInDatabase } from '../compare-data/keyspace';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import type { MigrationContext } from './migrate';
-import { MigrationNodes, serverOf } from './migration-node';
-import type { Way } from './plans/migration-method';
+import { MigrationNodes, toNamedConnection } from './migration-node';
+import type { MoveEnds } from './plans/migration-method';
 import {
-  AVOID_CARRYING_LOSS,
-  type BesideKeys,
-  type CarryingPlan,
-  type Delivery,
-  planCarrying,
-  planInheritance,
+  NON_KEY_DATA_LOSS_ADVICE,
+  type NonKeyData,
+  type NonKeyDataPlan,
+  type NonKeyDataTransfer,
+  planNonKeyDataPreservation,
+  planNonKeyDataTransfers,
 } from './plans/plan-carrying';
 
-type Nodes = Pick<MigrationNodes, 'of'>;
+type NodeLookup = Pick<MigrationNodes, 'of'>;
 
-type Operation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
+type CopyOperation = Pick<OperationContext, 'signal' | 'step' | 'proveLock' | 'acceptLoss'>;
 
 /** The coordinator of valkey-search announces its indexes about every 30 s (metadata_manager.cc). In ms. */
-const INDEXES_MS = 60_000;
+const INDEX_SPREAD_TIMEOUT_MS = 60_000;
 
-const read = (nodes: Nodes, id: string): Promise<BesideKeys> => readBesideKeys(id, serverOf(nodes.of(id)));
+const readNodeData = (nodes: NodeLookup, id: string): Promise<NonKeyData> =>
+  readNonKeyData(id, toNamedConnection(nodes.of(id)));
 
 /**
  * Changes nothing.
- * @param added the ids of targets that do not exist yet
+ * @param futureTargetIds the ids of targets that do not exist yet
  * @throws Failure, and connection errors
  */
-export async function planForMoves(
-  nodes: Nodes,
-  ways: readonly Way[],
-  method: MoveMethod,
-  added: readonly string[] = [],
-): Promise<CarryingPlan> {
-  const known = new Map<string, Promise<BesideKeys>>(
-    added.map((id) => [id, Promise.resolve({ id, name: '', libraries: [], indexes: [] })]),
+export async function planNonKeyDataCopy(
+  nodes: NodeLookup,
+  moves: readonly MoveEnds[],
+  method: MigrationMethod,
+  futureTargetIds: readonly string[] = [],
+): Promise<NonKeyDataPlan> {
+  const dataById = new Map<string, Promise<NonKeyData>>(
+    futureTargetIds.map((id) => [id, Promise.resolve({ id, name: '', libraries: [], indexes: [] })]),
   );
-  const readOnce = (id: string): Promise<BesideKeys> => getOrCreate(known, id, () => read(nodes, id));
-  const ends = distinctBy(ways, (way) => `${way.from} ${way.to}`).map(async ({ from, to }) => ({
+  const readOnce = (id: string): Promise<NonKeyData> =>
+    getOrCreate(dataById, id, () => readNodeData(nodes, id));
+  const pairs = distinctBy(moves, (move) => `${move.from} ${move.to}`).map(async ({ from, to }) => ({
     from: await readOnce(from),
     to: await readOnce(to),
   }));
-  return planCarrying(await settleAll(ends), method);
+  return planNonKeyDataTransfers(await settleAll(pairs), method);
 }
 
 /**
@@ -62,18 +64,26 @@ export async function planForMoves(
  * @returns remarks, which include the losses
  * @throws LossRefused before any change; Failure, Cancelled, and connection errors
  */
-export async function carry(nodes: Nodes, plan: CarryingPlan, operation: Operation): Promise<Text[]> {
-  refuseLoss(operation, plan.losses, AVOID_CARRYING_LOSS);
+export async function copyNonKeyData(
+  nodes: NodeLookup,
+  plan: NonKeyDataPlan,
+  operation: CopyOperation,
+): Promise<Text[]> {
+  refuseLoss(operation, plan.losses, NON_KEY_DATA_LOSS_ADVICE);
   for (const delivery of plan.deliveries)
-    if (delivery.from.indexesSpreadBy === 'coordinator') await awaitIndexes(nodes, delivery, operation);
+    if (delivery.from.indexesSpreadBy === 'coordinator') await waitForIndexes(nodes, delivery, operation);
   const remarks = [...plan.losses];
   for (const { from, to, libraries } of plan.deliveries) {
     if (libraries.length === 0) continue;
     await operation.proveLock?.();
-    const replies = await tryIn(serverOf(nodes.of(to.id)), 0, loadCommands(libraries));
+    const replies = await tryInDatabase(
+      toNamedConnection(nodes.of(to.id)),
+      0,
+      functionLoadCommands(libraries),
+    );
     const refusal = replies.find((reply) => reply instanceof ServerError);
-    if (refusal) throw notCopied(to.name, from.name, refusal);
-    const names = namesOf(libraries);
+    if (refusal) throw functionsNotCopiedFailure(to.name, from.name, refusal);
+    const names = joinNames(libraries);
     remarks.push(text('The function libraries {0} were copied from {1} to {2}.', names, from.name, to.name));
   }
   return remarks;
@@ -84,37 +94,43 @@ export async function carry(nodes: Nodes, plan: CarryingPlan, operation: Operati
  * then drops its own libraries.
  * @throws LossRefused, Failure, Cancelled, and connection errors
  */
-export async function carryAgain(
+export async function recopyNonKeyData(
   { nodes, counter, operation }: MigrationContext,
-  ways: readonly Way[],
-  method: MoveMethod,
+  moves: readonly MoveEnds[],
+  method: MigrationMethod,
 ): Promise<void> {
-  for (const remark of await carry(nodes, await planForMoves(nodes, ways, method), operation))
+  for (const remark of await copyNonKeyData(nodes, await planNonKeyDataCopy(nodes, moves, method), operation))
     counter.remark(remark);
 }
 
-export const notCopied = (to: string, from: string, { message }: ServerError): Failure =>
+export const functionsNotCopiedFailure = (to: string, from: string, { message }: ServerError): Failure =>
   new Failure(text('The Redis functions of {1} could not be copied to {0}', to, from), {
     why: message,
     remedies: ['retry', 'showLog'],
   });
 
 /** @throws Failure if the servers do not send the indexes; Cancelled, and connection errors */
-export async function awaitIndexes(
-  nodes: Nodes,
-  { from, to, indexes }: Delivery,
-  { signal, step }: Pick<Operation, 'signal' | 'step'>,
+export async function waitForIndexes(
+  nodes: NodeLookup,
+  { from, to, indexes }: NonKeyDataTransfer,
+  { signal, step }: Pick<CopyOperation, 'signal' | 'step'>,
 ): Promise<void> {
   if (indexes.length === 0) return;
-  const look = async (): Promise<true | NotYet> => {
-    const present = await indexesOf(serverOf(nodes.of(to.id)));
-    const missing = indexes.filter((index) => !present.includes(index));
+  const check = async (): Promise<true | NotYet> => {
+    const existingIndexes = await listSearchIndexes(toNamedConnection(nodes.of(to.id)));
+    const missing = indexes.filter((index) => !existingIndexes.includes(index));
     return missing.length === 0 || new NotYet(`it lacks ${missing.join(', ')}`);
   };
-  const options = { signal, step, timeoutMs: INDEXES_MS, everyMs: 200, next: AVOID_CARRYING_LOSS };
+  const options = {
+    signal,
+    step,
+    timeoutMs: INDEX_SPREAD_TIMEOUT_MS,
+    everyMs: 200,
+    next: NON_KEY_DATA_LOSS_ADVICE,
+  };
   await waitUntil(
     text('Waiting for {0} to get the search indexes of {1}', to.name, from.name),
-    look,
+    check,
     options,
   );
 }
@@ -125,21 +141,21 @@ export async function awaitIndexes(
  * @returns remarks
  * @throws LossRefused, Failure, Cancelled, and connection errors
  */
-export async function inheritBesideKeys(
+export async function preserveNonKeyData(
   monitor: ServerAccess,
   topology: TopologySnapshot,
-  leaving: readonly { readonly id: string }[],
-  operation: Operation,
+  removedNodes: readonly { readonly id: string }[],
+  operation: CopyOperation,
   mode: 'check' | 'copy',
 ): Promise<Text[]> {
   const masters = mastersOf(topology);
-  const serving = masters.filter((node) => ownSlots(node).length > 0);
-  const leavers = masters.filter(
-    (node) => !serving.includes(node) && leaving.some(({ id }) => id === node.id),
+  const mastersWithSlots = masters.filter((node) => ownSlots(node).length > 0);
+  const removedMasters = masters.filter(
+    (node) => !mastersWithSlots.includes(node) && removedNodes.some(({ id }) => id === node.id),
   );
-  if (topology.shape !== 'cluster' || leavers.length === 0) return [];
+  if (topology.shape !== 'cluster' || removedMasters.length === 0) return [];
   using nodes = new MigrationNodes(monitor, topology);
-  const readAll = (some: typeof masters) => settleAll(some.map(({ id }) => read(nodes, id)));
-  const plan = planInheritance(await readAll(leavers), await readAll(serving));
-  return await carry(nodes, mode === 'copy' ? plan : { ...plan, deliveries: [] }, operation);
+  const readAll = (subset: typeof masters) => settleAll(subset.map(({ id }) => readNodeData(nodes, id)));
+  const plan = planNonKeyDataPreservation(await readAll(removedMasters), await readAll(mastersWithSlots));
+  return await copyNonKeyData(nodes, mode === 'copy' ? plan : { ...plan, deliveries: [] }, operation);
 }

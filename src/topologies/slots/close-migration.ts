@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Migrations } from '../../core/activity/running-migrations';
+import type { MigrationRegistry } from '../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
-import { LockLost, NEVER, type OperationContext } from '../../core/model/operation-context';
-import { rangesOf } from '../../core/model/slot-ranges';
+import { LockLost, NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
+import { toSlotRanges } from '../../core/model/slot-ranges';
 import type { MigrationResult } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -11,43 +11,48 @@ import { ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
-import { carryAgain, planForMoves } from './carry-beside-keys';
+import { planNonKeyDataCopy, recopyNonKeyData } from './carry-beside-keys';
 import { prepareMoves } from './check-moves';
 import { closeEmptySlots } from './close-slots';
-import { type CountedMove, countKeys, countMoves, keysIn } from './count-keys';
-import { assertOneDatabase, LISTED, moveKeyByKey, type TransferKind } from './key-by-key';
+import { type CountedMove, countKeysInSlots, countKeysOfMoves, totalKeysOf } from './count-keys';
+import { assertOneDatabase, KEYS_PER_LISTING, moveKeyByKey, type TransferKind } from './key-by-key';
 import { KeysMissing } from './key-ledger';
-import { awaitGossip } from './late-gossip';
-import { listKeys } from './list-keys';
-import { ignoreCancelled, type MigrationContext, migrate } from './migrate';
+import { waitForGossip } from './late-gossip';
+import { listSlotKeys } from './list-keys';
+import { ignoreCancelled, type MigrationContext, runMigration } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import { CircuitBreaker, KeyConflict, migrateKeys } from './migrate-keys';
 import {
   type MigrationNode,
-  monitoredOwners,
-  ownsAny,
+  ownerLookupViaMonitor,
+  ownsAnySlot,
   type SlotState,
   setSlotCommand,
-  setSlots,
+  setSlotStates,
 } from './migration-node';
-import { DEFAULT_BUDGET_MS } from './move-slots';
-import { CallSize, type CountedSlot, GENTLE } from './plans/migration-method';
+import { DEFAULT_BLOCK_BUDGET_MS } from './move-slots';
+import { type CountedSlot, GENTLE_PACE, MigrateCallSizer } from './plans/migration-method';
 import { movesOfSlots } from './plans/moves';
-import { type Closing, planClosing, replacedImporters, unfinishedSlots } from './plans/open-migration';
+import {
+  planSlotClosing,
+  replacedImportingMasters,
+  type SlotClosing,
+  unfinishedSlots,
+} from './plans/open-migration';
 import { allKeysIn } from './target-limits';
 
 /**
  * Commands sent by a process that has just died may be executed after the first check (Valkey delays a SETSLOT until
  * its replicas have it). So no slot may be open in two consecutive checks.
  */
-const QUIET_LOOKS = 2;
+const REQUIRED_CLEAN_POLLS = 2;
 
-const BETWEEN_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 const MAX_POLLS = 8;
 
 /** Closes slots that are open on both sides. @returns the longest time that a source was blocked, in ms */
-type CloseWays = (migration: MigrationContext, ways: readonly CountedMove[]) => Promise<number>;
+type CloseMoves = (migration: MigrationContext, moves: readonly CountedMove[]) => Promise<number>;
 
 /**
  * Closes every open slot of a topology, based only on what its nodes report. Slots whose owner is certain come first.
@@ -56,103 +61,111 @@ type CloseWays = (migration: MigrationContext, ways: readonly CountedMove[]) => 
  */
 async function closeOpenSlots(
   what: Text,
-  closeWays: CloseWays,
+  closeMoves: CloseMoves,
   monitor: NodeControl,
-  migrations: Migrations,
+  migrations: MigrationRegistry,
   topologyId: string,
   operation: OperationContext,
-  budgetMs = DEFAULT_BUDGET_MS,
+  budgetMs = DEFAULT_BLOCK_BUDGET_MS,
 ): Promise<MigrationResult> {
-  const topology = await withCurrentRoles(monitor, topologyId, operation);
+  const topology = await waitForCurrentRoles(monitor, topologyId, operation);
   const closings = closingsOf(topology);
-  const slots = closings.length;
-  operation.step(text('{0}: {1} open slots in {2}', what, slots, topology.name));
-  const count = (found: readonly Closing[]) =>
-    countMoves(movesOfSlots(ofKind(found, 'forward')), monitoredOwners(monitor, topology));
-  const ways = await count(closings);
-  const size = { method: 'keyByKey', slots, keys: keysIn(ways) } as const;
-  return migrate(monitor, migrations, topology, size, budgetMs, operation, async (migration) => {
+  const slotCount = closings.length;
+  operation.step(text('{0}: {1} open slots in {2}', what, slotCount, topology.name));
+  const countForwardMoves = (openClosings: readonly SlotClosing[]) =>
+    countKeysOfMoves(movesOfSlots(ofKind(openClosings, 'forward')), ownerLookupViaMonitor(monitor, topology));
+  const moves = await countForwardMoves(closings);
+  const size = { method: 'keyByKey', slots: slotCount, keys: totalKeysOf(moves) } as const;
+  return runMigration(monitor, migrations, topology, size, budgetMs, operation, async (migration) => {
     let longestMs = 0;
-    const closed = new Set<number>();
-    const close = async (found: readonly Closing[], counted: readonly CountedMove[]) => {
+    const closedSlots = new Set<number>();
+    const close = async (openClosings: readonly SlotClosing[], countedMoves: readonly CountedMove[]) => {
       await migration.control.proveLock();
-      await clearOpenSlots(ofKind(found, 'settle'), closed, migration);
-      longestMs = Math.max(longestMs, await closeWays(migration, counted));
-      for (const { slot } of ofKind(found, 'forward')) closed.add(slot);
-      assertNoneStuck(found, topology);
+      await clearOpenSlots(ofKind(openClosings, 'settle'), closedSlots, migration);
+      longestMs = Math.max(longestMs, await closeMoves(migration, countedMoves));
+      for (const { slot } of ofKind(openClosings, 'forward')) closedSlots.add(slot);
+      assertNoneStuck(openClosings, topology);
     };
-    await close(closings, ways);
-    let silent: string[] = [];
+    await close(closings, moves);
+    let unresponsiveNames: string[] = [];
     let isOpen = false;
-    for (let look = 0, quiet = 0; look < MAX_POLLS && !migration.control.signal.aborted; look++) {
-      const now = await withCurrentRoles(monitor, topologyId, migration.operation).catch(ignoreCancelled);
-      if (!now) break;
-      migration.nodes.update(now);
-      const found = closingsOf(now);
-      silent = silentIn(now);
-      isOpen = found.length > 0;
+    for (
+      let pollCount = 0, cleanPolls = 0;
+      pollCount < MAX_POLLS && !migration.control.signal.aborted;
+      pollCount++
+    ) {
+      const currentTopology = await waitForCurrentRoles(monitor, topologyId, migration.operation).catch(
+        ignoreCancelled,
+      );
+      if (!currentTopology) break;
+      migration.nodes.update(currentTopology);
+      const openClosings = closingsOf(currentTopology);
+      unresponsiveNames = unresponsiveNodeNames(currentTopology);
+      isOpen = openClosings.length > 0;
       if (isOpen) {
-        quiet = 0;
-        await close(found, await count(found));
-      } else if (silent.length === 0 && ++quiet === QUIET_LOOKS) break;
-      await sleep(BETWEEN_MS);
+        cleanPolls = 0;
+        await close(openClosings, await countForwardMoves(openClosings));
+      } else if (unresponsiveNames.length === 0 && ++cleanPolls === REQUIRED_CLEAN_POLLS) break;
+      await sleep(POLL_INTERVAL_MS);
     }
     // A Valkey replica that was disconnected when its master closed a slot keeps it open, even after a partial resync
     // (seen on 9.1). Closing the slot again reaches it once it is connected.
     if (isOpen) {
-      for (const name of withOpenSlots(await monitor.query(topologyId, { retry: true })))
+      for (const name of namesWithOpenSlots(await monitor.query(topologyId, { retry: true })))
         migration.counter.remark(text('{0} still reports open slots: try again once it is in sync', name));
     }
-    for (const name of silent)
+    for (const name of unresponsiveNames)
       migration.counter.remark(text('{0} is not responding: it may have open slots', name));
     return longestMs;
   });
 }
 
 /** A restarted master usually hears of its replacement within a second. ms */
-const HEARD_MS = 15_000;
+const STEP_DOWN_TIMEOUT_MS = 15_000;
 
 /** Queries the topology until no importing master is about to step down. @throws Failure, Cancelled */
-function withCurrentRoles(
+function waitForCurrentRoles(
   monitor: TopologyReader,
   topologyId: string,
   { signal, step }: OperationContext,
 ): Promise<TopologySnapshot> {
   let isWaiting = false;
-  const look = async () => {
+  const check = async () => {
     const topology = await monitor.query(topologyId, { retry: true });
-    const [replaced] = replacedImporters(topology);
+    const [replaced] = replacedImportingMasters(topology);
     if (!replaced) return topology;
     if (!isWaiting) step(text('Waiting for {0} to become a replica', replaced.name));
     isWaiting = true;
     return new NotYet(`${replaced.name} claims slots that another master has taken over`);
   };
-  return waitUntil(text('waiting for a replaced master to step down'), look, {
+  return waitUntil(text('waiting for a replaced master to step down'), check, {
     signal,
-    timeoutMs: HEARD_MS,
+    timeoutMs: STEP_DOWN_TIMEOUT_MS,
     everyMs: 100,
     next: text('Check that the replaced master can reach the other masters, then try again.'),
   });
 }
 
 /** Nodes that should respond but do not: they may have open slots. */
-const silentIn = ({ nodes }: TopologySnapshot) =>
+const unresponsiveNodeNames = ({ nodes }: TopologySnapshot) =>
   nodes.filter((n) => n.answer.kind === 'unreachable' || n.answer.kind === 'pending').map((n) => n.name);
 
-const withOpenSlots = ({ nodes }: TopologySnapshot) =>
+const namesWithOpenSlots = ({ nodes }: TopologySnapshot) =>
   nodes.filter(({ answer }) => answer.kind === 'data' && answer.cluster?.open.length).map((n) => n.name);
 
 /** Determines how to close each open slot of a topology. */
-const closingsOf = (topology: TopologySnapshot): Closing[] =>
-  unfinishedSlots(topology).map((slot) => planClosing(topology, slot));
+const closingsOf = (topology: TopologySnapshot): SlotClosing[] =>
+  unfinishedSlots(topology).map((slot) => planSlotClosing(topology, slot));
 
-type OfKind<Kind> = Extract<Closing, { kind: Kind }>;
+type OfKind<Kind> = Extract<SlotClosing, { kind: Kind }>;
 
-const ofKind = <Kind extends Closing['kind']>(all: readonly Closing[], kind: Kind): OfKind<Kind>[] =>
-  all.filter((closing): closing is OfKind<Kind> => closing.kind === kind);
+const ofKind = <Kind extends SlotClosing['kind']>(
+  closings: readonly SlotClosing[],
+  kind: Kind,
+): OfKind<Kind>[] => closings.filter((closing): closing is OfKind<Kind> => closing.kind === kind);
 
 /** @throws Failure when a slot cannot be closed at the moment */
-function assertNoneStuck(closings: readonly Closing[], topology: TopologySnapshot): void {
+function assertNoneStuck(closings: readonly SlotClosing[], topology: TopologySnapshot): void {
   const stuck = ofKind(closings, 'stuck');
   const [first] = stuck;
   if (!first) return;
@@ -169,18 +182,18 @@ function assertNoneStuck(closings: readonly Closing[], topology: TopologySnapsho
  * Finishes an interrupted migration, whoever ran it: open slots continue to their targets. Slots that had not been
  * started stay where they are, because nothing records that they were to be moved.
  */
-export const finishMigration = closeOpenSlots.bind(undefined, text('Finishing the migration'), moveOn);
+export const finishMigration = closeOpenSlots.bind(undefined, text('Finishing the migration'), finishMoves);
 
-async function moveOn(migration: MigrationContext, ways: readonly CountedMove[]): Promise<number> {
-  await prepareMoves(migration, ways, await planForMoves(migration.nodes, ways, 'keyByKey'));
-  await assertAcceptWrites(migration.nodes, ways, 'keyByKey');
-  return moveKeyByKey(migration, ways, 'resumed');
+async function finishMoves(migration: MigrationContext, moves: readonly CountedMove[]): Promise<number> {
+  await prepareMoves(migration, moves, await planNonKeyDataCopy(migration.nodes, moves, 'keyByKey'));
+  await assertAcceptWrites(migration.nodes, moves, 'keyByKey');
+  return moveKeyByKey(migration, moves, 'resumed');
 }
 
 /**
  * Returns open slots to their owners, whoever opened them. Slots that have moved completely stay where they are.
  */
-export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the migration'), undo);
+export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the migration'), undoMoves);
 
 /**
  * A slot that has lost no keys yet is closed where it is. One with keys on both sides is finished and then moved back:
@@ -188,48 +201,53 @@ export const undoMigration = closeOpenSlots.bind(undefined, text('Undoing the mi
  * that the keys on the other side do not exist. If the target rejects a key, the slot's direction is reversed instead.
  * A key with different values on both sides leaves the slot open, with its owner.
  */
-async function undo(migration: MigrationContext, ways: readonly CountedMove[]): Promise<number> {
-  const parted: CountedMove[] = [];
-  for (const way of ways) {
-    const slots = await returnSlots(migration, way);
-    if (slots.length > 0) parted.push({ ...way, slots });
+async function undoMoves(migration: MigrationContext, moves: readonly CountedMove[]): Promise<number> {
+  const splitMoves: CountedMove[] = [];
+  for (const move of moves) {
+    const slots = await returnSlots(migration, move);
+    if (slots.length > 0) splitMoves.push({ ...move, slots });
   }
-  if (parted.length === 0) return 0;
-  for (const { to } of parted) await assertOneDatabase(migration.nodes.of(to));
-  const returning = parted.map(({ from, to, slots }) => ({
+  if (splitMoves.length === 0) return 0;
+  for (const { to } of splitMoves) await assertOneDatabase(migration.nodes.of(to));
+  const returnMoves = splitMoves.map(({ from, to, slots }) => ({
     from: to,
     to: from,
-    slots: rangesOf(slots.map(({ slot }) => slot)),
+    slots: toSlotRanges(slots.map(({ slot }) => slot)),
   }));
-  const moved = await countMoves(returning, async (id) => migration.nodes.of(id));
+  const countedReturns = await countKeysOfMoves(returnMoves, async (id) => migration.nodes.of(id));
   // The owners still have their own functions and indexes.
-  await prepareMoves(migration, moved, { deliveries: [], losses: [] });
-  await assertAcceptWrites(migration.nodes, moved, 'keyByKey');
+  await prepareMoves(migration, countedReturns, { deliveries: [], losses: [] });
+  await assertAcceptWrites(migration.nodes, countedReturns, 'keyByKey');
   // We finish the migration only to move the slots back. That never justifies a loss.
-  const safely = { ...migration, operation: { ...migration.operation, acceptLoss: false } };
+  const losslessMigration = { ...migration, operation: { ...migration.operation, acceptLoss: false } };
   const finish = async (): Promise<number> => {
-    await prepareMoves(safely, parted, await planForMoves(migration.nodes, parted, 'keyByKey'));
-    return moveKeyByKey(safely, parted, 'resumed');
+    await prepareMoves(
+      losslessMigration,
+      splitMoves,
+      await planNonKeyDataCopy(migration.nodes, splitMoves, 'keyByKey'),
+    );
+    return moveKeyByKey(losslessMigration, splitMoves, 'resumed');
   };
   let kind: TransferKind = 'new';
-  const before = migration.counter.slotsDone;
-  const forth = await finish().catch(async (error: unknown) => {
+  const slotsDoneBefore = migration.counter.slotsDone;
+  const forwardBlockedMs = await finish().catch(async (error: unknown) => {
     // With the slot reversed, clients would see the target's value of a key that differs.
-    if ([LockLost, KeyConflict, KeysMissing, Cancelled].some((kind) => error instanceof kind)) throw error;
+    if ([LockLost, KeyConflict, KeysMissing, Cancelled].some((errorClass) => error instanceof errorClass))
+      throw error;
     migration.counter.remark(
       text(
         'Keys that had already moved were moved back directly, because the migration could not be finished first: {0}',
         errorMessage(error),
       ),
     );
-    for (const way of parted) await turnAround(migration, way);
+    for (const move of splitMoves) await reverseMigration(migration, move);
     kind = 'returned';
     return 0;
   });
   // Slots only count as done once they are back.
-  migration.counter.slotsDone = before;
-  const back = parted.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
-  return Math.max(forth, await moveKeyByKey(migration, back, kind));
+  migration.counter.slotsDone = slotsDoneBefore;
+  const reverseMoves = splitMoves.map(({ from, to, slots }) => ({ from: to, to: from, slots }));
+  return Math.max(forwardBlockedMs, await moveKeyByKey(migration, reverseMoves, kind));
 }
 
 /**
@@ -242,34 +260,37 @@ async function undo(migration: MigrationContext, ways: readonly CountedMove[]): 
  * servers that are out of memory reject it. Redis executes each batch without interruption anyway. Valkey waits for its
  * replicas between the commands, so for a moment clients of the old owner may be rejected, and clients of the target
  * may not find a key that the old owner has. On Valkey, the old owner must not import a slot before the target has
- * announced it (see {@link awaitGossip}); until then, clients are redirected in a circle for its keys.
+ * announced it (see {@link waitForGossip}); until then, clients are redirected in a circle for its keys.
  * @throws Failure naming the node that rejects a command or does not respond; slots that were reversed stay open
  */
-async function turnAround({ nodes, doubts, control }: MigrationContext, way: CountedMove): Promise<void> {
-  const owner = nodes.of(way.from);
-  const target = nodes.of(way.to);
-  await awaitGossip(owner, target, control.signal);
-  for (const { slot } of way.slots) {
-    await countKeys(target, [slot]);
+async function reverseMigration(
+  { nodes, doubts, control }: MigrationContext,
+  move: CountedMove,
+): Promise<void> {
+  const owner = nodes.of(move.from);
+  const target = nodes.of(move.to);
+  await waitForGossip(owner, target, control.signal);
+  for (const { slot } of move.slots) {
+    await countKeysInSlots(target, [slot]);
     await doubts.settle(slot, owner, target);
     await control.proveLock();
-    const set = (state: Exclude<SlotState['state'], 'stable'>, { clusterId }: MigrationNode): string[] =>
+    const setSlot = (state: Exclude<SlotState['state'], 'stable'>, { clusterId }: MigrationNode): string[] =>
       setSlotCommand(slot, { state, peer: clusterId });
     // A node raises its epoch only for a slot that it imports. With the lower epoch, it could lose the slot and its keys.
-    if (!(await ownsAny(target, [slot])))
-      await setSlots(target, [slot], { state: 'importing', peer: owner.clusterId });
+    if (!(await ownsAnySlot(target, [slot])))
+      await setSlotStates(target, [slot], { state: 'importing', peer: owner.clusterId });
     await sendAll(owner, [
       ['CLUSTER', 'DELSLOTS', String(slot)],
-      set('node', target),
-      ...(owner.replicatesSlots ? [] : [set('importing', target)]),
+      setSlot('node', target),
+      ...(owner.replicatesSlots ? [] : [setSlot('importing', target)]),
     ]);
-    await sendAll(target, [set('node', target), set('migrating', owner)]);
+    await sendAll(target, [setSlot('node', target), setSlot('migrating', owner)]);
   }
   if (!owner.replicatesSlots) return;
-  await awaitGossip(target, owner, NEVER);
+  await waitForGossip(target, owner, NEVER_ABORTED);
   await control.proveLock();
-  const slots = way.slots.map(({ slot }) => slot);
-  await setSlots(owner, slots, { state: 'importing', peer: target.clusterId });
+  const slots = move.slots.map(({ slot }) => slot);
+  await setSlotStates(owner, slots, { state: 'importing', peer: target.clusterId });
 }
 
 async function sendAll({ name, control }: MigrationNode, commands: readonly string[][]): Promise<void> {
@@ -286,79 +307,79 @@ async function sendAll({ name, control }: MigrationNode, commands: readonly stri
  * @returns the slots in which the target has keys; they stay open
  * @throws Failure
  */
-async function returnSlots(migration: MigrationContext, way: CountedMove): Promise<CountedSlot[]> {
+async function returnSlots(migration: MigrationContext, move: CountedMove): Promise<CountedSlot[]> {
   const { nodes, counter } = migration;
-  const owner = nodes.of(way.from);
-  const target = nodes.of(way.to);
-  const slots = way.slots.map(({ slot }) => slot);
+  const owner = nodes.of(move.from);
+  const target = nodes.of(move.to);
+  const slots = move.slots.map(({ slot }) => slot);
   // A promoted Redis replica does not know that it was importing, and since 8.4 does not count such keys until it does.
-  if (!target.replicatesSlots && !(await ownsAny(target, slots)))
-    await setSlots(target, slots, { state: 'importing', peer: owner.clusterId });
-  const counts = await countKeys(target, slots);
-  const empty = slots.filter((_, i) => counts[i] === 0);
-  await setSlots(owner, empty, { state: 'stable' });
+  if (!target.replicatesSlots && !(await ownsAnySlot(target, slots)))
+    await setSlotStates(target, slots, { state: 'importing', peer: owner.clusterId });
+  const counts = await countKeysInSlots(target, slots);
+  const emptySlots = slots.filter((_, i) => counts[i] === 0);
+  await setSlotStates(owner, emptySlots, { state: 'stable' });
   // A slot is closed on the target last: if we stop before, it shows that the target may have keys.
-  const late = await countKeys(target, empty);
-  let withKeys = empty.filter((_, i) => late[i] !== 0);
-  for (let open = empty; open.length > 0; open = withKeys) {
-    for (const slot of withKeys) await fetchBack(migration, way, slot);
-    withKeys = await closeEmptySlots(target, open);
+  const laterCounts = await countKeysInSlots(target, emptySlots);
+  let slotsWithKeys = emptySlots.filter((_, i) => laterCounts[i] !== 0);
+  for (let stillOpen = emptySlots; stillOpen.length > 0; stillOpen = slotsWithKeys) {
+    for (const slot of slotsWithKeys) await returnLateKeys(migration, move, slot);
+    slotsWithKeys = await closeEmptySlots(target, stillOpen);
   }
-  counter.slotsDone += empty.length;
-  return way.slots.filter((_, i) => counts[i] !== 0);
+  counter.slotsDone += emptySlots.length;
+  return move.slots.filter((_, i) => counts[i] !== 0);
 }
 
 /**
  * Returns keys that a client created on the target because the owner had redirected it just before the slot was closed.
  * The target may send keys while it is importing, and the owner accepts them because it serves the slot again.
  */
-async function fetchBack(
+async function returnLateKeys(
   { nodes, login, doubts }: MigrationContext,
-  way: CountedMove,
+  move: CountedMove,
   slot: number,
 ): Promise<void> {
-  const owner = nodes.of(way.from);
-  const target = nodes.of(way.to);
-  const size = new CallSize(DEFAULT_BUDGET_MS, GENTLE.share);
-  const connections = new MigrateConnections(target, size, GENTLE);
+  const owner = nodes.of(move.from);
+  const target = nodes.of(move.to);
+  const size = new MigrateCallSizer(DEFAULT_BLOCK_BUDGET_MS, GENTLE_PACE.budgetShare);
+  const connections = new MigrateConnections(target, size, GENTLE_PACE);
   const breaker = new CircuitBreaker();
-  const back = { source: target, target: owner, slot, connections, breaker, doubts, login };
-  await awaitGossip(owner, target, NEVER);
-  await setSlots(target, [slot], { state: 'importing', peer: owner.clusterId });
-  const keys = (await listKeys(target, [slot], LISTED, size.bigBytes)).flatMap(allKeysIn);
+  const reverseTransfer = { source: target, target: owner, slot, connections, breaker, doubts, login };
+  await waitForGossip(owner, target, NEVER_ABORTED);
+  await setSlotStates(target, [slot], { state: 'importing', peer: owner.clusterId });
+  const keys = (await listSlotKeys(target, [slot], KEYS_PER_LISTING, size.bigBytes)).flatMap(allKeysIn);
   // Any others are in a numbered database.
   if (keys.length === 0) await assertOneDatabase(target);
-  for (const key of keys) await migrateKeys(back, [key]);
+  for (const key of keys) await migrateKeys(reverseTransfer, [key]);
 }
 
 /**
  * Clears the open state of slots whose owner is certain.
- * @param closed the slots counted so far, which this adds to: one that has to be closed again does not count twice
+ * @param closedSlots the slots counted so far, which this adds to: one that has to be closed again does not count twice
  * @throws Failure naming the node that refuses
  */
 async function clearOpenSlots(
   slots: readonly OfKind<'settle'>[],
-  closed: Set<number>,
+  closedSlots: Set<number>,
   migration: MigrationContext,
 ): Promise<void> {
   const { nodes, counter } = migration;
   // Whoever moved these slots may have left the functions behind. A source drops them when it hears of losing its last slot.
-  const ways = slots.flatMap(({ owner, ends }) =>
+  const moves = slots.flatMap(({ owner, ends }) =>
     ends.flatMap(({ node, kind }) =>
       kind === 'migrating' && node !== owner ? { from: node, to: owner } : [],
     ),
   );
-  await carryAgain(migration, ways, 'keyByKey');
+  await recopyNonKeyData(migration, moves, 'keyByKey');
   for (const { slot, owner, ends } of slots) {
     for (const { node, kind } of ends) {
       // A node that migrated the slot may not know the new owner yet. NODE tells it, and closes the slot as well.
-      const unaware = kind === 'migrating' && node !== owner;
-      const state: SlotState = unaware
+      const mayNotKnowOwner = kind === 'migrating' && node !== owner;
+      const state: SlotState = mayNotKnowOwner
         ? { state: 'node', peer: nodes.of(owner).clusterId }
         : { state: 'stable' };
-      await setSlots(nodes.of(node), [slot], state);
+      await setSlotStates(nodes.of(node), [slot], state);
     }
-    if (!closed.has(slot)) counter.slotsDone++;
-    closed.add(slot);
+    if (!closedSlots.has(slot)) counter.slotsDone++;
+    closedSlots.add(slot);
   }
 }

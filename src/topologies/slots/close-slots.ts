@@ -1,21 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isFailing } from '../../core/model/answers/peer-reports';
+import { isPeerFailing } from '../../core/model/answers/peer-reports';
 import { Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
-import { type Reply, ServerError } from '../../core/redis/reply';
+import { type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { failWith } from '../nodes/node-handle';
-import { countKeys } from './count-keys';
-import { type MigrationNode, setSlots } from './migration-node';
+import { countKeysInSlots } from './count-keys';
+import { type MigrationNode, setSlotStates } from './migration-node';
 
 /** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */
-const SAFE_MS = 1000;
+const MAX_CONFIRMATION_AGE_MS = 1000;
 
 /** The others keep a master marked as failed for twice the node timeout. In ms. */
-const RECOVERED_MS = 45_000;
+const RECOVERY_TIMEOUT_MS = 45_000;
 
-const TAKE_OVER = `local now = redis.call('TIME')
+const TAKE_OVER_SCRIPT = `local now = redis.call('TIME')
 if now[1] * 1000 + now[2] / 1000 > tonumber(ARGV[1]) then return 0 end
 for i = 3, #ARGV do redis.call('CLUSTER', 'SETSLOT', ARGV[i], 'NODE', ARGV[2]) end
 return 1`;
@@ -36,18 +36,22 @@ export class SlotTakeover {
   /** @throws Failure, LockLost */
   async run(slots: readonly number[], onWait: (node: MigrationNode) => void): Promise<void> {
     const { source, target } = this;
-    const end = performance.now() + RECOVERED_MS;
+    const deadline = performance.now() + RECOVERY_TIMEOUT_MS;
     // A slow network needs a later deadline.
-    for (let allowedMs = SAFE_MS; performance.now() < end; await sleep(100)) {
+    for (let allowedMs = MAX_CONFIRMATION_AGE_MS; performance.now() < deadline; await sleep(100)) {
       await target.proveLock();
-      const now = await clockOf(target);
-      if (now - this.#confirmedAt > SAFE_MS && !(await this.#isUndisputed())) continue;
-      this.#confirmedAt = Math.max(this.#confirmedAt, now);
-      const isDone = await runScript(target, TAKE_OVER, [now + allowedMs, target.clusterId, ...slots]);
+      const targetTime = await readServerTime(target);
+      if (targetTime - this.#confirmedAt > MAX_CONFIRMATION_AGE_MS && !(await this.#isUndisputed())) continue;
+      this.#confirmedAt = Math.max(this.#confirmedAt, targetTime);
+      const isDone = await runScript(target, TAKE_OVER_SCRIPT, [
+        targetTime + allowedMs,
+        target.clusterId,
+        ...slots,
+      ]);
       if (isDone === undefined)
-        return setSlots(target, slots, { state: 'node', peer: target.clusterId }, onWait);
+        return setSlotStates(target, slots, { state: 'node', peer: target.clusterId }, onWait);
       if (isDone === 1) return;
-      allowedMs += SAFE_MS;
+      allowedMs += MAX_CONFIRMATION_AGE_MS;
     }
     throw new Failure(text('{0} still regards {1} as failed', source.name, target.name), {
       remedies: ['openDashboard', 'showLog'],
@@ -60,17 +64,17 @@ export class SlotTakeover {
    */
   async #isUndisputed(): Promise<boolean> {
     const { source, target } = this;
-    const reply = await ask(source, ['CLUSTER', 'NODES']);
+    const reply = await sendCommand(source, ['CLUSTER', 'NODES']);
     const peer = parseClusterNodes(String(reply)).peers.find(({ id }) => id === target.clusterId);
     if (!peer || peer.masterId !== undefined || (target.hadSlots && peer.slots.length === 0))
       throw new Failure(text('{0} is no longer the master', target.name), {
         remedies: ['openDashboard', 'showLog'],
       });
-    return !isFailing(peer);
+    return !isPeerFailing(peer);
   }
 }
 
-const CLOSE_EMPTY = `for _, slot in ipairs(ARGV) do
+const CLOSE_EMPTY_SLOTS_SCRIPT = `for _, slot in ipairs(ARGV) do
   if redis.call('CLUSTER', 'COUNTKEYSINSLOT', slot) == 0 then redis.call('CLUSTER', 'SETSLOT', slot, 'STABLE') end
 end
 return 1`;
@@ -83,9 +87,9 @@ return 1`;
  */
 export async function closeEmptySlots(node: MigrationNode, slots: readonly number[]): Promise<number[]> {
   await node.proveLock();
-  if ((await runScript(node, CLOSE_EMPTY, slots)) === undefined)
-    await setSlots(node, slots, { state: 'stable' });
-  const counts = await countKeys(node, slots);
+  if ((await runScript(node, CLOSE_EMPTY_SLOTS_SCRIPT, slots)) === undefined)
+    await setSlotStates(node, slots, { state: 'stable' });
+  const counts = await countKeysInSlots(node, slots);
   return slots.filter((_, i) => counts[i] !== 0);
 }
 
@@ -98,22 +102,22 @@ async function runScript(
   node: MigrationNode,
   script: string,
   args: readonly (string | number)[],
-): Promise<Reply | undefined> {
+): Promise<RedisReply | undefined> {
   if (node.replicatesSlots) return undefined;
-  const reply = await ask(node, ['EVAL', script, '0', ...args.map(String)]);
+  const reply = await sendCommand(node, ['EVAL', script, '0', ...args.map(String)]);
   return reply instanceof ServerError ? undefined : reply;
 }
 
 /** In ms. Our own clock stands in if the ACL forbids TIME, and then the script fails as well. */
-async function clockOf(node: MigrationNode): Promise<number> {
-  const reply = await ask(node, ['TIME']);
+async function readServerTime(node: MigrationNode): Promise<number> {
+  const reply = await sendCommand(node, ['TIME']);
   return Array.isArray(reply) ? Number(reply[0]) * 1000 + Number(reply[1]) / 1000 : Date.now();
 }
 
-async function ask(
+async function sendCommand(
   { name, control }: MigrationNode,
   command: string[],
-): Promise<Reply | ServerError | undefined> {
+): Promise<RedisReply | ServerError | undefined> {
   const [reply] = await control
     .batch([command], timeLimits.stalledReply)
     .catch(failWith(text('{0} is not responding', name)));

@@ -1,16 +1,21 @@
-import { causedBy, errorMessage, existing, Failure } from '../../core/model/failure';
+import { causedBy, errorMessage, Failure, requireExisting } from '../../core/model/failure';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
-import type { MigrationEstimate, Move } from '../../core/model/slots/migration-progress';
-import { readSlotStats, type SlotMetric, type SlotStats, UNTOLD } from '../../core/model/slots/slot-stats';
+import type { MigrationEstimate, SlotMove } from '../../core/model/slots/migration-progress';
+import {
+  readSlotStats,
+  type SlotMetric,
+  type SlotStats,
+  UNKNOWN_SLOT_VALUE,
+} from '../../core/model/slots/slot-stats';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { mastersOf } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { safeMethod } from './check-moves';
-import { countMoves, keysIn } from './count-keys';
-import { estimateBytes } from './measure-slots';
-import { monitoredOwners } from './migration-node';
+import { chooseSafeMethod } from './check-moves';
+import { countKeysOfMoves, totalKeysOf } from './count-keys';
+import { estimateMoveBytes } from './measure-slots';
+import { ownerLookupViaMonitor } from './migration-node';
 import { movesProblem } from './plans/moves';
 
 /**
@@ -21,54 +26,59 @@ import { movesProblem } from './plans/moves';
 export async function estimateMigration(
   monitor: NodeControl,
   topologyId: string,
-  moves: readonly Move[],
+  moves: readonly SlotMove[],
 ): Promise<MigrationEstimate> {
   await monitor.connect();
-  const topology = existing(monitor.store.get(topologyId));
+  const topology = requireExisting(monitor.store.get(topologyId));
   const problem = movesProblem(topology, moves);
   if (problem) throw new Failure(problem);
   const nodeOf = (id: string) => topology.nodes.find((n) => n.id === id);
-  const counted = await countMoves(moves, monitoredOwners(monitor, topology));
+  const countedMoves = await countKeysOfMoves(moves, ownerLookupViaMonitor(monitor, topology));
   const sizes = await Promise.all(
-    counted.map(async (move) => {
+    countedMoves.map(async (move) => {
       const { name = move.from, answer } = nodeOf(move.from) ?? {};
-      const allKeys = answer?.kind === 'data' ? answer.server.keys : 0;
-      return estimateBytes(await monitor.connectionTo(move.from), move, allKeys).catch((error: unknown) => {
-        throw new Failure(text('{0} is not responding', name), causedBy(error));
-      });
+      const totalKeys = answer?.kind === 'data' ? answer.server.keys : 0;
+      return estimateMoveBytes(await monitor.connectionTo(move.from), move, totalKeys).catch(
+        (error: unknown) => {
+          throw new Failure(text('{0} is not responding', name), causedBy(error));
+        },
+      );
     }),
   );
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
-  const keys = keysIn(counted);
-  const { method, why } = await safeMethod(monitor, topology, counted);
+  const keys = totalKeysOf(countedMoves);
+  const { method, why } = await chooseSafeMethod(monitor, topology, countedMoves);
   return { keys, bytes: Math.round(bytes), method, why };
 }
 
-const ALL_SLOTS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', `${SLOT_COUNT - 1}`] as const;
+const SLOT_STATS_COMMAND = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', `${SLOT_COUNT - 1}`] as const;
 
 /**
  * Asks all responding masters at once for their statistics per slot. Masters that refuse or respond too late are listed
  * with the reason; the others' numbers remain valid.
  * @throws Failure when the topology is gone or has no responding master
  */
-export async function slotHeat(monitor: ServerAccess, topologyId: string): Promise<SlotStats> {
-  const topology = existing(monitor.store.get(topologyId));
+export async function querySlotStats(monitor: ServerAccess, topologyId: string): Promise<SlotStats> {
+  const topology = requireExisting(monitor.store.get(topologyId));
   const masters = mastersOf(topology);
   if (masters.length === 0) throw new Failure(text('No master of {0} is responding.', topology.name));
   const at = monitor.now();
   const metrics: Partial<Record<SlotMetric, number[]>> = {};
-  const put = (metric: SlotMetric, slot: number, value: number) => {
-    metrics[metric] ??= new Array<number>(SLOT_COUNT).fill(UNTOLD);
+  const setMetric = (metric: SlotMetric, slot: number, value: number) => {
+    metrics[metric] ??= new Array<number>(SLOT_COUNT).fill(UNKNOWN_SLOT_VALUE);
     metrics[metric][slot] = value;
   };
-  const ask = async ({ id, name }: NodeSnapshot): Promise<SlotStats['silent']> => {
+  const queryMaster = async ({ id, name }: NodeSnapshot): Promise<SlotStats['silent']> => {
     try {
-      readSlotStats(await (await monitor.connectionTo(id)).run(ALL_SLOTS, timeLimits.reply), put);
+      readSlotStats(
+        await (await monitor.connectionTo(id)).run(SLOT_STATS_COMMAND, timeLimits.reply),
+        setMetric,
+      );
       return [];
     } catch (error) {
       return [{ node: name, why: errorMessage(error) }];
     }
   };
-  const silent = await Promise.all(masters.map(ask));
-  return { at, metrics, silent: silent.flat() };
+  const failures = await Promise.all(masters.map(queryMaster));
+  return { at, metrics, silent: failures.flat() };
 }

@@ -1,33 +1,34 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure, ignoring, isA, warnOf } from '../../core/model/failure';
-import type { SettingChange } from '../../core/model/observed/change-note';
+import { errorMessage, Failure, ignoreErrors, isInstanceOf, warnOnError } from '../../core/model/failure';
+import type { TemporarySettingChange } from '../../core/model/observed/change-note';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
-import { fieldsOf } from '../../core/model/parse/sentinel';
-import { type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
+import { parseSlotJobs, type SlotJob } from '../../core/model/parse/slot-jobs';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
-import { explained, failWith } from '../nodes/node-handle';
+import { failWith, wrapServerError } from '../nodes/node-handle';
 import type { HoldRecords } from '../start-stop/holds';
 import { NO_CHANGES, noteChanges } from '../temporary-changes/note-changes';
 import type { CountedMove } from './count-keys';
-import { type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
-import { migrationTasks } from './plans/migration-method';
+import { type MigrationNode, type MigrationNodes, ownsAnySlot } from './migration-node';
+import { parseMigrationTasks } from './plans/migration-method';
 
-const ANSWER_MS = 5000;
+const REPLY_TIMEOUT_MS = 5000;
 
 /** A handover takes a few ms. The source's own pause lasts for 2 s at least, and usually for 10 s. In ms. */
-const STALLED_MS = 300;
+const STALL_TIMEOUT_MS = 300;
 
 /** How long clients are kept waiting for a target that may still take over, in ms. */
-const HOLD_MS = 60_000;
+const TAKEOVER_TIMEOUT_MS = 60_000;
 
-const NO_FAILOVER = 'cluster-replica-no-failover';
+const NO_FAILOVER_SETTING = 'cluster-replica-no-failover';
 
 /** How Valkey and Redis report that their own pause ended before the target had taken over. */
-const UNPAUSED_TOO_SOON = /may have succeeded with lost writes|Write pause timeout during slot handoff/;
+const UNPAUSED_TOO_SOON_PATTERN =
+  /may have succeeded with lost writes|Write pause timeout during slot handoff/;
 
 /** A migration may have lost acknowledged writes. */
 export class WritesAtRisk extends Failure {
@@ -49,16 +50,19 @@ export class WritesAtRisk extends Failure {
 }
 
 /** The atomic migrations that a node takes part in, or has. @throws NoRoute, NoReply */
-export async function listJobs(connection: NodeConnection, side: 'EXPORT' | 'IMPORT'): Promise<SlotJob[]> {
+export async function listMigrationJobs(
+  connection: NodeConnection,
+  side: 'EXPORT' | 'IMPORT',
+): Promise<SlotJob[]> {
   // A server knows one of these at most, and its error counts as an empty list.
   const [tasks, jobs] = await connection.batch(
     [
       ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'],
       ['CLUSTER', 'GETSLOTMIGRATIONS'],
     ],
-    ANSWER_MS,
+    REPLY_TIMEOUT_MS,
   );
-  return [...migrationTasks(tasks), ...slotJobs(jobs, side)];
+  return [...parseMigrationTasks(tasks), ...parseSlotJobs(jobs, side)];
 }
 
 /**
@@ -69,10 +73,10 @@ export async function listJobs(connection: NodeConnection, side: 'EXPORT' | 'IMP
 export class HandoverGuard {
   readonly #source: MigrationNode;
   /** Names of jobs that are not ours, or that ended while writes were paused. */
-  readonly #harmless = new Set<string>();
-  readonly #seenAt = new Map<string, number>();
+  readonly #ignoredJobNames = new Set<string>();
+  readonly #handoverSeenAt = new Map<string, number>();
   /** How often writes were held back for a handover. Replies from before that are out of date. */
-  holds = 0;
+  pauseCount = 0;
 
   /** @param parts all from one source */
   constructor(
@@ -80,71 +84,72 @@ export class HandoverGuard {
     private readonly nodes: MigrationNodes,
     private readonly parts: readonly CountedMove[],
     private readonly records: HoldRecords,
-    private readonly remark: (remark: Text) => void,
+    private readonly remark: (onRemark: Text) => void,
   ) {
     this.#source = nodes.of(parts[0]?.from ?? '');
   }
 
   /** Call it before the migration starts. @throws NoRoute, NoReply */
   async begin(): Promise<void> {
-    for (const { name } of await listJobs(this.#source.control, 'EXPORT')) this.#harmless.add(name);
+    for (const { name } of await listMigrationJobs(this.#source.control, 'EXPORT'))
+      this.#ignoredJobNames.add(name);
   }
 
   /** Call it often. It returns once no handover is stalled. @throws WritesAtRisk, Failure */
   async check(): Promise<void> {
     const now = performance.now();
-    const stalled = (await this.#ownJobs()).filter(({ name, isHandingOver }) => {
-      if (isHandingOver && !this.#seenAt.has(name)) this.#seenAt.set(name, now);
-      return isHandingOver && now - (this.#seenAt.get(name) ?? now) >= STALLED_MS;
+    const stalled = (await this.#readOwnJobs()).filter(({ name, isHandingOver }) => {
+      if (isHandingOver && !this.#handoverSeenAt.has(name)) this.#handoverSeenAt.set(name, now);
+      return isHandingOver && now - (this.#handoverSeenAt.get(name) ?? now) >= STALL_TIMEOUT_MS;
     });
-    if (stalled.length > 0) await this.interrupt(() => this.#ownJobs());
+    if (stalled.length > 0) await this.interrupt(() => this.#readOwnJobs());
   }
 
   /**
    * Pauses writes, and keeps them paused until the handovers that had begun are decided.
-   * @param act may cancel jobs; returns the source's jobs from just before that
+   * @param interruptJobs may cancel jobs; returns the source's jobs from just before that
    * @throws WritesAtRisk, Failure
    */
-  async interrupt(act: () => Promise<readonly SlotJob[]>): Promise<void> {
-    const held: HeldReplica[] = [];
+  async interrupt(interruptJobs: () => Promise<readonly SlotJob[]>): Promise<void> {
+    const heldReplicas: HeldReplica[] = [];
     try {
       await withHandoverPaused(this.monitor, this.#source, async (isUnbroken) => {
-        const begun = (await act()).filter(({ isHandingOver }) => isHandingOver);
-        if (begun.length === 0) return;
-        this.holds++;
-        await this.#awaitOutcome(begun, held);
+        const handingOverJobs = (await interruptJobs()).filter(({ isHandingOver }) => isHandingOver);
+        if (handingOverJobs.length === 0) return;
+        this.pauseCount++;
+        await this.#awaitOutcome(handingOverJobs, heldReplicas);
         if (!isUnbroken())
           throw new WritesAtRisk(this.#source.name, 'the pause could not be renewed in time');
         // Redis says so itself if its pause has ended.
-        if (!this.#source.replicatesSlots) await this.#ownJobs();
-        for (const { name } of begun) this.#harmless.add(name);
+        if (!this.#source.replicatesSlots) await this.#readOwnJobs();
+        for (const { name } of handingOverJobs) this.#ignoredJobNames.add(name);
       });
     } finally {
-      for (const replica of held) await this.#release(replica);
+      for (const replica of heldReplicas) await this.#release(replica);
     }
   }
 
   /** @throws WritesAtRisk if the source has resumed writes too soon */
-  async #ownJobs(): Promise<SlotJob[]> {
+  async #readOwnJobs(): Promise<SlotJob[]> {
     // A source that does not respond accepts no writes either.
-    const all = (await unlessSilent(listJobs(this.#source.control, 'EXPORT'))) ?? [];
-    const jobs = all.filter(({ name }) => !this.#harmless.has(name));
+    const allJobs = (await ignoreNoReply(listMigrationJobs(this.#source.control, 'EXPORT'))) ?? [];
+    const jobs = allJobs.filter(({ name }) => !this.#ignoredJobNames.has(name));
     for (const { how } of jobs)
-      if (how.state === 'failed' && UNPAUSED_TOO_SOON.test(how.why))
+      if (how.state === 'failed' && UNPAUSED_TOO_SOON_PATTERN.test(how.why))
         throw new WritesAtRisk(this.#source.name, how.why);
     return jobs;
   }
 
-  async #awaitOutcome(jobs: readonly SlotJob[], held: HeldReplica[]): Promise<void> {
-    const end = performance.now() + HOLD_MS;
+  async #awaitOutcome(jobs: readonly SlotJob[], heldReplicas: HeldReplica[]): Promise<void> {
+    const deadline = performance.now() + TAKEOVER_TIMEOUT_MS;
     const parts = this.parts.flatMap((part) => {
       const target = this.nodes.of(part.to);
       const job = jobs.find((one) => one.target === target.clusterId);
       return job ? [{ target, job, slot: part.slots[0]?.slot ?? 0 }] : [];
     });
-    for (const { target } of parts) await this.#holdBackReplicas(target, held);
+    for (const { target } of parts) await this.#holdBackReplicas(target, heldReplicas);
     for (const { target, job, slot } of parts) {
-      while (!(await unlessSilent(this.#isDecided(target, job, slot)))) {
+      while (!(await ignoreNoReply(this.#isDecided(target, job, slot)))) {
         this.remark(
           text(
             'Writes on {0} were paused while it waited for {1} to take over',
@@ -152,8 +157,11 @@ export class HandoverGuard {
             target.name,
           ),
         );
-        if (performance.now() > end)
-          throw new WritesAtRisk(this.#source.name, `${target.name} did not take over within ${HOLD_MS} ms`);
+        if (performance.now() > deadline)
+          throw new WritesAtRisk(
+            this.#source.name,
+            `${target.name} did not take over within ${TAKEOVER_TIMEOUT_MS} ms`,
+          );
         await sleep(50);
       }
     }
@@ -161,24 +169,29 @@ export class HandoverGuard {
 
   async #isDecided(target: MigrationNode, job: SlotJob, slot: number): Promise<boolean> {
     if (this.nodes.isStopped(target.id)) return true;
-    const there = (await listJobs(target.control, 'IMPORT')).find(({ name }) => name === job.name);
-    if (await ownsAny(target, [slot], ANSWER_MS)) return !(await ownsAny(this.#source, [slot], ANSWER_MS));
-    return there?.how.state !== 'running';
+    const targetJob = (await listMigrationJobs(target.control, 'IMPORT')).find(
+      ({ name }) => name === job.name,
+    );
+    if (await ownsAnySlot(target, [slot], REPLY_TIMEOUT_MS))
+      return !(await ownsAnySlot(this.#source, [slot], REPLY_TIMEOUT_MS));
+    return targetJob?.how.state !== 'running';
   }
 
   /**
    * A replica that replaces a frozen target discards the import. The target can still take over when it wakes up, and
    * the source then deletes the only copy of the keys.
    */
-  async #holdBackReplicas(target: MigrationNode, held: HeldReplica[]): Promise<void> {
+  async #holdBackReplicas(target: MigrationNode, heldReplicas: HeldReplica[]): Promise<void> {
     for (const node of this.nodes.replicasOf(target.id)) {
       try {
-        const setting = fieldsOf(await node.control.run(['CONFIG', 'GET', NO_FAILOVER], STALLED_MS * 2));
-        const usual = setting?.get(NO_FAILOVER);
-        if (usual === undefined || usual === 'yes') continue;
-        held.push({ node, target, usual });
-        await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'yes'], STALLED_MS * 2);
-        await this.records.add(node.id, usual);
+        const setting = flatReplyToMap(
+          await node.control.run(['CONFIG', 'GET', NO_FAILOVER_SETTING], STALL_TIMEOUT_MS * 2),
+        );
+        const previousValue = setting?.get(NO_FAILOVER_SETTING);
+        if (previousValue === undefined || previousValue === 'yes') continue;
+        heldReplicas.push({ node, target, previousValue });
+        await node.control.run(['CONFIG', 'SET', NO_FAILOVER_SETTING, 'yes'], STALL_TIMEOUT_MS * 2);
+        await this.records.add(node.id, previousValue);
       } catch (error) {
         this.remark(
           text('{0} could not be kept from replacing {1}: {2}', node.name, target.name, errorMessage(error)),
@@ -188,22 +201,23 @@ export class HandoverGuard {
   }
 
   /** A master that responds again stays marked as failed for a while, and its replica would still replace it. */
-  async #release({ node, target, usual }: HeldReplica): Promise<void> {
-    const isMarked = async (): Promise<boolean> =>
-      parseClusterNodes(String(await node.control.run(['CLUSTER', 'NODES'], ANSWER_MS))).peers.some(
+  async #release({ node, target, previousValue }: HeldReplica): Promise<void> {
+    const isMarkedFailed = async (): Promise<boolean> =>
+      parseClusterNodes(String(await node.control.run(['CLUSTER', 'NODES'], REPLY_TIMEOUT_MS))).peers.some(
         ({ id, flags, linkConnected }) => id === target.clusterId && flags.includes('fail') && linkConnected,
       );
-    const responds = () => unlessSilent(target.control.batch([['PING']], STALLED_MS));
-    const end = performance.now() + HOLD_MS;
+    const responds = () => ignoreNoReply(target.control.batch([['PING']], STALL_TIMEOUT_MS));
+    const deadline = performance.now() + TAKEOVER_TIMEOUT_MS;
     try {
       try {
-        while (performance.now() < end && (await isMarked()) && (await responds())) await sleep(100);
+        while (performance.now() < deadline && (await isMarkedFailed()) && (await responds()))
+          await sleep(100);
       } finally {
-        await node.control.run(['CONFIG', 'SET', NO_FAILOVER, usual], ANSWER_MS);
+        await node.control.run(['CONFIG', 'SET', NO_FAILOVER_SETTING, previousValue], REPLY_TIMEOUT_MS);
         await this.records.remove(node.id);
       }
     } catch (error) {
-      const command = `CONFIG SET ${NO_FAILOVER} ${usual}`;
+      const command = `CONFIG SET ${NO_FAILOVER_SETTING} ${previousValue}`;
       this.remark(
         text('{0} cannot be promoted until you send it {1}: {2}', node.name, command, errorMessage(error)),
       );
@@ -211,10 +225,10 @@ export class HandoverGuard {
   }
 }
 
-const PAUSE_TIMEOUT = 'cluster-slot-migration-write-pause-timeout';
+const PAUSE_TIMEOUT_SETTING = 'cluster-slot-migration-write-pause-timeout';
 
 /** The longer timeout protects writes, so it cannot wait longer than this for a slow engine to store its note. In ms. */
-const NOTED_MS = 400;
+const NOTE_TIMEOUT_MS = 400;
 
 /**
  * Keeps writes paused on a source that is handing slots over. Redis gets a longer timeout for its own pause: CLIENT PAUSE
@@ -224,33 +238,36 @@ const NOTED_MS = 400;
 async function withHandoverPaused(
   monitor: NodeControl,
   source: MigrationNode,
-  act: (isUnbroken: () => boolean) => Promise<void>,
+  run: (isUnbroken: () => boolean) => Promise<void>,
 ): Promise<void> {
-  if (source.replicatesSlots) return withWritesPaused(source, act);
-  const config = (...words: string[]) =>
+  if (source.replicatesSlots) return withWritesPaused(source, run);
+  const runConfig = (...args: string[]) =>
     source.control
-      .run(['CONFIG', ...words], ANSWER_MS)
+      .run(['CONFIG', ...args], REPLY_TIMEOUT_MS)
       .catch(failWith(text('Writes could not be paused on {0}', source.name)));
-  const usual = fieldsOf(await config('GET', PAUSE_TIMEOUT))?.get(PAUSE_TIMEOUT) ?? '';
-  const during = String(Number(usual) + 2 * HOLD_MS);
-  const container = monitor.store.findNode(source.id)?.node.container?.id;
-  const change: SettingChange = {
+  const previousValue =
+    flatReplyToMap(await runConfig('GET', PAUSE_TIMEOUT_SETTING))?.get(PAUSE_TIMEOUT_SETTING) ?? '';
+  const temporaryValue = String(Number(previousValue) + 2 * TAKEOVER_TIMEOUT_MS);
+  const containerId = monitor.store.findNode(source.id)?.node.container?.id;
+  const change: TemporarySettingChange = {
     kind: 'setting',
     node: source.id,
-    container,
-    name: PAUSE_TIMEOUT,
-    before: usual,
-    during,
+    container: containerId,
+    name: PAUSE_TIMEOUT_SETTING,
+    before: previousValue,
+    during: temporaryValue,
   };
-  const noting = noteChanges(monitor, [change]).catch(warnOf(monitor.log, `${PAUSE_TIMEOUT} was not noted`));
-  await Promise.race([noting, sleep(NOTED_MS, undefined, { ref: false })]);
+  const pendingNote = noteChanges(monitor, [change]).catch(
+    warnOnError(monitor.log, `${PAUSE_TIMEOUT_SETTING} was not noted`),
+  );
+  await Promise.race([pendingNote, sleep(NOTE_TIMEOUT_MS, undefined, { ref: false })]);
   try {
-    await config('SET', PAUSE_TIMEOUT, during);
-    await act(() => true);
+    await runConfig('SET', PAUSE_TIMEOUT_SETTING, temporaryValue);
+    await run(() => true);
   } finally {
     // It is set back here, because there may be no note.
-    await using _ = (await noting) ?? NO_CHANGES;
-    await config('SET', PAUSE_TIMEOUT, usual);
+    await using _ = (await pendingNote) ?? NO_CHANGES;
+    await runConfig('SET', PAUSE_TIMEOUT_SETTING, previousValue);
   }
 }
 
@@ -258,33 +275,33 @@ interface HeldReplica {
   readonly node: MigrationNode;
   readonly target: MigrationNode;
   /** Its previous value, which on Valkey 9.2 can also be `if-empty`. */
-  readonly usual: string;
+  readonly previousValue: string;
 }
 
-const unlessSilent = <T>(reply: Promise<T>): Promise<T | undefined> =>
-  reply.catch(ignoring(isA(NoReply, NoRoute)));
+const ignoreNoReply = <T>(reply: Promise<T>): Promise<T | undefined> =>
+  reply.catch(ignoreErrors(isInstanceOf(NoReply, NoRoute)));
 
 /** If this process dies, clients wait for this long at most. In ms. */
-const PAUSE_MS = 8000;
+const PAUSE_DURATION_MS = 8000;
 
-const RENEW_MS = 1000;
+const RENEW_INTERVAL_MS = 1000;
 
 type PausedNode = Pick<MigrationNode, 'name' | 'control'>;
 
 /** How many callers need the pause of each node, which has only one. */
-const holders = new WeakMap<PausedNode, number>();
+const pauseRefCounts = new WeakMap<PausedNode, number>();
 
 /** A server does not let us pause its clients. */
 export class PauseRefused extends Failure {}
 
 /**
  * Runs `act` while a master holds back the writes of its clients.
- * @param act gets a function that says whether the pause has lasted without a gap
+ * @param run gets a function that says whether the pause has lasted without a gap
  * @throws PauseRefused; Failure if the master does not respond; whatever `act` throws
  */
 export async function withWritesPaused<T>(
   node: PausedNode,
-  act: (isUnbroken: () => boolean) => Promise<T>,
+  run: (isUnbroken: () => boolean) => Promise<T>,
 ): Promise<T> {
   const { name, control } = node;
   let endsAt = Number.POSITIVE_INFINITY;
@@ -292,25 +309,26 @@ export async function withWritesPaused<T>(
   const isUnbroken = (): boolean => !hasLapsed && performance.now() < endsAt;
   const pause = async (): Promise<void> => {
     const sentAt = performance.now();
-    await control.run(['CLIENT', 'PAUSE', String(PAUSE_MS), 'WRITE'], ANSWER_MS);
+    await control.run(['CLIENT', 'PAUSE', String(PAUSE_DURATION_MS), 'WRITE'], REPLY_TIMEOUT_MS);
     hasLapsed = !isUnbroken();
-    endsAt = sentAt + PAUSE_MS;
+    endsAt = sentAt + PAUSE_DURATION_MS;
   };
   await pause().catch((error: unknown) => {
     const what = text('Writes could not be paused on {0}', name);
     throw error instanceof ServerError
       ? new PauseRefused(what, { why: error.message })
-      : explained(what, error);
+      : wrapServerError(what, error);
   });
-  holders.set(node, (holders.get(node) ?? 0) + 1);
+  pauseRefCounts.set(node, (pauseRefCounts.get(node) ?? 0) + 1);
   // A renewal that fails shows in `isUnbroken`.
-  const renewing = setInterval(() => void Promise.allSettled([pause()]), RENEW_MS);
+  const renewalTimer = setInterval(() => void Promise.allSettled([pause()]), RENEW_INTERVAL_MS);
   try {
-    return await act(isUnbroken);
+    return await run(isUnbroken);
   } finally {
-    clearInterval(renewing);
-    holders.set(node, (holders.get(node) ?? 1) - 1);
+    clearInterval(renewalTimer);
+    pauseRefCounts.set(node, (pauseRefCounts.get(node) ?? 1) - 1);
     // If this fails, the pause ends by itself.
-    if (holders.get(node) === 0) await Promise.allSettled([control.run(['CLIENT', 'UNPAUSE'], ANSWER_MS)]);
+    if (pauseRefCounts.get(node) === 0)
+      await Promise.allSettled([control.run(['CLIENT', 'UNPAUSE'], REPLY_TIMEOUT_MS)]);
   }
 }

@@ -9,28 +9,40 @@ import { poll } from '../../core/wait';
 import {
   copyWithProtection,
   hasProtectedKeys,
-  lostProtection,
-  type Send,
+  lostProtectionRemark,
+  type SendBatch,
 } from '../backup/restore/eviction-protection';
 import { forEachLimit, settleAll } from '../nodes/wait';
-import { carryAgain } from './carry-beside-keys';
+import { recopyNonKeyData } from './carry-beside-keys';
 import { SlotTakeover } from './close-slots';
-import { type CountedMove, countKeys } from './count-keys';
-import { awaitGossip } from './late-gossip';
-import { listKeys } from './list-keys';
+import { type CountedMove, countKeysInSlots } from './count-keys';
+import { waitForGossip } from './late-gossip';
+import { listSlotKeys } from './list-keys';
 import type { MigrationContext } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import {
   CircuitBreaker,
-  differs,
+  haveSameValue,
   type KeyTransfer,
+  keyConflictFailure,
   migrateKeys,
   printableKey,
-  sameValue,
 } from './migrate-keys';
-import { type MigrationNode, ownsAny, replicatesSlots, setSlots } from './migration-node';
-import { batchesOf, CallSize, type CountedSlot, paceFor, splitTrial } from './plans/migration-method';
-import { allKeysIn, type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
+import { type MigrationNode, ownsAnySlot, replicatesSlots, setSlotStates } from './migration-node';
+import {
+  type CountedSlot,
+  MigrateCallSizer,
+  paceFor,
+  slotBatchesOf,
+  splitOffTrialSlot,
+} from './plans/migration-method';
+import {
+  allKeysIn,
+  assertKeysMovable,
+  readTargetLimits,
+  type SlotListing,
+  type TargetLimits,
+} from './target-limits';
 
 /**
  * `resumed`: the slots are already open, and the target may have some of their keys. `returned`: the same, but the
@@ -50,59 +62,65 @@ export async function moveKeyByKey(
   kind: TransferKind,
 ): Promise<number> {
   const { topology, nodes, control, room, operation, budgetMs } = migration;
-  const ways = moves.map(({ from, to, slots }) => ({ source: nodes.of(from), target: nodes.of(to), slots }));
-  const sources = [...new Set(ways.map(({ source }) => source))];
+  const resolvedMoves = moves.map(({ from, to, slots }) => ({
+    source: nodes.of(from),
+    target: nodes.of(to),
+    slots,
+  }));
+  const sources = [...new Set(resolvedMoves.map(({ source }) => source))];
   await Promise.all(sources.map(assertOneDatabase));
-  const flows = await Promise.all(
-    ways.map(async ({ source, target, slots }): Promise<SlotTransfer> => {
+  const transfers = await Promise.all(
+    resolvedMoves.map(async ({ source, target, slots }): Promise<SlotTransfer> => {
       const mayEvict = operation.acceptLoss === true || room.isCache(target.id);
-      const limit = kind === 'returned' ? undefined : await readLimits(source, target, mayEvict);
+      const limit = kind === 'returned' ? undefined : await readTargetLimits(source, target, mayEvict);
       const takeover = new SlotTakeover(source, target);
       return { source, target, slots, kind, limit, takeover, breaker: new CircuitBreaker() };
     }),
   );
-  await settleAll(flows.map(({ source, target }) => awaitGossip(source, target, control.signal)));
-  let failed = false;
-  const longest = await settleAll(
+  await settleAll(transfers.map(({ source, target }) => waitForGossip(source, target, control.signal)));
+  let hasFailed = false;
+  const blockedTimesMs = await settleAll(
     sources.map(async (source) => {
-      const mine = flows.filter((transfer) => transfer.source === source);
-      const ends = new Set(mine.flatMap((transfer) => [transfer.source.id, transfer.target.id]));
-      const pace = paceFor(topology.nodes.filter((n) => ends.has(n.id)));
-      const size = new CallSize(budgetMs, pace.share);
+      const sourceTransfers = transfers.filter((transfer) => transfer.source === source);
+      const involvedIds = new Set(
+        sourceTransfers.flatMap((transfer) => [transfer.source.id, transfer.target.id]),
+      );
+      const pace = paceFor(topology.nodes.filter((n) => involvedIds.has(n.id)));
+      const size = new MigrateCallSizer(budgetMs, pace.budgetShare);
       const connections = new MigrateConnections(source, size, pace);
       const protects = await hasProtectedKeys(source.control);
       const mayExpire = /\bexpires=[1-9]/.test(String(await source.control.run(['INFO', 'keyspace'])));
-      const shared = { ...migration, connections, size, protects, mayExpire };
-      const plans = mine.map((transfer) => {
-        const { trial, rest } = splitTrial(transfer.slots);
+      const sharedContext = { ...migration, connections, size, protects, mayExpire };
+      const plans = sourceTransfers.map((transfer) => {
+        const { trial, rest } = splitOffTrialSlot(transfer.slots);
         const plan = (slots: readonly CountedSlot[]) =>
-          batchesOf(slots).map((batch) => ({ transfer, batch }));
+          slotBatchesOf(slots).map((batch) => ({ transfer, batch }));
         return { trials: plan(trial), batches: plan(rest) };
       });
       const trials = plans.flatMap((plan) => plan.trials);
-      const batches = interleaved(plans.map((plan) => plan.batches));
+      const batches = interleave(plans.map((plan) => plan.batches));
       const move = async ({ transfer, batch }: (typeof batches)[number], byGossip = false) => {
-        await control.pass();
-        if (failed || control.signal.aborted) return;
-        await moveBatch({ ...transfer, ...shared, byGossip }, batch).catch((error: unknown) => {
-          failed = true;
+        await control.waitToContinue();
+        if (hasFailed || control.signal.aborted) return;
+        await moveBatch({ ...transfer, ...sharedContext, byGossip }, batch).catch((error: unknown) => {
+          hasFailed = true;
           throw error;
         });
       };
-      const drained = drainedNode(topology, source, mine);
-      const last = drained && (batches.pop() ?? trials.pop());
-      await forEachLimit(trials, pace.batches, move);
-      await forEachLimit(batches, pace.batches, move);
-      if (!last) return connections.longestMs;
-      await control.pass();
-      if (failed || control.signal.aborted) return connections.longestMs;
-      const draining = moves.filter(({ from }) => from === source.id);
-      await carryAgain(migration, draining, 'keyByKey');
-      await move(last, mustEndByGossip(drained));
+      const drainedSource = drainedNode(topology, source, sourceTransfers);
+      const lastBatch = drainedSource && (batches.pop() ?? trials.pop());
+      await forEachLimit(trials, pace.concurrentBatches, move);
+      await forEachLimit(batches, pace.concurrentBatches, move);
+      if (!lastBatch) return connections.longestMs;
+      await control.waitToContinue();
+      if (hasFailed || control.signal.aborted) return connections.longestMs;
+      const sourceMoves = moves.filter(({ from }) => from === source.id);
+      await recopyNonKeyData(migration, sourceMoves, 'keyByKey');
+      await move(lastBatch, mustEndByGossip(drainedSource));
       return connections.longestMs;
     }),
   );
-  return Math.max(0, ...longest);
+  return Math.max(0, ...blockedTimesMs);
 }
 
 /** The source, if these transfers take all its slots. */
@@ -111,8 +129,8 @@ function drainedNode(
   source: MigrationNode,
   transfers: readonly SlotTransfer[],
 ): NodeSnapshot | undefined {
-  const moving = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
-  return nodes.find((n) => n.id === source.id && countSlots(ownSlots(n)) <= moving);
+  const movingSlotCount = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
+  return nodes.find((n) => n.id === source.id && countSlots(ownSlots(n)) <= movingSlotCount);
 }
 
 /**
@@ -123,7 +141,7 @@ function drainedNode(
 const mustEndByGossip = (drained: NodeSnapshot): boolean => replicatesSlots(drained);
 
 /** A target announces its new slots at once; a source that has not heard of them by then is told. In ms. */
-const GOSSIP_MS = 2000;
+const GOSSIP_TIMEOUT_MS = 2000;
 
 /**
  * CLUSTER GETKEYSINSLOT only lists keys in database 0. Keys in other databases (Valkey 9, cluster-databases) would be
@@ -143,21 +161,21 @@ export async function assertOneDatabase({ name, control }: MigrationNode): Promi
 }
 
 /** Takes one item from each list in turn, so that all targets of a source are served. */
-function interleaved<T>(lists: readonly (readonly T[])[]): T[] {
+function interleave<T>(lists: readonly (readonly T[])[]): T[] {
   const longest = Math.max(0, ...lists.map((l) => l.length));
   return Array.from({ length: longest }, (_, i) => lists.flatMap((l) => l.slice(i, i + 1))).flat();
 }
 
 /** Keys listed at a time per slot. */
-export const LISTED = 1000;
+export const KEYS_PER_LISTING = 1000;
 
 /** If a slot still has keys after this many lists, it will not become empty. */
-const MAX_LISTS = 10_000;
+const MAX_LISTINGS = 10_000;
 
 /** What moving a batch of a transfer's slots needs. */
 interface BatchContext extends MigrationContext, SlotTransfer {
   readonly connections: MigrateConnections;
-  readonly size: CallSize;
+  readonly size: MigrateCallSizer;
   /** See {@link mustEndByGossip}. */
   readonly byGossip: boolean;
   /** Whether the source has keys that are protected from eviction. */
@@ -185,96 +203,100 @@ interface SlotTransfer extends Pick<KeyTransfer, 'source' | 'target' | 'breaker'
 async function moveBatch(context: BatchContext, batch: readonly CountedSlot[]): Promise<void> {
   const { source, target, kind, takeover, counter, ledger } = context;
   const slots = batch.map(({ slot }) => slot);
-  const since = await ledger.read([source, target]);
-  const movable = await listMovable(context, batch);
-  const wait = ({ name }: MigrationNode) =>
+  const countersBefore = await ledger.readCounters([source, target]);
+  const listings = await listMovable(context, batch);
+  const onReplicaWait = ({ name }: MigrationNode) =>
     counter.remark(text('The migration had to wait for a replica of {0}', name));
   counter.begin(source.id, target.id, slots);
-  await setSlots(target, slots, { state: 'importing', peer: source.clusterId }, wait);
-  if (kind === 'new') await refuseStrays(context, slots);
+  await setSlotStates(target, slots, { state: 'importing', peer: source.clusterId }, onReplicaWait);
+  if (kind === 'new') await assertNoConflictingStrayKeys(context, slots);
   for (const slot of slots) await context.doubts.settle(slot, source, target);
-  const keys = await keysToArrive(context, slots, movable);
-  await setSlots(source, slots, { state: 'migrating', peer: target.clusterId }, wait);
+  const expectedKeyCounts = await countExpectedKeys(context, slots, listings);
+  await setSlotStates(source, slots, { state: 'migrating', peer: target.clusterId }, onReplicaWait);
   // A key that both nodes had was counted twice.
   const onReplaced = (slot: number): void => {
     const i = slots.indexOf(slot);
-    if (kind !== 'new') keys[i] = (keys[i] ?? 0) - 1;
+    if (kind !== 'new') expectedKeyCounts[i] = (expectedKeyCounts[i] ?? 0) - 1;
   };
-  await empty({ ...context, onReplaced }, batch, movable);
+  await drainSlots({ ...context, onReplaced }, batch, listings);
   // MIGRATE changes the source just as DEL does, so there, the two cannot be told apart.
-  const received = since.get(source)?.deletions ? await countKeys(target, slots) : undefined;
-  await takeover.run(slots, wait);
-  const hasHeard = async (): Promise<boolean> => !(await ownsAny(source, slots));
-  if (context.byGossip) await poll(hasHeard, Boolean, { timeoutMs: GOSSIP_MS, everyMs: 10 });
-  await setSlots(source, slots, { state: 'node', peer: target.clusterId }, wait);
+  const received = countersBefore.get(source)?.deletions ? await countKeysInSlots(target, slots) : undefined;
+  await takeover.run(slots, onReplicaWait);
+  const sourceHasReleased = async (): Promise<boolean> => !(await ownsAnySlot(source, slots));
+  if (context.byGossip) await poll(sourceHasReleased, Boolean, { timeoutMs: GOSSIP_TIMEOUT_MS, everyMs: 10 });
+  await setSlotStates(source, slots, { state: 'node', peer: target.clusterId }, onReplicaWait);
   counter.end(source.id, target.id, slots, true);
-  await ledger.confirm({ target, slots, keys, since, received });
+  await ledger.confirm({ target, slots, keys: expectedKeyCounts, since: countersBefore, received });
 }
 
 /** How many keys each slot has now, on both nodes if it was open already. */
-async function keysToArrive(
+async function countExpectedKeys(
   { source, target, kind }: SlotTransfer,
   slots: readonly number[],
-  lists: readonly Listed[],
+  lists: readonly SlotListing[],
 ): Promise<number[]> {
-  const listed = lists.map(({ keys, big }) => keys.length + big.length);
-  if (kind === 'new') return listed.includes(LISTED) ? countKeys(source, slots) : listed;
-  const arrived = await countKeys(target, slots);
-  return (await countKeys(source, slots)).map((keys, i) => keys + (arrived[i] ?? 0));
+  const listedCounts = lists.map(({ keys, big }) => keys.length + big.length);
+  if (kind === 'new')
+    return listedCounts.includes(KEYS_PER_LISTING) ? countKeysInSlots(source, slots) : listedCounts;
+  const arrived = await countKeysInSlots(target, slots);
+  return (await countKeysInSlots(source, slots)).map((keys, i) => keys + (arrived[i] ?? 0));
 }
 
 /** Lists the first keys of slots, before anything is changed. @throws Failure when the target would reject some */
-async function listMovable(context: BatchContext, slots: readonly CountedSlot[]): Promise<Listed[]> {
+async function listMovable(context: BatchContext, slots: readonly CountedSlot[]): Promise<SlotListing[]> {
   const { source, limit, size, mayExpire } = context;
-  const numbers = slots.map(({ slot }) => slot);
+  const slotNumbers = slots.map(({ slot }) => slot);
   const bigBytes = Math.min(size.bigBytes, limit?.valueBytes ?? size.bigBytes);
-  const lists = await listKeys(source, numbers, LISTED, bigBytes, mayExpire);
-  if (limit) await refuseUnmovable(context, limit, slots, lists);
+  const lists = await listSlotKeys(source, slotNumbers, KEYS_PER_LISTING, bigBytes, mayExpire);
+  if (limit) await assertKeysMovable(context, limit, slots, lists);
   return lists;
 }
 
-/** @param first the first keys of each slot; keys added since are moved in the next round */
-async function empty(
+/** @param firstListings the first keys of each slot; keys added since are moved in the next round */
+async function drainSlots(
   context: BatchContext & Pick<KeyTransfer, 'onReplaced'>,
   slots: readonly CountedSlot[],
-  first: readonly Listed[],
+  firstListings: readonly SlotListing[],
 ): Promise<void> {
   const { source, control } = context;
-  let left = slots;
-  let lists = first;
+  let remaining = slots;
+  let lists = firstListings;
   for (let round = 0; ; round++) {
-    await settleAll(left.map(({ slot }, i) => carryListed({ ...context, slot }, lists[i])));
-    const counts = await countKeys(
+    await settleAll(remaining.map(({ slot }, i) => moveListedKeys({ ...context, slot }, lists[i])));
+    const counts = await countKeysInSlots(
       source,
-      left.map(({ slot }) => slot),
+      remaining.map(({ slot }) => slot),
     );
-    left = left.flatMap(({ slot }, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
-    const [next] = left;
-    if (!next) return;
-    if (round === MAX_LISTS)
-      throw new Failure(text('{0} still has keys of slot {1}', source.name, next.slot));
+    remaining = remaining.flatMap(({ slot }, i) => (counts[i] ? [{ slot, keys: counts[i] }] : []));
+    const [nextSlot] = remaining;
+    if (!nextSlot) return;
+    if (round === MAX_LISTINGS)
+      throw new Failure(text('{0} still has keys of slot {1}', source.name, nextSlot.slot));
     // Slots with many keys can be paused between two lists; the others are done in a moment.
-    if (round > 0) await control.pass();
-    lists = await listMovable(context, left);
+    if (round > 0) await control.waitToContinue();
+    lists = await listMovable(context, remaining);
   }
 }
 
-async function carryListed(transfer: BatchContext & KeyTransfer, listed: Listed | undefined): Promise<void> {
-  if (!listed) return;
+async function moveListedKeys(
+  transfer: BatchContext & KeyTransfer,
+  listing: SlotListing | undefined,
+): Promise<void> {
+  if (!listing) return;
   const { source, target, size, counter, protects } = transfer;
-  const ends = { source: sendTo(source), target: askingOf(target) };
-  const unprotected = (why: string): void => counter.remark(lostProtection(target.name, why));
-  const move = async (some: readonly Buffer[], areBig = false): Promise<void> => {
-    const copy = () => migrateKeys(transfer, some, areBig);
-    await (protects ? copyWithProtection(some, ends, copy, unprotected) : copy());
-    counter.keysDone += some.length;
+  const senders = { source: sendTo(source), target: sendWithAsking(target) };
+  const onProtectionLost = (why: string): void => counter.remark(lostProtectionRemark(target.name, why));
+  const move = async (chunk: readonly Buffer[], areBig = false): Promise<void> => {
+    const copy = () => migrateKeys(transfer, chunk, areBig);
+    await (protects ? copyWithProtection(chunk, senders, copy, onProtectionLost) : copy());
+    counter.keysDone += chunk.length;
   };
-  const { keys, big, averageBytes } = listed;
-  const carried: Promise<void>[] = [];
-  for (let from = 0; from < keys.length;) {
-    const some = keys.slice(from, from + size.keys(averageBytes));
-    from += some.length;
-    carried.push(move(some));
+  const { keys, big, averageBytes } = listing;
+  const pendingMoves: Promise<void>[] = [];
+  for (let start = 0; start < keys.length;) {
+    const chunk = keys.slice(start, start + size.nextKeyCount(averageBytes));
+    start += chunk.length;
+    pendingMoves.push(move(chunk));
   }
   for (const { key, bytes } of big) {
     counter.remark(
@@ -285,19 +307,19 @@ async function carryListed(transfer: BatchContext & KeyTransfer, listed: Listed 
         formatBytes(bytes),
       ),
     );
-    carried.push(move([key], true));
+    pendingMoves.push(move([key], true));
   }
-  await settleAll(carried);
+  await settleAll(pendingMoves);
 }
 
 export const sendTo =
-  ({ control }: MigrationNode): Send =>
+  ({ control }: MigrationNode): SendBatch =>
   (commands) =>
     control.batchBytes(commands, timeLimits.slowReply);
 
 /** For keys of slots that a node is still importing. */
-export const askingOf =
-  (node: MigrationNode): Send =>
+export const sendWithAsking =
+  (node: MigrationNode): SendBatch =>
   async (commands) =>
     (await sendTo(node)(commands.flatMap((command) => [['ASKING'], command]))).filter((_, i) => i % 2 === 1);
 
@@ -307,25 +329,30 @@ export const askingOf =
  * owner.
  * @throws Failure naming the key and both nodes
  */
-async function refuseStrays(context: BatchContext, slots: readonly number[]): Promise<void> {
+async function assertNoConflictingStrayKeys(context: BatchContext, slots: readonly number[]): Promise<void> {
   const { source, target, counter } = context;
-  const counts = await countKeys(target, slots);
+  const counts = await countKeysInSlots(target, slots);
   for (const [i, slot] of slots.entries()) {
     if (counts[i] === 0) continue;
     try {
-      await compareStrays(context, slot);
+      await compareStrayKeys(context, slot);
     } catch (error) {
-      await setSlots(target, slots, { state: 'stable' });
+      await setSlotStates(target, slots, { state: 'stable' });
       counter.end(source.id, target.id, slots, false);
       throw error;
     }
   }
 }
 
-async function compareStrays({ source, target, size, counter }: BatchContext, slot: number): Promise<void> {
-  for (const key of (await listKeys(target, [slot], LISTED, size.bigBytes)).flatMap(allKeysIn)) {
-    const [here] = await source.control.batchBytes([['EXISTS', key]]);
-    if (here === 0) {
+async function compareStrayKeys(
+  { source, target, size, counter }: BatchContext,
+  slot: number,
+): Promise<void> {
+  for (const key of (await listSlotKeys(target, [slot], KEYS_PER_LISTING, size.bigBytes)).flatMap(
+    allKeysIn,
+  )) {
+    const [existsOnSource] = await source.control.batchBytes([['EXISTS', key]]);
+    if (existsOnSource === 0) {
       counter.remark(
         text(
           '{0} already had keys in slot {1} that clients could not access; they are accessible now',
@@ -333,6 +360,6 @@ async function compareStrays({ source, target, size, counter }: BatchContext, sl
           slot,
         ),
       );
-    } else if (!(await sameValue(source, target, key))) throw differs({ source, target }, key);
+    } else if (!(await haveSameValue(source, target, key))) throw keyConflictFailure({ source, target }, key);
   }
 }

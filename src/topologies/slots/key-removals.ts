@@ -1,7 +1,7 @@
 /** How many keys clients, expiry and eviction can have removed from a server, from the counters in INFO. */
 
 /** What a server has counted since its start that can account for keys that are gone. */
-export interface Removals {
+export interface RemovalCounters {
   readonly runId: string;
   /** Expired and evicted keys, and calls of commands that can remove one key. */
   readonly keys: number;
@@ -14,22 +14,23 @@ export interface Removals {
   /** Differs between two readings if a save may have reset `changes`. */
   readonly lastSave: string;
   /** Writes that it rejected because of min-replicas-to-write. */
-  readonly rejected: number;
+  readonly rejectedWrites: number;
 }
 
 /** A key also goes with its last field or member. */
-const BY_SERVER = ['expired_keys', 'evicted_keys', 'expired_subkeys', 'expired_fields'];
+const SERVER_REMOVAL_FIELDS = ['expired_keys', 'evicted_keys', 'expired_subkeys', 'expired_fields'];
 
 const SAVE_FIELDS = ['rdb_last_save_time', 'rdb_saves', 'rdb_bgsave_in_progress'];
 
-const REMOVES_ALL = /^(s?flush.*|.*\.drop.*)$/;
+const REMOVES_ALL_PATTERN = /^(s?flush.*|.*\.drop.*)$/;
 
 /** Broad, so that it covers modules and future commands: one too many only makes the check more lenient. */
-const REMOVES_ONE = /del|forget|expire|etex|pop|rem|trim|move|rename|(?<!^re)store|sort|bitop|georadius/;
+const REMOVES_ONE_PATTERN =
+  /del|forget|expire|etex|pop|rem|trim|move|rename|(?<!^re)store|sort|bitop|georadius/;
 
 /** @param info the parsed reply to INFO all */
-export function removalsOf(info: ReadonlyMap<string, string>): Removals {
-  let keys = BY_SERVER.reduce((sum, field) => sum + Number(info.get(field) ?? 0), 0);
+export function parseRemovalCounters(info: ReadonlyMap<string, string>): RemovalCounters {
+  let keys = SERVER_REMOVAL_FIELDS.reduce((sum, field) => sum + Number(info.get(field) ?? 0), 0);
   let changes = Number(info.get('rdb_changes_since_last_save') ?? Number.NaN);
   let deletions = 0;
   let flushes = 0;
@@ -41,27 +42,35 @@ export function removalsOf(info: ReadonlyMap<string, string>): Removals {
     if (command === 'del' || command === 'unlink') deletions += calls;
     else if (command === 'restore-asking')
       changes -= calls - Number(/failed_calls=(\d+)/.exec(value)?.[1] ?? calls);
-    else if (REMOVES_ALL.test(command)) flushes += calls;
-    else if (REMOVES_ONE.test(command)) keys += calls;
+    else if (REMOVES_ALL_PATTERN.test(command)) flushes += calls;
+    else if (REMOVES_ONE_PATTERN.test(command)) keys += calls;
   }
   const rejected = Number(/\d+/.exec(info.get('errorstat_NOREPLICAS') ?? '')?.[0] ?? 0);
   const lastSave = SAVE_FIELDS.map((field) => info.get(field)).join(' ');
-  return { runId: info.get('run_id') ?? '', keys, deletions, flushes, changes, lastSave, rejected };
+  return {
+    runId: info.get('run_id') ?? '',
+    keys,
+    deletions,
+    flushes,
+    changes,
+    lastSave,
+    rejectedWrites: rejected,
+  };
 }
 
 /** Two readings of one server. */
-export type Interval = readonly [before: Removals, after: Removals];
+export type CounterInterval = readonly [before: RemovalCounters, after: RemovalCounters];
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 
 /** The most keys that DEL and UNLINK can have removed. */
-function deletedAtMost([before, after]: Interval): number {
+function maxDeletedKeys([before, after]: CounterInterval): number {
   if (after.deletions === before.deletions) return 0;
   const changes = after.changes - before.changes;
   return after.lastSave === before.lastSave && changes >= 0 ? changes : Number.POSITIVE_INFINITY;
 }
 
-const isUncounted = ([before, after]: Interval): boolean =>
+const hadFlushOrReset = ([before, after]: CounterInterval): boolean =>
   after.keys < before.keys || after.deletions < before.deletions || after.flushes !== before.flushes;
 
 /**
@@ -69,15 +78,18 @@ const isUncounted = ([before, after]: Interval): boolean =>
  * number, as does CONFIG RESETSTAT. A restart explains nothing.
  * @param missing for each slot, how many keys it lacks
  */
-export function removedAtMost(intervals: readonly Interval[], missing: readonly number[]): number {
-  const counted = intervals.filter(([before, after]) => before.runId === after.runId);
-  if (counted.some(isUncounted)) return Number.POSITIVE_INFINITY;
-  const deletions = sum(counted.map(([before, after]) => after.deletions - before.deletions));
+export function maxExplainedRemovals(
+  intervals: readonly CounterInterval[],
+  missing: readonly number[],
+): number {
+  const sameRunIntervals = intervals.filter(([before, after]) => before.runId === after.runId);
+  if (sameRunIntervals.some(hadFlushOrReset)) return Number.POSITIVE_INFINITY;
+  const deletions = sum(sameRunIntervals.map(([before, after]) => after.deletions - before.deletions));
   const inWorstSlots = sum(missing.toSorted((a, b) => b - a).slice(0, deletions));
-  const deleted = Math.min(inWorstSlots, sum(counted.map(deletedAtMost)));
-  return deleted + sum(counted.map(([before, after]) => after.keys - before.keys));
+  const deleted = Math.min(inWorstSlots, sum(sameRunIntervals.map(maxDeletedKeys)));
+  return deleted + sum(sameRunIntervals.map(([before, after]) => after.keys - before.keys));
 }
 
 /** The keys that each slot lacks. New keys in one slot do not make up for those of another. */
-export const shortfalls = (expected: readonly number[], found: readonly number[]): number[] =>
-  expected.map((keys, i) => Math.max(0, keys - (found[i] ?? 0)));
+export const missingKeysBySlot = (expected: readonly number[], actual: readonly number[]): number[] =>
+  expected.map((keys, i) => Math.max(0, keys - (actual[i] ?? 0)));

@@ -3,7 +3,7 @@ import { ServerError } from '../../core/redis/reply';
 import type { MigrationNode } from './migration-node';
 
 /** The server reads whole values to compute their digests. In ms. */
-const TAKEN_BACK_MS = 20_000;
+const RETRACT_TIMEOUT_MS = 20_000;
 
 /** A key that was to be sent, with a digest of its value at that time. */
 interface SentKey {
@@ -25,13 +25,13 @@ export class KeysInDoubt {
 
   constructor(private readonly proveLock: () => Promise<void>) {}
 
-  /** Records the keys that a source has kept, from its reply to {@link askWhatIsLeft}. */
-  note(slot: number, target: MigrationNode, reply: unknown): void {
-    const words: Buffer[] = Array.isArray(reply) ? reply : [];
-    if (words.length === 0) return;
-    const sent = words.flatMap((key, i) => (i % 2 === 0 ? [{ key, digest: words[i + 1] ?? key }] : []));
-    const place = placeOf(slot, target);
-    this.#keys.set(place, [...(this.#keys.get(place) ?? []), ...sent]);
+  /** Records the keys that a source has kept, from its reply to {@link remainingKeysCommand}. */
+  record(slot: number, target: MigrationNode, reply: unknown): void {
+    const items: Buffer[] = Array.isArray(reply) ? reply : [];
+    if (items.length === 0) return;
+    const sentKeys = items.flatMap((key, i) => (i % 2 === 0 ? [{ key, digest: items[i + 1] ?? key }] : []));
+    const entryKey = entryKeyOf(slot, target);
+    this.#keys.set(entryKey, [...(this.#keys.get(entryKey) ?? []), ...sentKeys]);
   }
 
   /** The keys that a target may still receive. */
@@ -49,45 +49,45 @@ export class KeysInDoubt {
    * @throws NoRoute, NoReply while the target does not respond: the keys stay in doubt; ServerError, LockLost, Failure
    */
   async settle(slot: number, source: MigrationNode, target: MigrationNode): Promise<void> {
-    const place = placeOf(slot, target);
-    for (let keys = this.#keys.get(place); keys; keys = this.#keys.get(place)) {
-      await getOrCreate(this.#settling, place, () =>
-        this.#takeBack(place, keys, source, target).finally(() => this.#settling.delete(place)),
+    const entryKey = entryKeyOf(slot, target);
+    for (let keys = this.#keys.get(entryKey); keys; keys = this.#keys.get(entryKey)) {
+      await getOrCreate(this.#settling, entryKey, () =>
+        this.#retract(entryKey, keys, source, target).finally(() => this.#settling.delete(entryKey)),
       );
     }
   }
 
-  async #takeBack(
-    place: string,
+  async #retract(
+    entryKey: string,
     keys: readonly SentKey[],
     source: MigrationNode,
     { control }: MigrationNode,
   ): Promise<void> {
     // Once the target has replied to this, connections that were waiting to be accepted are in its client list.
     await control.run(['PING']);
-    for (const id of sendersIn(String(await control.run(['CLIENT', 'LIST'])), source))
+    for (const id of findSenderClientIds(String(await control.run(['CLIENT', 'LIST'])), source))
       await control.run(['CLIENT', 'KILL', 'ID', id]);
     await this.proveLock();
     const replies = await control.batchBytes(
-      [['ASKING'], ['EVAL', TAKE_BACK, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
-      TAKEN_BACK_MS,
+      [['ASKING'], ['EVAL', RETRACT_SCRIPT, '0', ...keys.flatMap(({ key, digest }) => [key, digest])]],
+      RETRACT_TIMEOUT_MS,
     );
     for (const reply of replies) if (reply instanceof ServerError) throw reply;
     // Others may have been noted in the meantime.
-    const since = this.#keys.get(place)?.slice(keys.length) ?? [];
-    if (since.length > 0) this.#keys.set(place, since);
-    else this.#keys.delete(place);
+    const newerKeys = this.#keys.get(entryKey)?.slice(keys.length) ?? [];
+    if (newerKeys.length > 0) this.#keys.set(entryKey, newerKeys);
+    else this.#keys.delete(entryKey);
   }
 }
 
 /** Includes the target, because a returned slot is sent the other way. */
-const placeOf = (slot: number, { clusterId }: MigrationNode): string => `${slot} ${clusterId}`;
+const entryKeyOf = (slot: number, { clusterId }: MigrationNode): string => `${slot} ${clusterId}`;
 
 /**
  * Lua function. Sets and hashes are sorted first, because two servers may list their elements in different orders.
  * False: no such key.
  */
-const DIGEST = `local function digest(key)
+const DIGEST_FUNCTION = `local function digest(key)
   local type = redis.pcall('TYPE', key).ok
   if not type or type == 'none' then return false end
   if type ~= 'set' and type ~= 'hash' then return redis.sha1hex(redis.call('DUMP', key)) end
@@ -103,7 +103,7 @@ end
  * Sent in one batch with the MIGRATE of the same keys, so that the server executes no other client's commands in
  * between. After a successful MIGRATE none of the keys is left, and checking the last few is enough.
  */
-const LEFT = `${DIGEST}local left = {}
+const REMAINING_KEYS_SCRIPT = `${DIGEST_FUNCTION}local left = {}
 for i = #ARGV, 1, -1 do
   local found = digest(ARGV[i])
   if found then left[#left + 1] = ARGV[i] left[#left + 1] = found end
@@ -112,9 +112,14 @@ end
 return left`;
 
 /** The command that reports which keys a MIGRATE has left at their source. The server may forbid scripts. */
-export const askWhatIsLeft = (keys: readonly Buffer[]): (string | Buffer)[] => ['EVAL', LEFT, '0', ...keys];
+export const remainingKeysCommand = (keys: readonly Buffer[]): (string | Buffer)[] => [
+  'EVAL',
+  REMAINING_KEYS_SCRIPT,
+  '0',
+  ...keys,
+];
 
-const TAKE_BACK = `${DIGEST}for i = 1, #ARGV, 2 do
+const RETRACT_SCRIPT = `${DIGEST_FUNCTION}for i = 1, #ARGV, 2 do
   if digest(ARGV[i]) == ARGV[i + 1] then redis.call('DEL', ARGV[i]) end
 end`;
 
@@ -122,11 +127,11 @@ end`;
  * Ids of the connections over which a source sends keys, from a target's CLIENT LIST. One that has just been accepted
  * has not run a command yet. Servers of the built-in engine connect from 127.0.0.1.
  */
-function sendersIn(list: string, { address }: MigrationNode): string[] {
-  const from = address.startsWith('127.') ? '127.0.0.1' : address;
-  return list.split('\n').flatMap((line) => {
+function findSenderClientIds(clientList: string, { address }: MigrationNode): string[] {
+  const sourceHost = address.startsWith('127.') ? '127.0.0.1' : address;
+  return clientList.split('\n').flatMap((line) => {
     const [, id, host] = /^id=(\d+) addr=(.*):\d+ /.exec(line) ?? [];
     const isSender = /\bcmd=(restore-asking|auth|select|NULL)\b/.test(line);
-    return id && isSender && host === from ? [id] : [];
+    return id && isSender && host === sourceHost ? [id] : [];
   });
 }

@@ -2,17 +2,17 @@ import { randomUUID } from 'node:crypto';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { text } from '../../core/model/text';
 import { openClient } from '../../core/redis/open-client';
-import { isReplyError, ServerError, within } from '../../core/redis/reply';
+import { isReplyError, ServerError, withReplyTimeout } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { explained } from '../nodes/node-handle';
+import { wrapServerError } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import type { MigrationNode } from './migration-node';
 
 /** How late a message on the cluster bus may be before the operation gives up, in ms. */
-const HEARD_MS = 45_000;
+const GOSSIP_TIMEOUT_MS = 45_000;
 
 /** A message is dropped while its link is down, so it is repeated. In ms. */
-const REPEAT_MS = 250;
+const PUBLISH_INTERVAL_MS = 250;
 
 /**
  * Waits until a node has received what another one has told it so far over the cluster bus. Call it before the node
@@ -23,41 +23,42 @@ const REPEAT_MS = 250;
  * - Since Valkey 8, a node takes over a slot that it imports as soon as a message from the owner does not claim it.
  * @throws Failure, Cancelled
  */
-export async function awaitGossip(
+export async function waitForGossip(
   owner: MigrationNode,
   importer: MigrationNode,
   signal: AbortSignal,
 ): Promise<void> {
-  const until: Until = (isDone) =>
+  const waitFor: WaitFor = (isDone) =>
     waitUntil(
       text('waiting for {0} to hear from {1} over the cluster bus', importer.name, owner.name),
       async () => (await isDone()) || new NotYet('messages between them are late or lost'),
       {
         signal,
-        timeoutMs: HEARD_MS,
+        timeoutMs: GOSSIP_TIMEOUT_MS,
         everyMs: 5,
         next: text('Check the network between these nodes, then try again.'),
       },
     );
   try {
-    const { epoch } = await linkTo(owner, owner);
-    await until(async () => (await linkTo(importer, owner)).epoch >= epoch);
+    const { epoch } = await readBusLink(owner, owner);
+    await waitFor(async () => (await readBusLink(importer, owner)).epoch >= epoch);
     if (!importer.replicatesSlots) return;
     // Each node has a link to the other. Over that of the importer, the owner only answers its pings.
-    await pingAnswered(importer, owner, until);
-    if (!(await messageArrived(owner, importer, until))) await nextPingAnswered(owner, importer, until);
+    await waitForPendingPong(importer, owner, waitFor);
+    if (!(await waitForPubSubMessage(owner, importer, waitFor)))
+      await waitForNextPong(owner, importer, waitFor);
   } catch (error) {
-    throw explained(
+    throw wrapServerError(
       text('The cluster bus between {0} and {1} could not be checked', owner.name, importer.name),
       error,
     );
   }
 }
 
-type Until = (isDone: () => Promise<boolean>) => Promise<unknown>;
+type WaitFor = (isDone: () => Promise<boolean>) => Promise<unknown>;
 
 /** What a node knows of another. `pingAt` is 0 unless a ping awaits its answer; times are in ms. */
-async function linkTo(
+async function readBusLink(
   { control }: MigrationNode,
   { clusterId }: MigrationNode,
 ): Promise<{ epoch: number; pingAt: number; pongAt: number }> {
@@ -68,41 +69,45 @@ async function linkTo(
 }
 
 /** Waits for the answer to a ping that is under way, if there is one. */
-async function pingAnswered(from: MigrationNode, to: MigrationNode, until: Until): Promise<void> {
-  const { pingAt } = await linkTo(from, to);
-  if (pingAt !== 0) await until(async () => (await linkTo(from, to)).pingAt !== pingAt);
+async function waitForPendingPong(from: MigrationNode, to: MigrationNode, waitFor: WaitFor): Promise<void> {
+  const { pingAt } = await readBusLink(from, to);
+  if (pingAt !== 0) await waitFor(async () => (await readBusLink(from, to)).pingAt !== pingAt);
 }
 
 /** A link keeps the order of its messages, so the answer to a new ping shows that all earlier ones have arrived. */
-async function nextPingAnswered(from: MigrationNode, to: MigrationNode, until: Until): Promise<void> {
-  await pingAnswered(from, to, until);
-  const before = await linkTo(from, to);
-  await until(async () => {
-    const { pongAt } = await linkTo(from, to);
+async function waitForNextPong(from: MigrationNode, to: MigrationNode, waitFor: WaitFor): Promise<void> {
+  await waitForPendingPong(from, to, waitFor);
+  const linkBefore = await readBusLink(from, to);
+  await waitFor(async () => {
+    const { pongAt } = await readBusLink(from, to);
     // A time in whole seconds may be hearsay from a third node (clusterProcessGossipSection).
-    return pongAt !== before.pongAt && pongAt % 1000 !== 0;
+    return pongAt !== linkBefore.pongAt && pongAt % 1000 !== 0;
   });
 }
 
 /**
- * Like {@link nextPingAnswered}, which takes seconds, but with a Pub/Sub message, which takes the same link.
+ * Like {@link waitForNextPong}, which takes seconds, but with a Pub/Sub message, which takes the same link.
  * @returns false if the ACL forbids that
  */
-async function messageArrived(from: MigrationNode, to: MigrationNode, until: Until): Promise<boolean> {
+async function waitForPubSubMessage(
+  from: MigrationNode,
+  to: MigrationNode,
+  waitFor: WaitFor,
+): Promise<boolean> {
   const channel = `__topology-lab__:${randomUUID()}`;
-  const { redis } = await openClient(to.routes, timeLimits.stalledReply);
+  const { redis } = await openClient(to.connectionTarget, timeLimits.stalledReply);
   try {
-    let isHeard = false;
-    let dueAt = 0;
+    let isReceived = false;
+    let nextPublishAt = 0;
     redis.on('message', () => {
-      isHeard = true;
+      isReceived = true;
     });
-    await within(timeLimits.stalledReply, redis.subscribe(channel));
-    await until(async () => {
-      if (isHeard || performance.now() < dueAt) return isHeard;
-      dueAt = performance.now() + REPEAT_MS;
+    await withReplyTimeout(timeLimits.stalledReply, redis.subscribe(channel));
+    await waitFor(async () => {
+      if (isReceived || performance.now() < nextPublishAt) return isReceived;
+      nextPublishAt = performance.now() + PUBLISH_INTERVAL_MS;
       await from.control.run(['PUBLISH', channel, ''], timeLimits.stalledReply);
-      return isHeard;
+      return isReceived;
     });
     return true;
   } catch (error) {

@@ -1,10 +1,10 @@
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import { listOf } from '../compare-data/keyspace';
-import { retryable } from '../nodes/node-handle';
+import { replyItems } from '../compare-data/keyspace';
+import { retryableFailure } from '../nodes/node-handle';
 import type { MigrationNode } from './migration-node';
-import type { Listed } from './target-limits';
+import type { SlotListing } from './target-limits';
 
 /**
  * Lists keys of a slot with their sizes in one command: asking for each size separately would cost more than moving the
@@ -14,7 +14,7 @@ import type { Listed } from './target-limits';
  * It also shortens an expiry that is over 290 million years ahead. MIGRATE sends the time that is left, which overflows
  * when the target adds its own clock: the target then reports success and drops the key (redis/redis#15756).
  */
-const SCRIPT = `local keys = redis.call('CLUSTER', 'GETKEYSINSLOT', ARGV[1], ARGV[2])
+const LIST_KEYS_SCRIPT = `local keys = redis.call('CLUSTER', 'GETKEYSINSLOT', ARGV[1], ARGV[2])
 local most, big, rest = tonumber(ARGV[3]), {}, 0
 for i = 1, #keys do
   local bytes = tonumber(redis.pcall('MEMORY', 'USAGE', keys[i])) or 0
@@ -31,21 +31,21 @@ return {keys, big, rest}`;
  * @param mayExpire false saves time if the node has no keys with an expiry
  * @throws Failure naming the node
  */
-export async function listKeys(
+export async function listSlotKeys(
   source: MigrationNode,
   slots: readonly number[],
-  most: number,
+  maxKeys: number,
   bigBytes: number,
   mayExpire = true,
-): Promise<Listed[]> {
+): Promise<SlotListing[]> {
   try {
     const replies = await source.control.batchBytes(
       slots.map((slot) => [
         'EVAL',
-        SCRIPT,
+        LIST_KEYS_SCRIPT,
         '0',
         String(slot),
-        String(most),
+        String(maxKeys),
         String(bigBytes),
         mayExpire ? '1' : '0',
       ]),
@@ -54,33 +54,33 @@ export async function listKeys(
     return await Promise.all(
       // If ACL rules forbid scripts, the keys are listed without sizes.
       replies.map((reply, i) =>
-        reply instanceof ServerError ? plain(source, slots[i] ?? 0, most) : read(reply),
+        reply instanceof ServerError ? listWithoutSizes(source, slots[i] ?? 0, maxKeys) : parseListing(reply),
       ),
     );
   } catch (error) {
-    throw retryable(text('{0} did not return the keys of its slots', source.name), error);
+    throw retryableFailure(text('{0} did not return the keys of its slots', source.name), error);
   }
 }
 
-async function plain(source: MigrationNode, slot: number, most: number): Promise<Listed> {
+async function listWithoutSizes(source: MigrationNode, slot: number, maxKeys: number): Promise<SlotListing> {
   const [keys] = await source.control.batchBytes(
-    [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(most)]],
+    [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(maxKeys)]],
     timeLimits.slowReply,
   );
   if (keys instanceof ServerError) throw keys;
-  return { keys: listOf(keys).filter(Buffer.isBuffer), big: [], averageBytes: 0 };
+  return { keys: replyItems(keys).filter(Buffer.isBuffer), big: [], averageBytes: 0 };
 }
 
-function read(reply: BytesReply): Listed {
-  const [found, places, rest] = listOf(reply);
-  const all = listOf(found).filter(Buffer.isBuffer);
-  const pairs = listOf(places).map(Number);
-  const bytes = new Map<number, number>();
-  for (let i = 0; i < pairs.length; i += 2) bytes.set((pairs[i] ?? 0) - 1, pairs[i + 1] ?? 0);
-  const keys = all.filter((_, i) => !bytes.has(i));
+function parseListing(reply: BytesReply): SlotListing {
+  const [keysReply, bigReply, smallKeyBytes] = replyItems(reply);
+  const allKeys = replyItems(keysReply).filter(Buffer.isBuffer);
+  const pairs = replyItems(bigReply).map(Number);
+  const bigSizeByIndex = new Map<number, number>();
+  for (let i = 0; i < pairs.length; i += 2) bigSizeByIndex.set((pairs[i] ?? 0) - 1, pairs[i + 1] ?? 0);
+  const keys = allKeys.filter((_, i) => !bigSizeByIndex.has(i));
   return {
     keys,
-    big: [...bytes].flatMap(([i, size]) => (all[i] ? [{ key: all[i], bytes: size }] : [])),
-    averageBytes: keys.length > 0 ? Number(rest ?? 0) / keys.length : 0,
+    big: [...bigSizeByIndex].flatMap(([i, size]) => (allKeys[i] ? [{ key: allKeys[i], bytes: size }] : [])),
+    averageBytes: keys.length > 0 ? Number(smallKeyBytes ?? 0) / keys.length : 0,
   };
 }

@@ -5,17 +5,17 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { readMemory } from '../nodes/node-state';
-import { type CountedMove, keysIn } from './count-keys';
+import { type CountedMove, totalKeysOf } from './count-keys';
 import type { MigrationNode } from './migration-node';
 
 /** Elements that are measured per collection. Measuring all would block the server for large ones. */
-const SAMPLES = '100';
+const MEMORY_USAGE_SAMPLES = '100';
 
 /** What a server allocates after its start even without keys, mostly latency histograms. In bytes. */
 const IDLE_BYTES = 2 ** 20;
 
 /** The allocator rounds sizes up by at most this factor. Overhead beyond it is taken to be the same for each key. */
-const ROUNDING = 1.25;
+const MAX_ROUNDING_FACTOR = 1.25;
 
 /**
  * The bytes that each slot takes on a node, in all databases. Every key is measured, because a sample misses a single
@@ -32,7 +32,7 @@ export async function measureSlots(
   const bytes = new Array<number>(SLOT_COUNT).fill(0);
   const counts = new Array<number>(SLOT_COUNT).fill(0);
   const keyspace = String(await control.run(['INFO', 'keyspace'], timeLimits.slowReply));
-  let measured = 0;
+  let measuredKeyCount = 0;
   for (const [, database = '0'] of keyspace.matchAll(/^db(\d+):/gm)) {
     const send = async (commands: (string | Buffer)[][]): Promise<(BytesReply | ServerError)[]> =>
       (
@@ -43,10 +43,10 @@ export async function measureSlots(
       throwIfCancelled(signal);
       const [page] = await send([['SCAN', cursor, 'COUNT', '500']]);
       if (page instanceof ServerError) throw page;
-      const [next, keys] = page as [Buffer, Buffer[]];
+      const [nextCursor, keys] = page as [Buffer, Buffer[]];
       // Without ASKING, keys in a slot that the node is importing are redirected.
       const sizes = await send(
-        keys.flatMap((key) => [['ASKING'], ['MEMORY', 'USAGE', key, 'SAMPLES', SAMPLES]]),
+        keys.flatMap((key) => [['ASKING'], ['MEMORY', 'USAGE', key, 'SAMPLES', MEMORY_USAGE_SAMPLES]]),
       );
       for (const [i, key] of keys.entries()) {
         const slot = keySlotOfBytes(key);
@@ -54,42 +54,44 @@ export async function measureSlots(
         counts[slot] = (counts[slot] ?? 0) + 1;
         bytes[slot] = (bytes[slot] ?? 0) + (typeof size === 'number' ? size : 1);
       }
-      measured += keys.length;
-      onProgress(measured);
-      cursor = String(next);
+      measuredKeyCount += keys.length;
+      onProgress(measuredKeyCount);
+      cursor = String(nextCursor);
     } while (cursor !== '0');
   }
   const total = bytes.reduce((sum, size) => sum + size, 0);
-  const { data } = await readMemory(control);
-  const actual = Math.max(total, data - IDLE_BYTES);
-  const factor = Math.min(ROUNDING, actual / Math.max(1, total));
-  const perKey = (actual - total * factor) / Math.max(1, measured);
-  return bytes.map((size, slot) => size * factor + perKey * (counts[slot] ?? 0));
+  const { data: dataBytes } = await readMemory(control);
+  const actualBytes = Math.max(total, dataBytes - IDLE_BYTES);
+  const factor = Math.min(MAX_ROUNDING_FACTOR, actualBytes / Math.max(1, total));
+  const overheadPerKey = (actualBytes - total * factor) / Math.max(1, measuredKeyCount);
+  return bytes.map((size, slot) => size * factor + overheadPerKey * (counts[slot] ?? 0));
 }
 
 /** An estimate is made while the user fills in a form, so it measures about this many keys at most. */
-const MAX_MEASURED = 1000;
+const MAX_SAMPLED_KEYS = 1000;
 
 /**
  * The bytes that the keys of some slots take: measured if they are few, and otherwise estimated from a sample.
- * @param allKeys how many keys the node has
+ * @param totalKeys how many keys the node has
  * @throws NoRoute, NoReply, ServerError
  */
-export async function estimateBytes(
+export async function estimateMoveBytes(
   control: NodeConnection,
   move: CountedMove,
-  allKeys: number,
+  totalKeys: number,
 ): Promise<number> {
-  const count = keysIn([move]);
-  if (count === 0) return 0;
-  const used = move.slots.filter(({ keys }) => keys > 0);
-  const chosen = used.filter((_, i) => i % Math.ceil(used.length / MAX_MEASURED) === 0);
+  const keyCount = totalKeysOf([move]);
+  if (keyCount === 0) return 0;
+  const slotsWithKeys = move.slots.filter(({ keys }) => keys > 0);
+  const sampledSlots = slotsWithKeys.filter(
+    (_, i) => i % Math.ceil(slotsWithKeys.length / MAX_SAMPLED_KEYS) === 0,
+  );
   const lists = await control.batchBytes(
-    chosen.map(({ slot, keys }) => [
+    sampledSlots.map(({ slot, keys }) => [
       'CLUSTER',
       'GETKEYSINSLOT',
       `${slot}`,
-      `${Math.ceil((keys * MAX_MEASURED) / count)}`,
+      `${Math.ceil((keys * MAX_SAMPLED_KEYS) / keyCount)}`,
     ]),
     timeLimits.slowReply,
   );
@@ -99,12 +101,12 @@ export async function estimateBytes(
     timeLimits.slowReply,
   );
   const sizes = replies.filter((size) => typeof size === 'number');
-  const measured = sizes.reduce((sum, size) => sum + size, 0);
-  if (sizes.length >= count) return measured;
+  const measuredBytes = sizes.reduce((sum, size) => sum + size, 0);
+  if (sizes.length >= keyCount) return measuredBytes;
   // A sample misses single large keys, and is empty if the command is forbidden.
-  const { data } = await readMemory(control);
-  const share = count / Math.max(count, allKeys);
+  const { data: dataBytes } = await readMemory(control);
+  const share = keyCount / Math.max(keyCount, totalKeys);
   return sizes.length === 0
-    ? data * share
-    : Math.max((measured / sizes.length) * count, (data - IDLE_BYTES) * share);
+    ? dataBytes * share
+    : Math.max((measuredBytes / sizes.length) * keyCount, (dataBytes - IDLE_BYTES) * share);
 }

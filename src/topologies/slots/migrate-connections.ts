@@ -1,25 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
-import { type BytesReply, type Command, ConnectionLost, type ServerError } from '../../core/redis/reply';
-import { retryable } from '../nodes/node-handle';
-import { MAX_REPEATS, type MigrationNode } from './migration-node';
-import type { CallSize, Pace } from './plans/migration-method';
+import { type BytesReply, ConnectionLost, type RedisCommand, type ServerError } from '../../core/redis/reply';
+import { retryableFailure } from '../nodes/node-handle';
+import { MAX_RESENDS, type MigrationNode } from './migration-node';
+import type { MigrateCallSizer, MigrationPace } from './plans/migration-method';
 
 type Replies = readonly (BytesReply | ServerError)[];
 
-interface Call {
+interface MigrateCall {
   /** Sent in one batch. */
-  readonly commands: readonly Command[];
+  readonly commands: readonly RedisCommand[];
   /** Number of keys they move. */
   readonly keys: number;
   /** How long to wait for the replies, in ms. */
-  readonly withinMs: number;
+  readonly timeoutMs: number;
   /** Called when its turn comes: whether to skip the call. */
-  readonly isHeld: () => boolean;
+  readonly shouldSkip: () => boolean;
 }
 
-interface WaitingCall extends Call {
+interface WaitingCall extends MigrateCall {
   resolve(replies: Replies | undefined): void;
   reject(error: unknown): void;
 }
@@ -30,17 +30,17 @@ interface WaitingCall extends Call {
  * are several so that the source need not wait for us.
  */
 export class MigrateConnections {
-  readonly #free: NodeConnection[];
-  readonly #waiting: WaitingCall[] = [];
+  readonly #idleConnections: NodeConnection[];
+  readonly #queue: WaitingCall[] = [];
   #answeredAt = 0;
   #longestMs = 0;
 
   constructor(
     private readonly source: MigrationNode,
-    private readonly size: CallSize,
-    private readonly pace: Pace,
+    private readonly size: MigrateCallSizer,
+    private readonly pace: MigrationPace,
   ) {
-    this.#free = source.lanes.slice(0, pace.lanes);
+    this.#idleConnections = source.migrateConnections.slice(0, pace.connectionCount);
   }
 
   /** The longest time that a call blocked the source, in ms by its own clock: our delays are not its fault. */
@@ -53,56 +53,62 @@ export class MigrateConnections {
    * @returns the replies; undefined when the call was skipped
    * @throws Failure when the source does not respond
    */
-  call(call: Call): Promise<Replies | undefined> {
+  call(call: MigrateCall): Promise<Replies | undefined> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ ...call, resolve, reject });
-      const lane = this.#free.pop();
-      if (lane) void this.#drive(lane);
+      this.#queue.push({ ...call, resolve, reject });
+      const connection = this.#idleConnections.pop();
+      if (connection) void this.#processQueue(connection);
     });
   }
 
   /** Makes calls on a connection while any are waiting. */
-  async #drive(lane: NodeConnection): Promise<void> {
-    for (let call = this.#waiting.shift(); call; call = this.#waiting.shift()) {
-      if (call.isHeld()) {
+  async #processQueue(connection: NodeConnection): Promise<void> {
+    for (let call = this.#queue.shift(); call; call = this.#queue.shift()) {
+      if (call.shouldSkip()) {
         call.resolve(undefined);
         continue;
       }
-      const busyMs = await this.#make(lane, call);
-      if (this.pace.rest > 0) await sleep(busyMs * this.pace.rest);
+      const busyMs = await this.#execute(connection, call);
+      if (this.pace.restFactor > 0) await sleep(busyMs * this.pace.restFactor);
     }
-    this.#free.push(lane);
+    this.#idleConnections.push(connection);
   }
 
   /** @returns how long the source was busy, in ms */
-  async #make(lane: NodeConnection, call: WaitingCall): Promise<number> {
+  async #execute(connection: NodeConnection, call: WaitingCall): Promise<number> {
     try {
       const sentAt = performance.now();
-      const [before, ...replies] = await this.#send(lane, call);
-      const waitedMs = this.#note(call.keys, sentAt);
-      const ownMs = timeIn(replies.pop()) - timeIn(before);
+      const [startTime, ...replies] = await this.#send(connection, call);
+      const waitedMs = this.#recordWait(call.keys, sentAt);
+      const serverMs = parseTimeMs(replies.pop()) - parseTimeMs(startTime);
       // If the ACL forbids TIME, all we know is that it took no longer than we waited.
-      const busyMs = Number.isNaN(ownMs) ? waitedMs : Math.max(0, ownMs);
+      const busyMs = Number.isNaN(serverMs) ? waitedMs : Math.max(0, serverMs);
       this.#longestMs = Math.max(this.#longestMs, busyMs);
       call.resolve(replies);
       return busyMs;
     } catch (error) {
       call.reject(
-        retryable(text('{0} stopped responding while its keys were migrated', this.source.name), error),
+        retryableFailure(
+          text('{0} stopped responding while its keys were migrated', this.source.name),
+          error,
+        ),
       );
       return 0;
     }
   }
 
   /** A MIGRATE can be sent again: it skips keys that have left, and overwrites none unless it has REPLACE. */
-  async #send(lane: NodeConnection, { commands, withinMs }: Call): Promise<(BytesReply | ServerError)[]> {
+  async #send(
+    connection: NodeConnection,
+    { commands, timeoutMs }: MigrateCall,
+  ): Promise<(BytesReply | ServerError)[]> {
     for (let repeats = 0; ; repeats++) {
       try {
-        return await lane.batchBytes([['TIME'], ...commands, ['TIME']], withinMs);
+        return await connection.batchBytes([['TIME'], ...commands, ['TIME']], timeoutMs);
       } catch (error) {
         const replaces = commands.some((command) => command.includes('REPLACE'));
-        if (!(error instanceof ConnectionLost) || replaces || repeats === MAX_REPEATS) throw error;
-        await lane.connect(withinMs);
+        if (!(error instanceof ConnectionLost) || replaces || repeats === MAX_RESENDS) throw error;
+        await connection.connect(timeoutMs);
         await this.source.proveLock();
       }
     }
@@ -112,15 +118,15 @@ export class MigrateConnections {
    * Records how long we waited for the source. Servers execute one command at a time, so a call cannot have begun before the
    * previous reply.
    */
-  #note(keys: number, sentAt: number): number {
+  #recordWait(keyCount: number, sentAt: number): number {
     const now = performance.now();
     const busyMs = now - Math.max(sentAt, this.#answeredAt);
     this.#answeredAt = now;
-    this.size.took(keys, busyMs);
+    this.size.recordCall(keyCount, busyMs);
     return busyMs;
   }
 }
 
 /** From a reply to TIME, in ms; NaN for an error. */
-const timeIn = (reply: BytesReply | ServerError | undefined): number =>
+const parseTimeMs = (reply: BytesReply | ServerError | undefined): number =>
   Array.isArray(reply) ? Number(String(reply[0])) * 1000 + Number(String(reply[1])) / 1000 : Number.NaN;

@@ -4,20 +4,20 @@ import type { Login } from '../../core/model/secrets';
 import { text } from '../../core/model/text';
 import { NoRoute } from '../../core/redis/dial';
 import { type BytesReply, ConnectionLost, NoReply, ServerError } from '../../core/redis/reply';
-import { retryable } from '../nodes/node-handle';
-import { askWhatIsLeft, type KeysInDoubt } from './keys-in-doubt';
+import { retryableFailure } from '../nodes/node-handle';
+import { type KeysInDoubt, remainingKeysCommand } from './keys-in-doubt';
 import type { MigrateConnections } from './migrate-connections';
 import type { MigrationNode } from './migration-node';
-import { migrateOutcome } from './plans/migration-method';
+import { classifyMigrateError } from './plans/migration-method';
 
 /** How long a source may wait for a silent target, in ms. It serves no clients in the meantime. */
-const SILENCE_MS = 500;
+const TARGET_TIMEOUT_MS = 500;
 
 /** The same for a big value, which is sent and restored in one piece. */
-const BIG_SILENCE_MS = 20_000;
+const BIG_KEY_TARGET_TIMEOUT_MS = 20_000;
 
 /** Added to the time that the source waits for the replies of the target. In ms. */
-const MIGRATE_MS = 15_000;
+const MIGRATE_REPLY_GRACE_MS = 15_000;
 
 /** Source and target of the keys of one slot, with everything needed to move them. */
 export interface KeyTransfer {
@@ -36,57 +36,58 @@ export interface KeyTransfer {
 /**
  * Moves keys of one slot with a single MIGRATE. A key that the target already has is only replaced if the values are
  * equal: an interrupted MIGRATE may have sent it.
- * @param big whether this is a single key that takes long
+ * @param isBig whether this is a single key that takes long
  * @throws Failure naming the nodes, and the key if only one is affected
  */
 export async function migrateKeys(
   transfer: KeyTransfer,
   keys: readonly Buffer[],
-  big = false,
+  isBig = false,
 ): Promise<void> {
   const { breaker, doubts, slot, source, target } = transfer;
   for (;;) {
-    const isTrial = await breaker.clear(target).catch((error: unknown) => {
-      throw refused(transfer, keys, error);
+    const isTrial = await breaker.waitForTurn(target).catch((error: unknown) => {
+      throw sendFailure(transfer, keys, error);
     });
     let error: ServerError | undefined;
     try {
       await doubts.settle(slot, source, target);
-      const reply = await migrate(transfer, keys, { big, isTrial });
+      const reply = await sendMigrate(transfer, keys, { isBig, isTrial });
       if (reply === 'held') continue;
       error = reply;
     } catch (cause) {
-      breaker.bad(cause, isTrial);
+      breaker.onFailure(cause, isTrial);
       if (cause instanceof NoReply || cause instanceof NoRoute) continue;
-      throw cause instanceof Failure ? cause : refused(transfer, keys, cause);
+      throw cause instanceof Failure ? cause : sendFailure(transfer, keys, cause);
     }
-    const outcome = migrateOutcome(error?.message);
+    const outcome = classifyMigrateError(error?.message);
     if (outcome === 'passing') {
-      breaker.bad(error, isTrial);
+      breaker.onFailure(error, isTrial);
       continue;
     }
-    breaker.good();
-    const [, more] = keys;
+    breaker.onSuccess();
+    const [, secondKey] = keys;
     // Retried one by one to find the key at fault. If several already existed on the target, the others have moved by
     // now.
-    if (outcome !== 'done' && more) for (const key of keys) await migrateKeys(transfer, [key], big);
-    else if (outcome === 'busy') await replaceSame(transfer, keys, big);
-    else if (error) throw refused(transfer, keys, error);
+    if (outcome !== 'done' && secondKey) for (const key of keys) await migrateKeys(transfer, [key], isBig);
+    else if (outcome === 'busy') await replaceIfEqual(transfer, keys, isBig);
+    else if (error) throw sendFailure(transfer, keys, error);
     return;
   }
 }
 
 /** Replaces keys that the target already has, if the values are equal. */
-async function replaceSame(transfer: KeyTransfer, keys: readonly Buffer[], big: boolean): Promise<void> {
+async function replaceIfEqual(transfer: KeyTransfer, keys: readonly Buffer[], isBig: boolean): Promise<void> {
   const { source, target } = transfer;
-  for (const key of keys) if (!(await sameValue(source, target, key))) throw differs(transfer, key);
-  const error = await migrate(transfer, keys, { big, isTrial: true, replace: true });
-  if (error instanceof ServerError) throw refused(transfer, keys, error);
+  for (const key of keys)
+    if (!(await haveSameValue(source, target, key))) throw keyConflictFailure(transfer, key);
+  const error = await sendMigrate(transfer, keys, { isBig, isTrial: true, replace: true });
+  if (error instanceof ServerError) throw sendFailure(transfer, keys, error);
   transfer.onReplaced?.(transfer.slot);
 }
 
 interface MigrateOptions {
-  readonly big: boolean;
+  readonly isBig: boolean;
   /** Whether this call tests a target that has not been responding. */
   readonly isTrial: boolean;
   readonly replace?: boolean;
@@ -96,31 +97,31 @@ interface MigrateOptions {
  * @returns the source's error; undefined on success; `held` when the call was not made because the target is not
  *   responding
  */
-async function migrate(
+async function sendMigrate(
   { target, connections, breaker, login, slot, doubts }: KeyTransfer,
   keys: readonly Buffer[],
-  { big, isTrial, replace = false }: MigrateOptions,
+  { isBig, isTrial, replace = false }: MigrateOptions,
 ): Promise<ServerError | 'held' | undefined> {
-  const silenceMs = big ? BIG_SILENCE_MS : SILENCE_MS;
-  const options = [...(replace ? ['REPLACE'] : []), ...migrateAuth(login)];
-  const way = [target.address, String(target.port), '', '0', String(silenceMs)];
+  const targetTimeoutMs = isBig ? BIG_KEY_TARGET_TIMEOUT_MS : TARGET_TIMEOUT_MS;
+  const options = [...(replace ? ['REPLACE'] : []), ...migrateAuthArgs(login)];
+  const targetArgs = [target.address, String(target.port), '', '0', String(targetTimeoutMs)];
   const replies = await connections.call({
-    commands: [['MIGRATE', ...way, ...options, 'KEYS', ...keys], askWhatIsLeft(keys)],
+    commands: [['MIGRATE', ...targetArgs, ...options, 'KEYS', ...keys], remainingKeysCommand(keys)],
     keys: keys.length,
-    withinMs: MIGRATE_MS + 2 * silenceMs,
-    isHeld: () => !isTrial && breaker.isOpen,
+    timeoutMs: MIGRATE_REPLY_GRACE_MS + 2 * targetTimeoutMs,
+    shouldSkip: () => !isTrial && breaker.isOpen,
   });
   if (!replies) return 'held';
-  const [reply, left] = replies;
+  const [reply, remainingKeysReply] = replies;
   if (!(reply instanceof ServerError)) return undefined;
-  if (reply.code === 'IOERR') doubts.note(slot, target, left);
+  if (reply.code === 'IOERR') doubts.record(slot, target, remainingKeysReply);
   return reply;
 }
 
 /** A key has different values on two nodes. Only the user knows which one is right. */
 export class KeyConflict extends Failure {}
 
-export function differs(
+export function keyConflictFailure(
   { source, target }: Pick<KeyTransfer, 'source' | 'target'>,
   key: Buffer,
 ): KeyConflict {
@@ -137,14 +138,14 @@ export function differs(
   );
 }
 
-function refused(
+function sendFailure(
   { source, target, slot }: Pick<KeyTransfer, 'source' | 'target' | 'slot'>,
   keys: readonly Buffer[],
   error: unknown,
 ): Failure {
-  const [key, ...more] = keys;
-  return retryable(
-    key && more.length === 0
+  const [key, ...otherKeys] = keys;
+  return retryableFailure(
+    key && otherKeys.length === 0
       ? text(
           '{0} could not send key {1} of slot {2} to {3}',
           source.name,
@@ -158,25 +159,25 @@ function refused(
 }
 
 /** A source that waits for a silent target serves no clients, so it pauses before trying again. In ms. */
-const PAUSE_MS = 400;
+const RETRY_DELAY_MS = 400;
 
 /** How many failed trials end the migration when the target responds to us but not to the source. */
 const MAX_TRIALS = 4;
 
 /** How long a target may be unreachable before the migration ends, in ms. */
-const GONE_MS = 4000;
+const UNREACHABLE_TIMEOUT_MS = 4000;
 
 /**
  * A silent target may recover: its machine was asleep, it is loading its data, or it has lost the other nodes. In ms.
  */
-const PATIENCE_MS = 20_000;
+const RECOVERY_TIMEOUT_MS = 20_000;
 
 /** Long, because the reply arrives as soon as the target recovers. In ms. */
-const PING_MS = 5000;
+const PING_TIMEOUT_MS = 5000;
 
-const STALLED_MS = 100;
+const PING_TOLERANCE_MS = 100;
 
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 /**
  * Tracks whether keys currently get from a source to a target. After a failed call, only one call at a time is tried
@@ -186,7 +187,7 @@ export class CircuitBreaker {
   #openSince: number | undefined;
   #isTrying = false;
   #trials = 0;
-  #givenUp: { readonly why: unknown } | undefined;
+  #finalFailure: { readonly why: unknown } | undefined;
 
   /** Whether the last call failed, so that others have to wait. */
   get isOpen(): boolean {
@@ -198,53 +199,53 @@ export class CircuitBreaker {
    * @returns whether it is a trial
    * @throws the cause when the target has failed for too long
    */
-  async clear({ control }: MigrationNode): Promise<boolean> {
+  async waitForTurn({ control }: MigrationNode): Promise<boolean> {
     while (this.#openSince !== undefined) {
-      if (this.#givenUp) throw this.#givenUp.why;
+      if (this.#finalFailure) throw this.#finalFailure.why;
       if (this.#isTrying) {
-        await sleep(LOOK_MS);
+        await sleep(POLL_INTERVAL_MS);
         continue;
       }
       this.#isTrying = true;
-      await sleep(PAUSE_MS);
+      await sleep(RETRY_DELAY_MS);
       try {
-        const askedAt = performance.now();
-        await control.run(['PING'], PING_MS);
+        const sentAt = performance.now();
+        await control.run(['PING'], PING_TIMEOUT_MS);
         // It kept us waiting too, so the trials so far say nothing about the way from the source.
-        if (performance.now() - askedAt > STALLED_MS) this.#trials = 0;
+        if (performance.now() - sentAt > PING_TOLERANCE_MS) this.#trials = 0;
         return true;
       } catch (error) {
         this.#isTrying = false;
         const isGone = error instanceof NoRoute || error instanceof ConnectionLost;
-        this.#giveUpAfter(isGone ? GONE_MS : PATIENCE_MS, error);
+        this.#giveUpAfter(isGone ? UNREACHABLE_TIMEOUT_MS : RECOVERY_TIMEOUT_MS, error);
       }
     }
     return false;
   }
 
   /** A call reached the target, even if it failed for another reason. */
-  good(): void {
+  onSuccess(): void {
     this.#openSince = undefined;
     this.#isTrying = false;
     this.#trials = 0;
   }
 
-  bad(why: unknown, wasTrial: boolean): void {
+  onFailure(why: unknown, wasTrial: boolean): void {
     this.#openSince ??= performance.now();
     if (!wasTrial) return;
     this.#isTrying = false;
     // A rejection by the target does not block the source.
     if (!(why instanceof ServerError) || why.code === 'IOERR') this.#trials++;
-    this.#giveUpAfter(this.#trials < MAX_TRIALS ? PATIENCE_MS : 0, why);
+    this.#giveUpAfter(this.#trials < MAX_TRIALS ? RECOVERY_TIMEOUT_MS : 0, why);
   }
 
-  #giveUpAfter(ms: number, why: unknown): void {
-    if (performance.now() - (this.#openSince ?? 0) >= ms) this.#givenUp = { why };
+  #giveUpAfter(timeoutMs: number, why: unknown): void {
+    if (performance.now() - (this.#openSince ?? 0) >= timeoutMs) this.#finalFailure = { why };
   }
 }
 
 /** The server reads the whole value to compute its digest. In ms. */
-const DIGEST_MS = 20_000;
+const DIGEST_TIMEOUT_MS = 20_000;
 
 /**
  * Whether two nodes have the same value for a key. Uses DEBUG DIGEST-VALUE, which is equal for equal values of every
@@ -252,17 +253,24 @@ const DIGEST_MS = 20_000;
  * different. The target must be importing the slot.
  * @throws Failure when a node does not respond
  */
-export async function sameValue(source: MigrationNode, target: MigrationNode, key: Buffer): Promise<boolean> {
+export async function haveSameValue(
+  source: MigrationNode,
+  target: MigrationNode,
+  key: Buffer,
+): Promise<boolean> {
   try {
-    const [ours, theirs] = await Promise.all([digest(source, key), digest(target, key)]);
-    if (ours && theirs) return ours.equals(theirs);
-    const [[here], [, there]] = await Promise.all([
-      source.control.batchBytes([['DUMP', key]], DIGEST_MS),
-      target.control.batchBytes([['ASKING'], ['DUMP', key]], DIGEST_MS),
+    const [sourceDigest, targetDigest] = await Promise.all([
+      readDigest(source, key),
+      readDigest(target, key),
     ]);
-    return Buffer.isBuffer(here) && Buffer.isBuffer(there) && here.equals(there);
+    if (sourceDigest && targetDigest) return sourceDigest.equals(targetDigest);
+    const [[sourceDump], [, targetDump]] = await Promise.all([
+      source.control.batchBytes([['DUMP', key]], DIGEST_TIMEOUT_MS),
+      target.control.batchBytes([['ASKING'], ['DUMP', key]], DIGEST_TIMEOUT_MS),
+    ]);
+    return Buffer.isBuffer(sourceDump) && Buffer.isBuffer(targetDump) && sourceDump.equals(targetDump);
   } catch (error) {
-    throw retryable(
+    throw retryableFailure(
       text(
         'The values of key {2} on {0} and {1} could not be compared',
         source.name,
@@ -275,10 +283,10 @@ export async function sameValue(source: MigrationNode, target: MigrationNode, ke
 }
 
 /** Undefined when the server forbids it: `enable-debug-command local` only allows clients on the server's machine. */
-async function digest(node: MigrationNode, key: Buffer): Promise<Buffer | undefined> {
-  if (!node.inside) return undefined;
-  const [reply] = await node.inside
-    .batchBytes([['DEBUG', 'DIGEST-VALUE', key]], DIGEST_MS)
+async function readDigest(node: MigrationNode, key: Buffer): Promise<Buffer | undefined> {
+  if (!node.localConnection) return undefined;
+  const [reply] = await node.localConnection
+    .batchBytes([['DEBUG', 'DIGEST-VALUE', key]], DIGEST_TIMEOUT_MS)
     // An unreachable engine says nothing about the value: DUMP then decides, or fails with its own error.
     .catch((): [undefined] => [undefined]);
   const value: BytesReply | ServerError | undefined = Array.isArray(reply) ? reply[0] : undefined;
@@ -286,15 +294,15 @@ async function digest(node: MigrationNode, key: Buffer): Promise<Buffer | undefi
 }
 
 /** The MIGRATE arguments with which the source logs in to the target. */
-export function migrateAuth(login: Login | undefined): string[] {
+export function migrateAuthArgs(login: Login | undefined): string[] {
   if (!login) return [];
   return login.user === undefined ? ['AUTH', login.password] : ['AUTH2', login.user, login.password];
 }
 
-const MAX_SHOWN_LENGTH = 80;
+const MAX_PRINTED_KEY_LENGTH = 80;
 
 /** A key as readable text: special characters are escaped, and long keys are shortened. */
 export function printableKey(key: Buffer): string {
   const escaped = JSON.stringify(key.toString('utf8')).slice(1, -1);
-  return escaped.length > MAX_SHOWN_LENGTH ? `${escaped.slice(0, MAX_SHOWN_LENGTH)}…` : escaped;
+  return escaped.length > MAX_PRINTED_KEY_LENGTH ? `${escaped.slice(0, MAX_PRINTED_KEY_LENGTH)}…` : escaped;
 }

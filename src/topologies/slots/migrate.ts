@@ -1,40 +1,47 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
-import { clusterOf } from '../../core/model/cluster-facts';
-import { Cancelled, errorMessage, Failure, ignoring, isA, onFailure } from '../../core/model/failure';
-import { isUp } from '../../core/model/node-presence';
+import type { MigrationControl, MigrationRegistry } from '../../core/activity/running-migrations';
+import { clusterViewOf } from '../../core/model/cluster-facts';
+import {
+  Cancelled,
+  errorMessage,
+  Failure,
+  ignoreErrors,
+  isInstanceOf,
+  onFailure,
+} from '../../core/model/failure';
+import { hasProcess } from '../../core/model/node-presence';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
-import { rangesOf } from '../../core/model/slot-ranges';
+import { toSlotRanges } from '../../core/model/slot-ranges';
 import type {
+  MigrationMethod,
   MigrationProgress,
   MigrationResult,
-  Move,
-  MoveMethod,
+  SlotMove,
 } from '../../core/model/slots/migration-progress';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { mastersOf, observedRole } from '../../core/model/topology';
-import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
+import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
-import { explained, failWith, type Task } from '../nodes/node-handle';
+import { failWith, type Task, wrapServerError } from '../nodes/node-handle';
 import { clusterHoldRecords, type HoldRecords } from '../start-stop/holds';
 import { WritesAtRisk } from './handover-guard';
 import { KeyLedger, KeysMissing } from './key-ledger';
 import { KeysInDoubt } from './keys-in-doubt';
 import { printableKey } from './migrate-keys';
 import { MigrationNodes } from './migration-node';
-import { MigrationRoom } from './migration-room';
-import type { Way } from './plans/migration-method';
-import { movesOfSlots, unconfirmedMove } from './plans/moves';
+import { MigrationMemoryGuard } from './migration-room';
+import type { MoveEnds } from './plans/migration-method';
+import { describeUnconfirmedMove, movesOfSlots } from './plans/moves';
 
 /** How often progress is reported, in ms. */
-const TELL_MS = 250;
+const PROGRESS_INTERVAL_MS = 250;
 
 /** Within a few pings every node knows a slot's new owner. In ms. */
-const AGREE_MS = 10_000;
+const AGREEMENT_TIMEOUT_MS = 10_000;
 
 export interface MigrationContext extends Task {
   readonly nodes: MigrationNodes;
@@ -44,17 +51,17 @@ export interface MigrationContext extends Task {
   readonly ledger: KeyLedger;
   readonly holdRecords: HoldRecords;
   readonly login: Login | undefined;
-  readonly room: MigrationRoom;
+  readonly room: MigrationMemoryGuard;
   /** Has the signal and the lock of `control`. */
   readonly operation: OperationContext;
   /** The longest that one call may block a source, in ms. */
   readonly budgetMs: number;
 }
 
-type Migration = Omit<MigrationContext, 'login'>;
+type MigrationState = Omit<MigrationContext, 'login'>;
 
 interface MigrationSize {
-  readonly method: MoveMethod;
+  readonly method: MigrationMethod;
   readonly slots: number;
   readonly keys: number;
 }
@@ -62,23 +69,23 @@ interface MigrationSize {
 /**
  * Runs a migration of a topology, one at a time. Progress is reported four times a second, and its own connections are
  * closed at the end. Returns once the new owners, the keys and the evictions have been read back.
- * @param act moves the slots; returns the longest time that it blocked a source, in ms, or undefined if the servers
+ * @param moveSlots moves the slots; returns the longest time that it blocked a source, in ms, or undefined if the servers
  *   moved them by themselves
  * @throws Failure, which says how many slots are still open
  */
-export function migrate(
+export function runMigration(
   monitor: NodeControl,
-  migrations: Migrations,
+  migrations: MigrationRegistry,
   topology: TopologySnapshot,
   size: MigrationSize,
   budgetMs: number,
-  outer: OperationContext,
-  act: (migration: MigrationContext) => Promise<number | undefined>,
+  outerOperation: OperationContext,
+  moveSlots: (migration: MigrationContext) => Promise<number | undefined>,
 ): Promise<MigrationResult> {
-  return migrations.run(topology.id, outer, async (control, tell) => {
-    const operation = { ...outer, signal: control.signal, proveLock: control.proveLock };
+  return migrations.run(topology.id, outerOperation, async (control, reportProgress) => {
+    const operation = { ...outerOperation, signal: control.signal, proveLock: control.proveLock };
     const nodes = new MigrationNodes(monitor, topology, control.proveLock);
-    const migration: Migration = {
+    const migration: MigrationState = {
       monitor,
       topology,
       nodes,
@@ -87,68 +94,74 @@ export function migrate(
       doubts: new KeysInDoubt(control.proveLock),
       ledger: new KeyLedger(),
       holdRecords: clusterHoldRecords(monitor, topology),
-      room: new MigrationRoom(monitor, topology, nodes, operation),
+      room: new MigrationMemoryGuard(monitor, topology, nodes, operation),
       operation,
       budgetMs,
     };
     const { counter, doubts, ledger, room } = migration;
     let isConfirmed = false;
-    const telling = setInterval(() => tell(counter.progress(control)), TELL_MS);
-    tell(counter.progress(control));
+    const progressTimer = setInterval(() => reportProgress(counter.progress(control)), PROGRESS_INTERVAL_MS);
+    reportProgress(counter.progress(control));
     try {
       const login = await monitor.credentials.loginOf(topology.id, 'admin');
-      const longestMs = await act({ ...migration, login }).catch(ignoreCancelled);
+      const longestMs = await moveSlots({ ...migration, login }).catch(ignoreCancelled);
       const outcome = control.signal.aborted && counter.slotsDone < size.slots ? 'cancelled' : 'done';
       const slotsOpen = await confirmOwners(migration, outcome);
       await ledger.confirmAll();
       isConfirmed = true;
-      const losses = await confirmRoom(migration);
+      const losses = await checkEvictions(migration);
       const result = counter.result(outcome, longestMs);
       return { ...result, slotsOpen, losses, remarks: [...losses, ...result.remarks] };
     } catch (error) {
       const evictions = isConfirmed ? [] : await room.evictionsSoFar();
-      const warnings = [...evictions, ...lateKeys(doubts)];
-      const lost = await lostLock(migration, error);
-      throw lost
-        ? await withOpenSlots(migration, lost, warnings)
-        : unfinished(error, counter.openSlots, warnings);
+      const warnings = [...evictions, ...lateKeyWarnings(doubts)];
+      const lockLoss = await detectLockLoss(migration, error);
+      throw lockLoss
+        ? await withOpenSlotsAdvice(migration, lockLoss, warnings)
+        : unfinishedMigrationFailure(error, counter.openSlotCount, warnings);
     } finally {
-      clearInterval(telling);
-      tell(counter.progress(control));
+      clearInterval(progressTimer);
+      reportProgress(counter.progress(control));
       nodes.close();
-      await monitor.askAll(topology.id);
+      await monitor.queryNodes(topology.id);
     }
   });
 }
 
 /** A canceled migration returns what it has done. */
-export const ignoreCancelled = ignoring(isA(Cancelled));
+export const ignoreCancelled = ignoreErrors(isInstanceOf(Cancelled));
 
 /** Nothing can stop a frozen target from reading what was sent to it, and only this migration knows which keys. */
-function lateKeys({ keys }: KeysInDoubt): Text[] {
-  const [first] = keys;
-  if (!first) return [];
+function lateKeyWarnings({ keys }: KeysInDoubt): Text[] {
+  const [firstKey] = keys;
+  if (!firstKey) return [];
   return [
     text(
       'The target may still receive {0} keys, such as {1}. If a client deletes one of them before the migration is finished or undone, it reappears.',
       keys.length,
-      printableKey(first),
+      printableKey(firstKey),
     ),
   ];
 }
 
 /** Adds warnings and the number of open slots to a failure. */
-function unfinished(error: unknown, open: number, warnings: readonly Text[]): unknown {
-  if (open === 0 && warnings.length === 0) return explained(text('The slots could not be moved'), error);
+function unfinishedMigrationFailure(
+  error: unknown,
+  openSlotCount: number,
+  warnings: readonly Text[],
+): unknown {
+  if (openSlotCount === 0 && warnings.length === 0)
+    return wrapServerError(text('The slots could not be moved'), error);
   const failure = error instanceof Failure ? error : undefined;
-  const left = open > 0 ? [text('{0} slots are still open: finish or undo the migration.', open)] : [];
+  const openSlotsAdvice =
+    openSlotCount > 0 ? [text('{0} slots are still open: finish or undo the migration.', openSlotCount)] : [];
   const remedies = failure?.remedies ?? ['showLog'];
   // After a loss, somebody has to look before more slots move.
   const isLoss = error instanceof KeysMissing || error instanceof WritesAtRisk;
   return new Failure(failure?.what ?? text('The slots could not be moved'), {
     why: failure ? failure.why : errorMessage(error),
-    next: joinTexts([...warnings, ...(failure?.next ? [failure.next] : []), ...left], ' '),
-    remedies: open > 0 && !isLoss ? [...new Set(['retry' as const, ...remedies])] : remedies,
+    next: joinTexts([...warnings, ...(failure?.next ? [failure.next] : []), ...openSlotsAdvice], ' '),
+    remedies: openSlotCount > 0 && !isLoss ? [...new Set(['retry' as const, ...remedies])] : remedies,
     cause: error,
   });
 }
@@ -159,34 +172,39 @@ function unfinished(error: unknown, open: number, warnings: readonly Text[]): un
  * @returns how many slots the masters report as open
  * @throws Failure
  */
-async function confirmOwners(migration: Migration, outcome: MigrationResult['outcome']): Promise<number> {
+async function confirmOwners(
+  migration: MigrationState,
+  outcome: MigrationResult['outcome'],
+): Promise<number> {
   const { monitor, counter } = migration;
-  for (const end = performance.now() + AGREE_MS; ; await sleep(50)) {
-    const topology = await awaitSlowNodes(monitor, migration.topology.id);
-    const open = openOnMasters(topology);
+  for (const deadline = performance.now() + AGREEMENT_TIMEOUT_MS; ; await sleep(50)) {
+    const topology = await waitForSlowNodes(monitor, migration.topology.id);
+    const openSlotCount = countOpenSlotsOnMasters(topology);
     const problem =
-      outcome === 'done' && open > 0
-        ? text('{0} slots are still open: finish or undo the migration.', open)
-        : unconfirmedMove(topology, counter.moved);
-    const views = new Set(topology.nodes.flatMap((node) => clusterOf(node) ?? []).map(configSignature));
-    if (!problem && views.size <= 1) return open;
-    if (performance.now() < end) continue;
+      outcome === 'done' && openSlotCount > 0
+        ? text('{0} slots are still open: finish or undo the migration.', openSlotCount)
+        : describeUnconfirmedMove(topology, counter.completedMoves);
+    const signatures = new Set(
+      topology.nodes.flatMap((node) => clusterViewOf(node) ?? []).map(configSignature),
+    );
+    if (!problem && signatures.size <= 1) return openSlotCount;
+    if (performance.now() < deadline) continue;
     if (problem)
       throw new Failure(text('The nodes do not confirm the migration: {0}', problem), {
         remedies: ['retry', 'openDashboard', 'showLog'],
       });
     counter.remark(text('Not all nodes agree about slot ownership yet'));
-    return open;
+    return openSlotCount;
   }
 }
 
-const openOnMasters = (topology: TopologySnapshot): number =>
+const countOpenSlotsOnMasters = (topology: TopologySnapshot): number =>
   openSlots({ ...topology, nodes: mastersOf(topology) }).length;
 
 /** @returns the losses to report. @throws Failure for those that the user has not accepted */
-async function confirmRoom({ room, counter }: Migration): Promise<Text[]> {
+async function checkEvictions({ room, counter }: MigrationState): Promise<Text[]> {
   const { reports, unexpected } = await room
-    .losses()
+    .readLosses()
     .catch(failWith(text('The slots were moved, but it could not be checked whether keys were evicted')));
   if (!unexpected) return reports;
   throw new Failure(
@@ -203,7 +221,7 @@ async function confirmRoom({ room, counter }: Migration): Promise<Text[]> {
 }
 
 /** Period over which rates are averaged, in ms. */
-const WINDOW_MS = 3000;
+const RATE_WINDOW_DURATION_MS = 3000;
 
 /** More remarks would be noise. */
 const MAX_REMARKS = 20;
@@ -214,13 +232,13 @@ class MigrationCounter {
   keysDone = 0;
   readonly #startedAt: number;
   readonly #remarks: Text[] = [];
-  readonly #open = new Map<string, { from: string; to: string; slots: Set<number> }>();
+  readonly #openMoves = new Map<string, { from: string; to: string; slots: Set<number> }>();
   /** The last move of each slot that has changed its owner. */
-  readonly #moved = new Map<number, Way>();
+  readonly #moved = new Map<number, MoveEnds>();
   readonly #samples: { at: number; keys: number }[] = [];
 
   constructor(
-    public method: MoveMethod,
+    public method: MigrationMethod,
     private readonly slotsTotal: number,
     private keysTotal: number,
     private readonly now: () => number,
@@ -229,37 +247,39 @@ class MigrationCounter {
   }
 
   /** Adds a remark for the user, unless it was made before. */
-  remark(remark: Text): void {
-    const known = this.#remarks.some((r) => r.key === remark.key && String(r.args) === String(remark.args));
-    if (!known && this.#remarks.length < MAX_REMARKS) this.#remarks.push(remark);
+  remark(addRemark: Text): void {
+    const isKnown = this.#remarks.some(
+      (r) => r.key === addRemark.key && String(r.args) === String(addRemark.args),
+    );
+    if (!isKnown && this.#remarks.length < MAX_REMARKS) this.#remarks.push(addRemark);
   }
 
   begin(from: string, to: string, slots: readonly number[]): void {
     const key = `${from} ${to}`;
-    const way = this.#open.get(key) ?? { from, to, slots: new Set() };
-    for (const slot of slots) way.slots.add(slot);
-    this.#open.set(key, way);
+    const move = this.#openMoves.get(key) ?? { from, to, slots: new Set() };
+    for (const slot of slots) move.slots.add(slot);
+    this.#openMoves.set(key, move);
   }
 
-  /** Slots that are no longer in progress. @param moved whether the target owns them now */
-  end(from: string, to: string, slots: readonly number[], moved: boolean): void {
-    const way = this.#open.get(`${from} ${to}`);
-    for (const slot of slots) way?.slots.delete(slot);
-    if (!moved) return;
+  /** Slots that are no longer in progress. @param hasMoved whether the target owns them now */
+  end(from: string, to: string, slots: readonly number[], hasMoved: boolean): void {
+    const move = this.#openMoves.get(`${from} ${to}`);
+    for (const slot of slots) move?.slots.delete(slot);
+    if (!hasMoved) return;
     this.slotsDone += slots.length;
     for (const slot of slots) this.#moved.set(slot, { from, to });
   }
 
-  get moved(): Move[] {
+  get completedMoves(): SlotMove[] {
     return movesOfSlots([...this.#moved].map(([slot, ends]) => ({ ...ends, slot })));
   }
 
-  get openSlots(): number {
-    return [...this.#open.values()].reduce((sum, { slots }) => sum + slots.size, 0);
+  get openSlotCount(): number {
+    return [...this.#openMoves.values()].reduce((sum, { slots }) => sum + slots.size, 0);
   }
 
-  progress(throttle: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
-    const state = throttle.signal.aborted ? 'cancelling' : throttle.paused ? 'paused' : 'running';
+  progress(control: Pick<MigrationControl, 'paused' | 'signal'>): MigrationProgress {
+    const state = control.signal.aborted ? 'cancelling' : control.paused ? 'paused' : 'running';
     const { keys, ms } = this.#sample();
     this.keysTotal = Math.max(this.keysTotal, this.keysDone);
     const keysLeft = this.keysTotal - this.keysDone;
@@ -273,7 +293,7 @@ class MigrationCounter {
       keysPerSecond: state === 'paused' || ms === 0 ? 0 : Math.round((keys * 1000) / ms),
       // Estimated from the rate of keys; undefined while that is unknown or no keys are moving.
       remainingMs: ms < 500 || keys <= 0 ? undefined : Math.round((keysLeft * ms) / keys),
-      current: this.#current(),
+      current: this.#currentMoves(),
       remarks: [...this.#remarks],
     };
   }
@@ -290,58 +310,62 @@ class MigrationCounter {
     };
   }
 
-  #current(): Move[] {
-    return [...this.#open.values()]
+  #currentMoves(): SlotMove[] {
+    return [...this.#openMoves.values()]
       .filter(({ slots }) => slots.size > 0)
-      .map(({ from, to, slots }) => ({ from, to, slots: rangesOf(slots) }));
+      .map(({ from, to, slots }) => ({ from, to, slots: toSlotRanges(slots) }));
   }
 
   /** Notes the keys done by now. @returns how many have moved since the oldest note in the window, and in what time */
   #sample(): { keys: number; ms: number } {
     const last = { at: this.now(), keys: this.keysDone };
     this.#samples.push(last);
-    while ((this.#samples[0] ?? last).at < last.at - WINDOW_MS) this.#samples.shift();
+    while ((this.#samples[0] ?? last).at < last.at - RATE_WINDOW_DURATION_MS) this.#samples.shift();
     const [first = last] = this.#samples;
     return { keys: last.keys - first.keys, ms: last.at - first.at };
   }
 }
 
 /** A process that has stood still often notices something else first: a timeout, or keys that a closed slot refuses. */
-async function lostLock({ monitor, control }: Migration, error: unknown): Promise<LockLost | undefined> {
+async function detectLockLoss(
+  { monitor, control }: MigrationState,
+  error: unknown,
+): Promise<LockLost | undefined> {
   if (error instanceof LockLost) return error;
   try {
     await control.proveLock();
     return undefined;
-  } catch (found) {
-    if (!(found instanceof Failure)) throw found;
-    monitor.log.warn(`${errorMessage(error)}; after that: ${errorMessage(found)}`);
-    return found instanceof LockLost ? found : undefined;
+  } catch (lockError) {
+    if (!(lockError instanceof Failure)) throw lockError;
+    monitor.log.warn(`${errorMessage(error)}; after that: ${errorMessage(lockError)}`);
+    return lockError instanceof LockLost ? lockError : undefined;
   }
 }
 
 /** Adds warnings, and how many slots the servers now report as open: the operation that took over may have closed or opened any. */
-async function withOpenSlots(
-  migration: Migration,
-  lost: LockLost,
+async function withOpenSlotsAdvice(
+  migration: MigrationState,
+  lockLoss: LockLost,
   warnings: readonly Text[],
 ): Promise<LockLost> {
-  const now = await openNow(migration.monitor, migration.topology.id).catch(
+  const openSlotsMessage = await describeOpenSlots(migration.monitor, migration.topology.id).catch(
     onFailure((error) => text('Whether slots are open could not be checked ({0}).', errorMessage(error))),
   );
-  return new LockLost(lost.what, {
-    next: joinTexts([...warnings, now, ...(lost.next ? [lost.next] : [])], ' '),
-    remedies: lost.remedies,
-    about: lost.about,
-    cause: lost,
+  return new LockLost(lockLoss.what, {
+    next: joinTexts([...warnings, openSlotsMessage, ...(lockLoss.next ? [lockLoss.next] : [])], ' '),
+    remedies: lockLoss.remedies,
+    about: lockLoss.about,
+    cause: lockLoss,
   });
 }
 
-async function openNow(monitor: TopologyReader, topologyId: string): Promise<Text> {
+async function describeOpenSlots(monitor: TopologyReader, topologyId: string): Promise<Text> {
   const topology = await monitor.query(topologyId, { retry: true });
-  const open = openOnMasters(topology);
-  if (open > 0) return text('{0} slots are still open: finish or undo the migration.', open);
-  const silent = topology.nodes.find((node) => isUp(node) && !observedRole(node));
-  return silent
-    ? text('{0} is not responding, so it may have open slots.', silent.name)
+  const openSlotCount = countOpenSlotsOnMasters(topology);
+  if (openSlotCount > 0)
+    return text('{0} slots are still open: finish or undo the migration.', openSlotCount);
+  const unresponsiveNode = topology.nodes.find((node) => hasProcess(node) && !observedRole(node));
+  return unresponsiveNode
+    ? text('{0} is not responding, so it may have open slots.', unresponsiveNode.name)
     : text('No slots are open now.');
 }

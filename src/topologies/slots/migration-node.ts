@@ -8,31 +8,31 @@ import { text } from '../../core/model/text';
 import { hostOf, masterOf, observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
-import type { Target } from '../../core/redis/dial';
-import { headOf, isQuestion } from '../../core/redis/queries/questions';
+import type { ServerTarget } from '../../core/redis/dial';
+import { commandPrefixOf, isReadOnlyCommand } from '../../core/redis/queries/questions';
 import {
   type BytesReply,
-  type Command,
   ConnectionLost,
-  type Reply,
+  type RedisCommand,
+  type RedisReply,
   ServerError,
 } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
-import type { Server } from '../compare-data/keyspace';
+import type { ConnectedServer } from '../compare-data/keyspace';
 import { failWith } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { SWIFT } from './plans/migration-method';
+import { FAST_PACE } from './plans/migration-method';
 
 /**
  * Connections for calls that move keys: as many as the fastest pace uses, since the server executes them one at a time
  * anyway.
  */
-const LANES = SWIFT.lanes;
+const MIGRATE_CONNECTION_COUNT = FAST_PACE.connectionCount;
 
 /**
  * Valkey only answers SETSLOT once its replicas have it (measured: 2 ms each), but many connections can wait at once.
  */
-const REPLICATED_CONTROLS = 24;
+const VALKEY_CONTROL_CONNECTION_COUNT = 24;
 
 /** A master that sends or receives slots, with connections of its own, because moving keys blocks them. */
 export interface MigrationNode {
@@ -48,22 +48,25 @@ export interface MigrationNode {
   /** Whether it owned slots when the migration began. */
   readonly hadSlots: boolean;
   /** For a further connection. */
-  readonly routes: Target;
+  readonly connectionTarget: ServerTarget;
   /** For calls that move keys, one at a time per connection. */
-  readonly lanes: readonly NodeConnection[];
+  readonly migrateConnections: readonly NodeConnection[];
   /** For everything else. */
-  readonly controls: readonly NodeConnection[];
+  readonly controlConnections: readonly NodeConnection[];
   readonly control: NodeConnection;
   /** Through the engine, so that the server sees a local client; undefined when that is not possible. */
-  readonly inside: NodeConnection | undefined;
+  readonly localConnection: NodeConnection | undefined;
   /** Awaited before the state of a slot is changed on it. @throws LockLost, Failure */
   readonly proveLock: () => Promise<void>;
 }
 
-export const serverOf = ({ name, control }: MigrationNode): Server => ({ name, connection: control });
+export const toNamedConnection = ({ name, control }: MigrationNode): ConnectedServer => ({
+  name,
+  connection: control,
+});
 
 /** Runs a check that changes nothing, on connections of its own. @throws Failure, Cancelled */
-export async function checkOnNodes<T>(
+export async function checkWithMigrationNodes<T>(
   monitor: ServerAccess,
   topology: TopologySnapshot,
   check: (nodes: MigrationNodes) => Promise<T>,
@@ -89,8 +92,8 @@ export class MigrationNodes {
 
   /** @throws Failure when the node is gone or does not respond as a cluster node */
   of(nodeId: string): MigrationNode {
-    const known = this.#byId.get(nodeId);
-    if (known) return known;
+    const cachedNode = this.#byId.get(nodeId);
+    if (cachedNode) return cachedNode;
     const node = this.topology.nodes.find((n) => n.id === nodeId);
     const target = this.monitor.targetTo(nodeId);
     const self = node && selfPeer(node);
@@ -107,11 +110,14 @@ export class MigrationNodes {
       hadSlots: ownSlots(node).length > 0,
       proveLock: this.proveLock,
       replicatesSlots: replicatesSlots(node),
-      routes: target,
-      lanes: Array.from({ length: LANES }, () => new NodeConnection(target)),
+      connectionTarget: target,
+      migrateConnections: Array.from({ length: MIGRATE_CONNECTION_COUNT }, () => new NodeConnection(target)),
       control,
-      controls: replicatesSlots(node) ? Array.from({ length: REPLICATED_CONTROLS }, newControl) : [control],
-      inside: target.tunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
+      controlConnections: replicatesSlots(node)
+        ? Array.from({ length: VALKEY_CONTROL_CONNECTION_COUNT }, newControl)
+        : [control],
+      localConnection:
+        target.tunnel && new NodeConnection({ ...target, published: undefined, address: undefined }),
     };
     this.#byId.set(nodeId, migrationNode);
     return migrationNode;
@@ -136,8 +142,9 @@ export class MigrationNodes {
   }
 
   close(): void {
-    for (const { lanes, controls, control, inside } of this.#byId.values())
-      for (const connection of [...lanes, ...controls, control, inside]) connection?.close();
+    for (const { migrateConnections, controlConnections, control, localConnection } of this.#byId.values())
+      for (const connection of [...migrateConnections, ...controlConnections, control, localConnection])
+        connection?.close();
   }
 }
 
@@ -151,9 +158,9 @@ export function replicatesSlots({ answer }: NodeSnapshot): boolean {
 }
 
 /** How often to retry when a replica is slow or restarting. */
-const TRIES = 5;
+const MAX_SETSLOT_ATTEMPTS = 5;
 
-const BETWEEN_MS = 300;
+const SETSLOT_RETRY_DELAY_MS = 300;
 
 /** The state to set for a slot; `peer` is a cluster node id. */
 export type SlotState =
@@ -165,52 +172,54 @@ export type SlotState =
  * @param onWait called when replicas do not follow in time and it is tried again
  * @throws Failure with the node and the slot it rejected; LockLost
  */
-export async function setSlots(
+export async function setSlotStates(
   node: MigrationNode,
   slots: readonly number[],
   state: SlotState,
   onWait: (node: MigrationNode) => void = () => {},
 ): Promise<void> {
-  const { controls } = node;
+  const { controlConnections } = node;
   await settleAll(
-    controls.map(async (connection, i) => {
-      const mine = slots.filter((_, n) => n % controls.length === i);
-      if (mine.length > 0) await tell(node, connection, mine, state, onWait);
+    controlConnections.map(async (connection, i) => {
+      const share = slots.filter((_, n) => n % controlConnections.length === i);
+      if (share.length > 0) await sendSetSlots(node, connection, share, state, onWait);
     }),
   );
 }
 
-async function tell(
+async function sendSetSlots(
   node: MigrationNode,
   connection: MigrationNode['control'],
   slots: readonly number[],
   state: SlotState,
   onWait: (node: MigrationNode) => void,
 ): Promise<void> {
-  const unanswered = (error: unknown): never => {
+  const throwNoReply = (error: unknown): never => {
     throw new Failure(text('The owner of slots {1} could not be set on {0}', node.name, slots.join(', ')), {
       ...causedBy(error),
       remedies: ['showLog'],
     });
   };
-  let left = slots;
+  let remainingSlots = slots;
   for (let attempt = 1; ; attempt++) {
     // While this process stood still, another may have closed these slots. Connect first, so that nothing is waited for
     // between the proof and the commands.
-    await connection.connect(timeLimits.stalledReply).catch(unanswered);
+    await connection.connect(timeLimits.stalledReply).catch(throwNoReply);
     await node.proveLock();
-    const commands = left.map((slot) => setSlotCommand(slot, state));
-    const replies = await connection.batch(commands, timeLimits.stalledReply).catch(unanswered);
-    const refused = replies.flatMap((r, i) =>
-      r instanceof ServerError && !gaveItsLast(node, state, r) ? [{ error: r, slot: left[i] ?? 0 }] : [],
+    const commands = remainingSlots.map((slot) => setSlotCommand(slot, state));
+    const replies = await connection.batch(commands, timeLimits.stalledReply).catch(throwNoReply);
+    const refusals = replies.flatMap((reply, i) =>
+      reply instanceof ServerError && !hasBecomeReplica(node, state, reply)
+        ? [{ error: reply, slot: remainingSlots[i] ?? 0 }]
+        : [],
     );
-    const [first] = refused;
-    if (!first) return;
-    const passing = refused.every(({ error }) => error.code === 'NOREPLICAS');
-    if (!passing || attempt === TRIES)
-      throw new Failure(text('{0} rejected the new state of slot {1}', node.name, first.slot), {
-        why: first.error.message,
-        next: passing
+    const [firstRefusal] = refusals;
+    if (!firstRefusal) return;
+    const isTransient = refusals.every(({ error }) => error.code === 'NOREPLICAS');
+    if (!isTransient || attempt === MAX_SETSLOT_ATTEMPTS)
+      throw new Failure(text('{0} rejected the new state of slot {1}', node.name, firstRefusal.slot), {
+        why: firstRefusal.error.message,
+        next: isTransient
           ? text(
               'One of its replicas did not acknowledge the change. Unpause or restart that replica, then try again.',
             )
@@ -218,8 +227,8 @@ async function tell(
         remedies: ['showLog'],
       });
     onWait(node);
-    await sleep(BETWEEN_MS);
-    left = refused.map(({ slot }) => slot);
+    await sleep(SETSLOT_RETRY_DELAY_MS);
+    remainingSlots = refusals.map(({ slot }) => slot);
   }
 }
 
@@ -228,7 +237,7 @@ async function tell(
  * becomes a replica of the new owner as soon as it hears of it (cluster-allow-replica-migration), possibly before our
  * command arrives or while the command waits for replicas. It then loads the new owner's data.
  */
-function gaveItsLast(node: MigrationNode, state: SlotState, refusal: ServerError): boolean {
+function hasBecomeReplica(node: MigrationNode, state: SlotState, refusal: ServerError): boolean {
   return (
     state.state === 'node' &&
     state.peer !== node.clusterId &&
@@ -242,18 +251,18 @@ export function setSlotCommand(slot: number, state: SlotState): string[] {
 }
 
 /** Whether a node believes that it owns one of the slots. @throws NoRoute, NoReply, ServerError */
-export async function ownsAny(
+export async function ownsAnySlot(
   { control, clusterId }: MigrationNode,
   slots: readonly number[],
   timeoutMs = timeLimits.stalledReply,
 ): Promise<boolean> {
   const { peers } = parseClusterNodes(String(await control.run(['CLUSTER', 'NODES'], timeoutMs)));
-  const own = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
-  return slots.some((slot) => includesSlot(own, slot));
+  const ownedSlots = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
+  return slots.some((slot) => includesSlot(ownedSlots, slot));
 }
 
 /** For {@link countMoves}, before a migration has connections of its own. */
-export const monitoredOwners =
+export const ownerLookupViaMonitor =
   (monitor: ServerAccess, { nodes }: TopologySnapshot) =>
   async (id: string) => ({
     name: nodes.find((node) => node.id === id)?.name ?? id,
@@ -261,11 +270,11 @@ export const monitoredOwners =
   });
 
 /** Commands that leave the same state if they are executed twice in a row. So does every script of a migration. */
-const REPEATABLE =
+const IDEMPOTENT_COMMAND_PATTERN =
   /^(EVAL|CLUSTER (SETSLOT|MIGRATION CANCEL)|CLIENT (KILL ID|PAUSE|UNPAUSE)|CONFIG SET)( |$)/;
 
 /** A node that has ended refuses the next connection, so this only limits how often a live one may hang up. */
-export const MAX_REPEATS = 5;
+export const MAX_RESENDS = 5;
 
 /**
  * The connection over which a migration asks a node and sets its slots. It waits out a stall, and if it is dropped,
@@ -273,38 +282,43 @@ export const MAX_REPEATS = 5;
  */
 class ControlConnection extends NodeConnection {
   constructor(
-    target: Target,
+    target: ServerTarget,
     private readonly proveLock: () => Promise<void>,
   ) {
     super(target);
   }
 
-  override run(args: readonly string[], timeoutMs = timeLimits.stalledReply): Promise<Reply> {
+  override run(args: readonly string[], timeoutMs = timeLimits.stalledReply): Promise<RedisReply> {
     return super.run(args, timeoutMs);
   }
 
   override batch(
     commands: readonly (readonly string[])[],
     timeoutMs = timeLimits.stalledReply,
-  ): Promise<(Reply | ServerError)[]> {
-    return this.#repeating(commands, timeoutMs, () => super.batch(commands, timeoutMs));
+  ): Promise<(RedisReply | ServerError)[]> {
+    return this.#sendWithRetry(commands, timeoutMs, () => super.batch(commands, timeoutMs));
   }
 
   override batchBytes(
-    commands: readonly Command[],
+    commands: readonly RedisCommand[],
     timeoutMs = timeLimits.stalledReply,
   ): Promise<(BytesReply | ServerError)[]> {
-    return this.#repeating(commands, timeoutMs, () => super.batchBytes(commands, timeoutMs));
+    return this.#sendWithRetry(commands, timeoutMs, () => super.batchBytes(commands, timeoutMs));
   }
 
-  async #repeating<T>(commands: readonly Command[], timeoutMs: number, send: () => Promise<T>): Promise<T> {
+  async #sendWithRetry<T>(
+    commands: readonly RedisCommand[],
+    timeoutMs: number,
+    send: () => Promise<T>,
+  ): Promise<T> {
     for (let repeats = 0; ; repeats++) {
       try {
         return await send();
       } catch (error) {
-        if (!(error instanceof ConnectionLost) || repeats === MAX_REPEATS) throw error;
-        const changes = commands.filter((command) => !isQuestion(command));
-        if (!changes.every((command) => REPEATABLE.test(headOf(command)))) throw error;
+        if (!(error instanceof ConnectionLost) || repeats === MAX_RESENDS) throw error;
+        const changes = commands.filter((command) => !isReadOnlyCommand(command));
+        if (!changes.every((command) => IDEMPOTENT_COMMAND_PATTERN.test(commandPrefixOf(command))))
+          throw error;
         // Connect first, so that nothing is waited for between the proof and the commands.
         await this.connect(timeoutMs);
         if (changes.length > 0) await this.proveLock();

@@ -2,32 +2,32 @@ import { inspectContainer } from '../../core/docker/containers/containers';
 import { errorMessage } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import {
-  containerRoomProblem,
-  evictionReport,
-  fullReport,
+  describeContainerMemoryShortage,
+  describeEvictions,
+  describeMemoryShortage,
+  describeOutOfMemory,
   importOverhead,
   isFullCache,
-  type Memory,
-  roomProblem,
+  type ServerMemory,
 } from '../../core/model/memory-limits';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { hasContainer, masterOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { memoryAfterEviction, readMemory } from '../nodes/node-state';
+import { readMemory, readMemoryAfterEviction } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
-import { type CountedMove, keysIn } from './count-keys';
+import { type CountedMove, totalKeysOf } from './count-keys';
 import { measureSlots } from './measure-slots';
 import type { MigrationNodes } from './migration-node';
 
 /** How often the progress of measuring is reported, in ms. */
-const REPORT_MS = 1000;
+const PROGRESS_INTERVAL_MS = 1000;
 
 /** Checks that targets have room before keys move, and finds out afterwards whether any node evicted keys. */
-export class MigrationRoom {
+export class MigrationMemoryGuard {
   /** The first reading of each node, by id. */
-  readonly #before = new Map<string, Memory>();
+  readonly #initialMemory = new Map<string, ServerMemory>();
   readonly #targets = new Set<string>();
   /** The targets on which evictions are expected. */
   readonly #caches = new Set<string>();
@@ -43,58 +43,58 @@ export class MigrationRoom {
    * @param otherLosses named in a refusal too, because accepting it would cover them
    * @throws LossRefused with the numbers; Failure, Cancelled, and connection errors
    */
-  async demand(
+  async assertRoomFor(
     moves: readonly CountedMove[],
     acceptLoss = this.operation.acceptLoss,
     otherLosses: readonly Text[] = [],
   ): Promise<void> {
-    const withKeys = moves.filter((move) => keysIn([move]) > 0);
-    const ends = new Set(withKeys.flatMap(({ from, to }) => [from, to]));
+    const movesWithKeys = moves.filter((move) => totalKeysOf([move]) > 0);
+    const involvedIds = new Set(movesWithKeys.flatMap(({ from, to }) => [from, to]));
     const memories = new Map(
-      await settleAll([...ends].map(async (id) => [id, await this.#read(id)] as const)),
+      await settleAll([...involvedIds].map(async (id) => [id, await this.#readMemory(id)] as const)),
     );
     const sizes = new Map<string, readonly number[]>();
     const losses: Text[] = [];
     for (const [id, memory] of memories) {
-      const incoming = withKeys.filter(({ to }) => to === id);
+      const incoming = movesWithKeys.filter(({ to }) => to === id);
       if (incoming.length === 0 || acceptLoss) continue;
       const sources = incoming.flatMap(({ from }) => memories.get(from) ?? []);
       if (isFullCache(memory, sources)) this.#caches.add(id);
-      const problemWith = await this.#limitsOf(id, memory);
+      const problemWith = await this.#createLimitCheck(id, memory);
       const overhead = importOverhead(memory, sources);
       // Measuring takes time, and is needless if all that the sources hold would fit.
-      const atMost = sources.reduce((sum, { used }) => sum + used, overhead);
-      const problem = problemWith(atMost) && problemWith(overhead + (await this.#measure(incoming, sizes)));
+      const maxBytes = sources.reduce((sum, { used }) => sum + used, overhead);
+      const problem = problemWith(maxBytes) && problemWith(overhead + (await this.#measure(incoming, sizes)));
       if (problem) losses.push(problem);
     }
     if (losses.length > 0) losses.push(...otherLosses);
     refuseLoss({ acceptLoss }, losses, text('Raise the memory limit, delete keys, or move fewer slots.'));
-    for (const { to } of withKeys) this.#targets.add(to);
+    for (const { to } of movesWithKeys) this.#targets.add(to);
   }
 
-  /** Whether {@link demand} found a target to be part of a full cache, which makes room by itself. */
+  /** Whether {@link assertRoomFor} found a target to be part of a full cache, which makes room by itself. */
   isCache(id: string): boolean {
     return this.#caches.has(id);
   }
 
   /**
-   * What memory limits have cost since {@link demand}.
+   * What memory limits have cost since {@link assertRoomFor}.
    * @returns `unexpected` if a target is full, or evicted keys and is no cache, and the user had not accepted that
    * @throws NoRoute, NoReply, ServerError
    */
-  async losses(): Promise<{ reports: Text[]; unexpected: boolean }> {
+  async readLosses(): Promise<{ reports: Text[]; unexpected: boolean }> {
     const reports: Text[] = [];
     let unexpected = false;
-    for (const [id, before] of this.#before) {
+    for (const [id, before] of this.#initialMemory) {
       const isTarget = this.#targets.has(id);
       if (!isTarget && before.limit === 0) continue;
       const { name, control } = this.nodes.of(id);
-      const after = await memoryAfterEviction(control);
-      const evicted = evictionReport(name, before, after);
-      if (evicted) reports.push(evicted);
-      const full = isTarget ? fullReport(name, after) : undefined;
-      if (full) reports.push(full);
-      const isLoss = full ?? (isTarget && !this.#caches.has(id) && evicted);
+      const after = await readMemoryAfterEviction(control);
+      const evictionMessage = describeEvictions(name, before, after);
+      if (evictionMessage) reports.push(evictionMessage);
+      const fullMessage = isTarget ? describeOutOfMemory(name, after) : undefined;
+      if (fullMessage) reports.push(fullMessage);
+      const isLoss = fullMessage ?? (isTarget && !this.#caches.has(id) && evictionMessage);
       if (isLoss && !this.operation.acceptLoss) unexpected = true;
     }
     return { reports, unexpected };
@@ -102,12 +102,14 @@ export class MigrationRoom {
 
   /** The evictions on targets of a migration that has failed, as far as they still respond. */
   async evictionsSoFar(): Promise<Text[]> {
-    const limited = [...this.#before].filter(([id, { limit }]) => this.#targets.has(id) && limit > 0);
+    const limitedTargets = [...this.#initialMemory].filter(
+      ([id, { limit }]) => this.#targets.has(id) && limit > 0,
+    );
     const reports = await settleAll(
-      limited.map(([id, before]) => {
+      limitedTargets.map(([id, before]) => {
         const { name, control } = this.nodes.of(id);
-        return memoryAfterEviction(control).then(
-          (after) => evictionReport(name, before, after),
+        return readMemoryAfterEviction(control).then(
+          (after) => describeEvictions(name, before, after),
           (error: unknown) => text('Evictions on {0} could not be checked ({1}).', name, errorMessage(error)),
         );
       }),
@@ -115,14 +117,14 @@ export class MigrationRoom {
     return reports.filter((report) => report !== undefined);
   }
 
-  async #read(id: string): Promise<Memory> {
+  async #readMemory(id: string): Promise<ServerMemory> {
     const memory = await readMemory(this.nodes.of(id).control);
-    if (!this.#before.has(id)) this.#before.set(id, memory);
+    if (!this.#initialMemory.has(id)) this.#initialMemory.set(id, memory);
     return memory;
   }
 
   /** Replicas ignore maxmemory, but not the limits of their containers. */
-  async #limitsOf(id: string, memory: Memory): Promise<(bytes: number) => Text | undefined> {
+  async #createLimitCheck(id: string, memory: ServerMemory): Promise<(bytes: number) => Text | undefined> {
     const engine = await this.monitor.connect();
     const shard = this.topology.nodes.filter((n) => n.id === id || masterOf(n, this.topology)?.id === id);
     const containers = await settleAll(
@@ -131,30 +133,33 @@ export class MigrationRoom {
         limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
       })),
     );
-    const inContainers = (bytes: number): Text | undefined =>
-      containers.map(({ name, limit }) => containerRoomProblem(name, memory, bytes, limit)).find(Boolean);
+    const containerProblem = (bytes: number): Text | undefined =>
+      containers
+        .map(({ name, limit }) => describeContainerMemoryShortage(name, memory, bytes, limit))
+        .find(Boolean);
     // A cache grows no further than its maxmemory.
     if (this.#caches.has(id))
-      return (bytes) => inContainers(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
-    return (bytes) => inContainers(bytes) ?? roomProblem(this.nodes.of(id).name, memory, bytes);
+      return (bytes) => containerProblem(Math.min(bytes, Math.max(0, memory.limit - memory.used)));
+    return (bytes) =>
+      containerProblem(bytes) ?? describeMemoryShortage(this.nodes.of(id).name, memory, bytes);
   }
 
   /** @param sizes the slots of the sources that have been measured, which this adds to */
   async #measure(moves: readonly CountedMove[], sizes: Map<string, readonly number[]>): Promise<number> {
     let bytes = 0;
-    let reportAt = performance.now() + REPORT_MS;
+    let reportAt = performance.now() + PROGRESS_INTERVAL_MS;
     for (const { from, slots } of moves) {
       const source = this.nodes.of(from);
       const report = (keys: number): void => {
         if (performance.now() < reportAt) return;
-        reportAt = performance.now() + REPORT_MS;
+        reportAt = performance.now() + PROGRESS_INTERVAL_MS;
         this.operation.step(
           text('Checking for enough memory: measured {0} keys on {1}', formatCount(keys), source.name),
         );
       };
-      const measured = sizes.get(from) ?? (await measureSlots(source, this.operation.signal, report));
-      sizes.set(from, measured);
-      for (const { slot } of slots) bytes += measured[slot] ?? 0;
+      const slotSizes = sizes.get(from) ?? (await measureSlots(source, this.operation.signal, report));
+      sizes.set(from, slotSizes);
+      for (const { slot } of slots) bytes += slotSizes[slot] ?? 0;
     }
     return bytes;
   }

@@ -1,18 +1,18 @@
 import type { Application } from '../../core/application';
-import { assertPossible } from '../../core/model/conditions';
-import { Cancelled, errorMessage, Failure, withCause } from '../../core/model/failure';
+import { assertActionPossible } from '../../core/model/conditions';
+import { Cancelled, describeWithCause, errorMessage, Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
-import { closing, moving } from '../../core/model/health/effects';
+import { closeSlotsEffects, slotMoveEffects } from '../../core/model/health/effects';
 import { LossRefused, type OperationContext } from '../../core/model/operation-context';
 import { countSlots, formatSlots } from '../../core/model/slot-ranges';
 import {
+  describeMigrationResult,
   type MigrationEnd,
+  type MigrationMethod,
   type MigrationResult,
-  type Move,
-  type MoveMethod,
-  migrationEnd,
+  type SlotMove,
 } from '../../core/model/slots/migration-progress';
-import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
+import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { findNodeByName } from '../../core/model/topology';
 import type { Proposal } from '../proposal';
@@ -22,79 +22,103 @@ import { finishMigration, undoMigration } from './close-migration';
 import { estimateMigration } from './estimate';
 import { moveSlots } from './move-slots';
 import { areWorthKeeping } from './plans/move-back';
-import { type NamedMigrationRequest, planMoves, resolveRequest } from './plans/plan-migration';
+import { type NamedMigrationRequest, planMoves, resolveMigrationRequest } from './plans/plan-migration';
 
 /** Moves slots of a cluster while clients keep working. @throws Failure, Cancelled */
 export const migrateSlots = (
   app: Application,
   topology: TopologySnapshot,
-  moves: readonly Move[],
-  method: MoveMethod | undefined,
+  moves: readonly SlotMove[],
+  method: MigrationMethod | undefined,
   operation: OperationContext,
 ): Promise<MigrationResult> =>
-  run(app, topology, text('Moving slots in {0}', topology.name), moving(moves), operation, (own) =>
-    moveSlots(
-      app.monitor,
-      app.migrations,
-      topology.id,
-      moves,
-      { budgetMs: app.blockBudgetMs(), ...(method && { method }) },
-      own,
-    ),
+  runWithReporting(
+    app,
+    topology,
+    text('Moving slots in {0}', topology.name),
+    slotMoveEffects(moves),
+    operation,
+    (innerOperation) =>
+      moveSlots(
+        app.monitor,
+        app.migrations,
+        topology.id,
+        moves,
+        { budgetMs: app.blockBudgetMs(), ...(method && { method }) },
+        innerOperation,
+      ),
   );
 
-const closeWith =
-  (close: typeof finishMigration, doing: (topology: string) => Text) =>
+const createCloseUseCase =
+  (close: typeof finishMigration, describe: (topology: string) => Text) =>
   (app: Application, topology: TopologySnapshot, operation: OperationContext): Promise<MigrationResult> =>
-    run(app, topology, doing(topology.name), closing(topology), operation, (own) =>
-      close(app.monitor, app.migrations, topology.id, own, app.blockBudgetMs()),
+    runWithReporting(
+      app,
+      topology,
+      describe(topology.name),
+      closeSlotsEffects(topology),
+      operation,
+      (innerOperation) =>
+        close(app.monitor, app.migrations, topology.id, innerOperation, app.blockBudgetMs()),
     );
 
 /** Moves every open slot on to its target. @throws Failure, Cancelled */
-export const finishOpenMigration = closeWith(finishMigration, (name) =>
+export const finishOpenMigration = createCloseUseCase(finishMigration, (name) =>
   text('Finishing the migration in {0}', name),
 );
 
 /** Moves every open slot back to its source. @throws Failure, Cancelled */
-export const undoOpenMigration = closeWith(undoMigration, (name) =>
+export const undoOpenMigration = createCloseUseCase(undoMigration, (name) =>
   text('Undoing the migration in {0}', name),
 );
 
 /** Runs a migration and reports its outcome to the dashboard and the timeline. @throws what `act` throws */
-function run(
+function runWithReporting(
   app: Application,
   topology: TopologySnapshot,
   doing: Text,
-  effects: Effects,
+  effects: OperationEffects,
   operation: OperationContext,
-  act: (operation: OperationContext) => Promise<MigrationResult>,
+  action: (operation: OperationContext) => Promise<MigrationResult>,
 ): Promise<MigrationResult> {
-  const { monitor, migrations, timeline } = app;
+  const { monitor, migrations, activity } = app;
   const hasSucceeded = ({ outcome }: MigrationResult): boolean => outcome === 'done';
-  return runOperation(app, topology, { doing, effects, hasSucceeded }, operation, async (own) => {
-    const endEntry = timeline.begin(topology.id, { what: doing, nodes: [], gathers: [], topic: 'slots' });
-    const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly Move[] = []) => {
+  return runOperation(app, topology, { doing, effects, hasSucceeded }, operation, async (innerOperation) => {
+    const endEntry = activity.beginOperation(topology.id, {
+      what: doing,
+      nodes: [],
+      stepActions: [],
+      topic: 'slots',
+    });
+    const conclude = (end: Omit<MigrationEnd, 'at'>, moves: readonly SlotMove[] = []) => {
       const severity = end.outcome === 'done' ? 'good' : end.outcome === 'failed' ? 'error' : 'info';
-      migrations.conclude(topology.id, { at: monitor.now(), ...end });
+      migrations.recordResult(topology.id, { at: monitor.now(), ...end });
       endEntry({ severity, what: end.what, ...(areWorthKeeping(moves) && { moves }) });
     };
     try {
-      const result = await app.features.observePrograms(app, topology, doing, own, () => act(own), {
-        slotsMove: true,
-      });
+      const result = await app.features.observePrograms(
+        app,
+        topology,
+        doing,
+        innerOperation,
+        () => action(innerOperation),
+        {
+          slotsMove: true,
+        },
+      );
       const { outcome, remarks } = result;
-      conclude({ outcome, what: migrationEnd(result, topology.nodes), remarks }, result.moves);
+      conclude({ outcome, what: describeMigrationResult(result, topology.nodes), remarks }, result.moves);
       for (const what of result.losses ?? [])
-        timeline.note(topology.id, { severity: 'warning', what, nodes: [] });
+        activity.addEvent(topology.id, { severity: 'warning', what, nodes: [] });
       return result;
     } catch (error) {
-      conclude({ ...broken(error), remarks: [] });
+      conclude({ ...describeAbort(error), remarks: [] });
       throw error;
     }
   });
 }
 
-function broken(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
+function describeAbort(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
   if (error instanceof Cancelled)
     return { outcome: 'cancelled', what: text('The slot migration was canceled.') };
   if (error instanceof LossRefused)
@@ -104,15 +128,15 @@ function broken(error: unknown): Pick<MigrationEnd, 'outcome' | 'what'> {
 }
 
 const inOneLine = (failure: Failure): Text =>
-  failure.next ? text('{0}. {1}', withCause(failure), failure.next) : withCause(failure);
+  failure.next ? text('{0}. {1}', describeWithCause(failure), failure.next) : describeWithCause(failure);
 
-export interface Resharded extends Omit<MigrationResult, 'method'> {
+export interface ReshardOutcome extends Omit<MigrationResult, 'method'> {
   /** Undefined if there was nothing to move. */
-  readonly method?: MoveMethod;
+  readonly method?: MigrationMethod;
   readonly summary: Text;
 }
 
-export interface ReshardProposal extends Proposal<Resharded> {
+export interface ReshardProposal extends Proposal<ReshardOutcome> {
   /** What the move would cost. Finding out takes time, so it is not among the remarks. @throws Failure */
   estimate(): Promise<Text[]>;
 }
@@ -123,18 +147,22 @@ export function proposeReshard(
   topology: TopologySnapshot,
   request: NamedMigrationRequest,
 ): ReshardProposal {
-  assertPossible(topology, 'moveSlots');
-  const plan = planMoves(topology, resolveRequest(topology, request));
+  assertActionPossible(topology, 'moveSlots');
+  const plan = planMoves(topology, resolveMigrationRequest(topology, request));
   if (plan.kind === 'cannot')
     throw new Failure(text('Slots of {0} cannot be moved: {1}', topology.name, plan.why));
   if (plan.kind === 'nothing') {
-    const nothing = { slotsMoved: 0, keysMoved: 0, tookMs: 0, longestCallMs: undefined, remarks: [] };
+    const emptyResult = { slotsMoved: 0, keysMoved: 0, tookMs: 0, longestCallMs: undefined, remarks: [] };
     return {
       title: text('Move slots in {0}?', topology.name),
       remarks: [plan.why],
       lines: [],
       estimate: async () => [],
-      run: async () => ({ outcome: 'done', ...nothing, summary: text('Nothing was moved. {0}', plan.why) }),
+      run: async () => ({
+        outcome: 'done',
+        ...emptyResult,
+        summary: text('Nothing was moved. {0}', plan.why),
+      }),
     };
   }
   return proposeMoves(app, topology, plan.moves);
@@ -147,10 +175,10 @@ export function proposeReshard(
 export function proposeMoves(
   app: Application,
   topology: TopologySnapshot,
-  moves: readonly Move[],
-  { method, shownRanges }: { readonly method?: MoveMethod; readonly shownRanges?: number } = {},
+  moves: readonly SlotMove[],
+  { method, shownRanges }: { readonly method?: MigrationMethod; readonly shownRanges?: number } = {},
 ): ReshardProposal {
-  const name = (id: string): string => findNodeByName(topology, id).name;
+  const nameOf = (id: string): string => findNodeByName(topology, id).name;
   return {
     title: text('Move slots in {0}?', topology.name),
     remarks: [],
@@ -158,8 +186,8 @@ export function proposeMoves(
       text(
         '{0} slots from {1} to {2}: {3}',
         countSlots(slots),
-        name(from),
-        name(to),
+        nameOf(from),
+        nameOf(to),
         formatSlots(slots, shownRanges),
       ),
     ),
@@ -170,7 +198,7 @@ export function proposeMoves(
     check: (operation) => checkMoves({ monitor: app.monitor, topology, operation }, moves),
     async run(operation) {
       const result = await migrateSlots(app, topology, moves, method, operation);
-      return { ...result, summary: migrationEnd(result) };
+      return { ...result, summary: describeMigrationResult(result) };
     },
   };
 }

@@ -1,29 +1,29 @@
-import type { Migrations } from '../../core/activity/running-migrations';
-import { refusedWith } from '../../core/model/failure';
+import type { MigrationRegistry } from '../../core/activity/running-migrations';
+import { nothingChangedFailure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { countSlots } from '../../core/model/slot-ranges';
-import type { MigrationResult, Move, MoveMethod } from '../../core/model/slots/migration-progress';
+import type { MigrationMethod, MigrationResult, SlotMove } from '../../core/model/slots/migration-progress';
 import { text } from '../../core/model/text';
-import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
+import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl } from '../../core/monitor/roles';
-import { searchFaults } from '../nodes/modules';
+import { findSearchProblems } from '../nodes/modules';
 import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
-import { awaitIndexes, carryAgain, planForMoves } from './carry-beside-keys';
-import { prepareMoves, safeMethod } from './check-moves';
-import { type CountedMove, countMoves, keysIn } from './count-keys';
+import { planNonKeyDataCopy, recopyNonKeyData, waitForIndexes } from './carry-beside-keys';
+import { chooseSafeMethod, prepareMoves } from './check-moves';
+import { type CountedMove, countKeysOfMoves, totalKeysOf } from './count-keys';
 import { moveKeyByKey } from './key-by-key';
-import { type MigrationContext, migrate } from './migrate';
-import { monitoredOwners } from './migration-node';
+import { type MigrationContext, runMigration } from './migrate';
+import { ownerLookupViaMonitor } from './migration-node';
 import { movesProblem } from './plans/moves';
-import type { CarryingPlan } from './plans/plan-carrying';
+import type { NonKeyDataPlan } from './plans/plan-carrying';
 
 /** Default limit for how long one call may block a source, in ms. */
-export const DEFAULT_BUDGET_MS = 20;
+export const DEFAULT_BLOCK_BUDGET_MS = 20;
 
 export interface MoveOptions {
   /** Default: atomic if all nodes involved support it. Atomic migration is avoided where it can drop keys. */
-  readonly method?: MoveMethod;
+  readonly method?: MigrationMethod;
   /** The longest that a call that moves keys may block a source, in ms. */
   readonly budgetMs?: number;
 }
@@ -36,51 +36,52 @@ export interface MoveOptions {
  */
 export async function moveSlots(
   monitor: NodeControl,
-  migrations: Migrations,
+  migrations: MigrationRegistry,
   topologyId: string,
-  moves: readonly Move[],
+  moves: readonly SlotMove[],
   options: MoveOptions,
   operation: OperationContext,
 ): Promise<MigrationResult> {
-  const topology = await awaitSlowNodes(monitor, topologyId, operation.signal);
+  const topology = await waitForSlowNodes(monitor, topologyId, operation.signal);
   const problem = movesProblem(topology, moves);
-  if (problem) throw refusedWith(text('Slots of {0} cannot be moved: {1}', topology.name, problem));
-  const counted = await countMoves(moves, monitoredOwners(monitor, topology));
-  const { method, why, isForced } = await safeMethod(monitor, topology, counted, options.method);
-  const slots = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
-  const budgetMs = options.budgetMs ?? DEFAULT_BUDGET_MS;
-  operation.step(text('Moving {0} slots of {1}', slots, topology.name));
-  const size = { method, slots, keys: keysIn(counted) };
-  let moved = (): readonly Move[] => [];
+  if (problem) throw nothingChangedFailure(text('Slots of {0} cannot be moved: {1}', topology.name, problem));
+  const countedMoves = await countKeysOfMoves(moves, ownerLookupViaMonitor(monitor, topology));
+  const { method, why, isForced } = await chooseSafeMethod(monitor, topology, countedMoves, options.method);
+  const slotCount = moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
+  const budgetMs = options.budgetMs ?? DEFAULT_BLOCK_BUDGET_MS;
+  operation.step(text('Moving {0} slots of {1}', slotCount, topology.name));
+  const size = { method, slots: slotCount, keys: totalKeysOf(countedMoves) };
+  let getCompletedMoves = (): readonly SlotMove[] => [];
   const move = async (migration: MigrationContext): Promise<number | undefined> => {
     // A cancellation can end this function after some slots have moved.
-    moved = () => migration.counter.moved;
+    getCompletedMoves = () => migration.counter.completedMoves;
     if (isForced) migration.counter.remark(why);
-    const carrying = await planForMoves(migration.nodes, moves, method);
-    await prepareMoves(migration, counted, carrying);
-    const left = method === 'atomic' ? await moveWithIndexes(migration, counted, carrying) : counted;
-    if (left.length === 0) return undefined;
-    await assertAcceptWrites(migration.nodes, left, 'keyByKey');
+    const copyPlan = await planNonKeyDataCopy(migration.nodes, moves, method);
+    await prepareMoves(migration, countedMoves, copyPlan);
+    const remainingMoves =
+      method === 'atomic' ? await moveWithIndexes(migration, countedMoves, copyPlan) : countedMoves;
+    if (remainingMoves.length === 0) return undefined;
+    await assertAcceptWrites(migration.nodes, remainingMoves, 'keyByKey');
     migration.counter.method = 'keyByKey';
-    return moveKeyByKey(migration, left, 'new');
+    return moveKeyByKey(migration, remainingMoves, 'new');
   };
-  const result = await migrate(monitor, migrations, topology, size, budgetMs, operation, move);
-  const faults = await searchFaults(monitor, monitor.store.get(topologyId) ?? topology);
-  return { ...result, moves: moved(), remarks: [...result.remarks, ...faults] };
+  const result = await runMigration(monitor, migrations, topology, size, budgetMs, operation, move);
+  const searchProblems = await findSearchProblems(monitor, monitor.store.get(topologyId) ?? topology);
+  return { ...result, moves: getCompletedMoves(), remarks: [...result.remarks, ...searchProblems] };
 }
 
 /** @returns the moves that are left to be made key by key. @throws LossRefused, Failure, Cancelled */
 async function moveWithIndexes(
   migration: MigrationContext,
   moves: readonly CountedMove[],
-  { deliveries }: CarryingPlan,
+  { deliveries }: NonKeyDataPlan,
 ): Promise<CountedMove[]> {
   const { nodes, counter, operation } = migration;
-  const left = await moveAtomically(migration, moves);
+  const remainingMoves = await moveAtomically(migration, moves);
   for (const delivery of deliveries)
-    if (counter.moved.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
-      await awaitIndexes(nodes, delivery, operation);
+    if (counter.completedMoves.some(({ from, to }) => from === delivery.from.id && to === delivery.to.id))
+      await waitForIndexes(nodes, delivery, operation);
   // A migration that the servers have aborted may not have brought the indexes.
-  await carryAgain(migration, left, 'keyByKey');
-  return left;
+  await recopyNonKeyData(migration, remainingMoves, 'keyByKey');
+  return remainingMoves;
 }

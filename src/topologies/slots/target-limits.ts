@@ -1,7 +1,7 @@
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
-import { fieldsOf, moduleNames } from '../../core/model/parse/sentinel';
-import { formatSlots, rangesOf } from '../../core/model/slot-ranges';
+import { flatReplyToMap, moduleNames } from '../../core/model/parse/sentinel';
+import { formatSlots, toSlotRanges } from '../../core/model/slot-ranges';
 import { text } from '../../core/model/text';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
@@ -17,11 +17,11 @@ export interface TargetLimits {
   /** Memory limit in bytes; infinite if there is none, or if the user has accepted that keys are evicted. */
   readonly memoryBytes: number;
   /** Modules that are loaded on the source but not on the target. */
-  readonly lackingModules: readonly string[];
+  readonly missingModules: readonly string[];
 }
 
 /** Keys of a slot, as listed for a move. */
-export interface Listed {
+export interface SlotListing {
   readonly keys: readonly Buffer[];
   /** Keys that take more memory than the given limit, with their size; not included in `keys`. */
   readonly big: readonly { readonly key: Buffer; readonly bytes: number }[];
@@ -29,18 +29,18 @@ export interface Listed {
   readonly averageBytes: number;
 }
 
-export const allKeysIn = ({ keys, big }: Listed): Buffer[] => [...keys, ...big.map(({ key }) => key)];
+export const allKeysIn = ({ keys, big }: SlotListing): Buffer[] => [...keys, ...big.map(({ key }) => key)];
 
 /**
  * Reads the limits of a target. A setting it does not report counts as no limit; the target will then reject the key
  * itself.
  */
-export async function readLimits(
+export async function readTargetLimits(
   source: MigrationNode,
   target: MigrationNode,
   mayEvict: boolean,
 ): Promise<TargetLimits> {
-  const [[theirs], [value, its], memory] = await Promise.all([
+  const [[sourceModulesReply], [bulkLimitReply, targetModulesReply], memory] = await Promise.all([
     source.control.batch([['MODULE', 'LIST']], timeLimits.slowReply),
     target.control.batch(
       [
@@ -51,12 +51,12 @@ export async function readLimits(
     ),
     readMemory(target.control),
   ]);
-  const limit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
-  const present = moduleNames(its);
+  const toLimit = (bytes: string | number | undefined) => Number(bytes) || Number.POSITIVE_INFINITY;
+  const targetModules = moduleNames(targetModulesReply);
   return {
-    valueBytes: limit(fieldsOf(value)?.get('proto-max-bulk-len')),
-    memoryBytes: limit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
-    lackingModules: moduleNames(theirs).filter((name) => !present.includes(name)),
+    valueBytes: toLimit(flatReplyToMap(bulkLimitReply)?.get('proto-max-bulk-len')),
+    memoryBytes: toLimit(mayEvict && memory.policy !== 'noeviction' ? undefined : memory.limit),
+    missingModules: moduleNames(sourceModulesReply).filter((name) => !targetModules.includes(name)),
   };
 }
 
@@ -71,42 +71,45 @@ const MODULE_TYPE_LENGTH = 9;
  * @param lists the keys of each slot
  * @throws Failure with the key, or the slots there is no room for, and the reason; nothing was changed
  */
-export async function refuseUnmovable(
+export async function assertKeysMovable(
   { source, target }: { readonly source: MigrationNode; readonly target: MigrationNode },
-  { valueBytes, memoryBytes, lackingModules }: TargetLimits,
+  { valueBytes, memoryBytes, missingModules }: TargetLimits,
   slots: readonly CountedSlot[],
-  lists: readonly Listed[],
+  lists: readonly SlotListing[],
 ): Promise<void> {
-  const refuse = (key: Buffer, why: string) =>
+  const refusal = (key: Buffer, why: string) =>
     new Failure(text('Key {0} of {1} cannot be moved to {2}', printableKey(key), source.name, target.name), {
       why,
       remedies: ['showLog'],
     });
   for (const { key, bytes } of lists.flatMap((list) => list.big)) {
     // The serialized value may be smaller, because it is compressed.
-    const sent = bytes > valueBytes ? await dumpBytes(source, key) : 0;
-    if (sent > valueBytes)
-      throw refuse(key, `it takes ${sent} bytes, and proto-max-bulk-len of ${target.name} is ${valueBytes}`);
+    const dumpSize = bytes > valueBytes ? await readDumpSize(source, key) : 0;
+    if (dumpSize > valueBytes)
+      throw refusal(
+        key,
+        `it takes ${dumpSize} bytes, and proto-max-bulk-len of ${target.name} is ${valueBytes}`,
+      );
   }
   if (Number.isFinite(memoryBytes)) {
-    const needed = slots.reduce((sum, { keys }, i) => sum + bytesOf(lists[i], keys), 0);
+    const neededBytes = slots.reduce((sum, { keys }, i) => sum + estimateSlotBytes(lists[i], keys), 0);
     // Clients may have filled the target since the migration began.
     const { used } = await readMemory(target.control);
-    if (needed > 0 && used + needed > memoryBytes)
+    if (neededBytes > 0 && used + neededBytes > memoryBytes)
       throw new Failure(
         text(
           '{0} does not have enough memory for slots {1}',
           target.name,
-          formatSlots(rangesOf(slots.map((s) => s.slot))),
+          formatSlots(toSlotRanges(slots.map((s) => s.slot))),
         ),
         {
-          why: `their keys take ${formatBytes(Math.ceil(needed))}, ${formatBytes(used)} are used, and maxmemory is ${formatBytes(memoryBytes)}`,
+          why: `their keys take ${formatBytes(Math.ceil(neededBytes))}, ${formatBytes(used)} are used, and maxmemory is ${formatBytes(memoryBytes)}`,
           next: text('Raise the memory limit, delete keys, or move fewer slots.'),
           remedies: ['showLog'],
         },
       );
   }
-  if (lackingModules.length === 0) return;
+  if (missingModules.length === 0) return;
   const keys = lists.flatMap(allKeysIn);
   const types = await source.control.batchBytes(
     keys.map((key) => ['TYPE', key]),
@@ -115,21 +118,21 @@ export async function refuseUnmovable(
   for (const [i, key] of keys.entries()) {
     const type = String(types[i]);
     if (types[i] instanceof ServerError || type.length === MODULE_TYPE_LENGTH)
-      throw refuse(
+      throw refusal(
         key,
-        `its type is ${type}, and ${target.name} lacks modules: ${lackingModules.join(', ')}`,
+        `its type is ${type}, and ${target.name} lacks modules: ${missingModules.join(', ')}`,
       );
   }
 }
 
 /** Estimates the memory of all keys of a slot from those listed, in bytes. */
-function bytesOf(list: Listed | undefined, keys: number): number {
+function estimateSlotBytes(list: SlotListing | undefined, keyCount: number): number {
   if (!list) return 0;
-  const big = list.big.reduce((sum, { bytes }) => sum + bytes, 0);
-  return big + list.averageBytes * Math.max(0, keys - list.big.length);
+  const bigBytes = list.big.reduce((sum, { bytes }) => sum + bytes, 0);
+  return bigBytes + list.averageBytes * Math.max(0, keyCount - list.big.length);
 }
 
-async function dumpBytes(source: MigrationNode, key: Buffer): Promise<number> {
+async function readDumpSize(source: MigrationNode, key: Buffer): Promise<number> {
   const [length]: (BytesReply | ServerError | undefined)[] = await source.control.batchBytes(
     [['EVAL', "return #redis.call('DUMP', ARGV[1])", '0', key]],
     timeLimits.slowReply,

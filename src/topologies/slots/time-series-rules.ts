@@ -2,41 +2,48 @@ import { Failure } from '../../core/model/failure';
 import { keySlotOfBytes } from '../../core/model/slots/key-slot';
 import { type Text, text } from '../../core/model/text';
 import { ServerError } from '../../core/redis/reply';
-import { loadedModules } from '../backup/restore/modules';
+import { readLoadedModules } from '../backup/restore/modules';
 import { SERIES_TYPE } from '../backup/restore/time-series';
-import { fieldOf, listOf, runIn, type Server, scanKeys, tryIn } from '../compare-data/keyspace';
-import { type CountedMove, keysIn } from './count-keys';
+import {
+  type ConnectedServer,
+  replyField,
+  replyItems,
+  runInDatabase,
+  scanKeys,
+  tryInDatabase,
+} from '../compare-data/keyspace';
+import { type CountedMove, totalKeysOf } from './count-keys';
 import { printableKey } from './migrate-keys';
-import { type MigrationNode, type MigrationNodes, serverOf } from './migration-node';
+import { type MigrationNode, type MigrationNodes, toNamedConnection } from './migration-node';
 
-const AT_ONCE = 1000;
+const KEYS_PER_BATCH = 1000;
 
 /** The replies of TS.INFO for a key that has another type, or is gone since it was listed. */
-const NO_SERIES = /WRONGTYPE|key does not exist|^ASK /;
+const NO_SERIES_PATTERN = /WRONGTYPE|key does not exist|^ASK /;
 
-const hasModule = async (server: Server): Promise<boolean> =>
-  (await loadedModules(server)).some(({ name }) => name === 'timeseries');
+const hasTimeSeriesModule = async (server: ConnectedServer): Promise<boolean> =>
+  (await readLoadedModules(server)).some(({ name }) => name === 'timeseries');
 
 /**
  * The loss if these slots move. Both MIGRATE and an atomic migration send what DUMP returns, which leaves out compaction
  * rules. Creating them again would not bring back what they have aggregated for their current buckets.
  * @throws Failure, Cancelled, and connection errors
  */
-export async function lostCompactionRules(
+export async function describeCompactionRuleLoss(
   nodes: MigrationNodes,
   moves: readonly CountedMove[],
   signal: AbortSignal,
 ): Promise<Text[]> {
   for (const id of new Set(moves.map(({ from }) => from))) {
-    const own = moves.filter(({ from }) => from === id);
-    const server = serverOf(nodes.of(id));
-    if (keysIn(own) === 0 || !(await hasModule(server))) continue;
-    const moving = new Set(own.flatMap(({ slots }) => slots.map(({ slot }) => slot)));
+    const sourceMoves = moves.filter(({ from }) => from === id);
+    const server = toNamedConnection(nodes.of(id));
+    if (totalKeysOf(sourceMoves) === 0 || !(await hasTimeSeriesModule(server))) continue;
+    const movingSlots = new Set(sourceMoves.flatMap(({ slots }) => slots.map(({ slot }) => slot)));
     try {
       for await (const { db, keys } of scanKeys(server, signal, ['TYPE', SERIES_TYPE])) {
-        const leaving = keys.filter((key) => moving.has(keySlotOfBytes(key)));
-        const lost = await lostAmong(server, db, leaving);
-        if (lost.length > 0) return lost;
+        const movingKeys = keys.filter((key) => movingSlots.has(keySlotOfBytes(key)));
+        const losses = await describeRuleLossOfKeys(server, db, movingKeys);
+        if (losses.length > 0) return losses;
       }
     } finally {
       await server.connection.run(['SELECT', '0']);
@@ -46,29 +53,33 @@ export async function lostCompactionRules(
 }
 
 /** The same for one slot that a node imports, without a scan of all its keys. */
-export async function lostRulesOfSlot(node: MigrationNode, slot: number): Promise<Text[]> {
-  const server = serverOf(node);
-  if (!(await hasModule(server))) return [];
-  const [count] = await runIn(server, 0, [['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]]);
-  const [keys] = await runIn(server, 0, [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(count)]]);
-  return lostAmong(server, 0, listOf(keys).filter(Buffer.isBuffer));
+export async function describeRuleLossOfSlot(node: MigrationNode, slot: number): Promise<Text[]> {
+  const server = toNamedConnection(node);
+  if (!(await hasTimeSeriesModule(server))) return [];
+  const [count] = await runInDatabase(server, 0, [['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]]);
+  const [keys] = await runInDatabase(server, 0, [['CLUSTER', 'GETKEYSINSLOT', String(slot), String(count)]]);
+  return describeRuleLossOfKeys(server, 0, replyItems(keys).filter(Buffer.isBuffer));
 }
 
-async function lostAmong(server: Server, db: number, keys: readonly Buffer[]): Promise<Text[]> {
-  for (let start = 0; start < keys.length; start += AT_ONCE) {
-    const some = keys.slice(start, start + AT_ONCE);
-    const replies = await tryIn(
+async function describeRuleLossOfKeys(
+  server: ConnectedServer,
+  db: number,
+  keys: readonly Buffer[],
+): Promise<Text[]> {
+  for (let start = 0; start < keys.length; start += KEYS_PER_BATCH) {
+    const batch = keys.slice(start, start + KEYS_PER_BATCH);
+    const replies = await tryInDatabase(
       server,
       db,
-      some.flatMap((key) => [['ASKING'], ['TS.INFO', key]]),
+      batch.flatMap((key) => [['ASKING'], ['TS.INFO', key]]),
     );
-    for (const [i, key] of some.entries()) {
+    for (const [i, key] of batch.entries()) {
       const info = replies[2 * i + 1];
       if (info instanceof ServerError) {
-        if (NO_SERIES.test(info.message)) continue;
+        if (NO_SERIES_PATTERN.test(info.message)) continue;
         throw new Failure(text('{0} rejected {1}', server.name, 'TS.INFO'), { why: info.message });
       }
-      if (listOf(fieldOf(info, 'rules')).length > 0)
+      if (replyItems(replyField(info, 'rules')).length > 0)
         return [
           text(
             'Time series such as {0} lose their compaction rules when they move to another master.',
@@ -80,6 +91,6 @@ async function lostAmong(server: Server, db: number, keys: readonly Buffer[]): P
   return [];
 }
 
-export const AVOID_RULE_LOSS: Text = text(
+export const RULE_LOSS_ADVICE: Text = text(
   'Leave these slots where they are, or create the rules again afterwards (TS.CREATERULE).',
 );

@@ -1,13 +1,13 @@
-import { Failure, warnOf } from '../../core/model/failure';
+import { Failure, warnOnError } from '../../core/model/failure';
 import { refuseLoss } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { isServerTrouble, type Server, type Work } from '../nodes/node-handle';
-import { persistenceOf } from '../nodes/persistence';
-import { lossOfStrandedKeys } from '../nodes/stranded-keys';
+import { isServerRequestError, type NodeInTopology, type Work } from '../nodes/node-handle';
+import { readPersistence } from '../nodes/persistence';
+import { describeStrandedKeyLoss } from '../nodes/stranded-keys';
 import { settleAll } from '../nodes/wait';
 import { saveUnpaused } from './quiet-server';
 
@@ -15,24 +15,26 @@ import { saveUnpaused } from './quiet-server';
  * Refuses what no precaution can make safe, before the first of several servers is stopped.
  * @throws LossRefused, Failure
  */
-export async function assertStoppable(work: Work, servers: readonly Server[]): Promise<void> {
+export async function assertStoppable(work: Work, servers: readonly NodeInTopology[]): Promise<void> {
   const { monitor, operation } = work;
-  const check = async (server: Server): Promise<Text[]> => {
+  const check = async (server: NodeInTopology): Promise<Text[]> => {
     await assertCanExit(monitor, server);
-    return lossOfStrandedKeys(monitor, server.node, 'start');
+    return describeStrandedKeyLoss(monitor, server.node, 'start');
   };
   // A server that does not respond must still be stoppable.
-  const unchecked = ({ node }: Server) =>
-    warnOf(monitor.log, `${node.name} could not be checked before its stop`, isServerTrouble);
-  const losses = await settleAll(servers.map(async (one) => (await check(one).catch(unchecked(one))) ?? []));
+  const warnUnchecked = ({ node }: NodeInTopology) =>
+    warnOnError(monitor.log, `${node.name} could not be checked before its stop`, isServerRequestError);
+  const losses = await settleAll(
+    servers.map(async (one) => (await check(one).catch(warnUnchecked(one))) ?? []),
+  );
   const next = text('Use {0} first, which moves them to their owners.', userAction('repair'));
   refuseLoss(operation, losses.flat(), next);
 }
 
 /** A server that is configured to save does not exit until it has. */
-async function assertCanExit(monitor: NodeControl, { node, topology }: Server): Promise<void> {
+async function assertCanExit(monitor: NodeControl, { node, topology }: NodeInTopology): Promise<void> {
   if (node.answer.kind !== 'data' || node.answer.server.failedSave !== 'rdb_last_bgsave_status') return;
-  if ((await persistenceOf(monitor, { node, topology })) !== 'rdb') return;
+  if ((await readPersistence(monitor, { node, topology })) !== 'rdb') return;
   try {
     await saveUnpaused(monitor, node);
   } catch (error) {

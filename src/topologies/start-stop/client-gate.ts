@@ -1,29 +1,29 @@
-import { isBuiltIn } from '../../core/docker/engine';
+import { isBuiltInEngine } from '../../core/docker/engine';
 import { putFiles } from '../../core/docker/files/files';
-import { type Freeze, forgetEndedAbsences } from '../../core/docker/records/absence-records';
-import { warnOf } from '../../core/model/failure';
-import { isPaused, isUp } from '../../core/model/node-presence';
+import { type FreezeRecord, forgetEndedAbsences } from '../../core/docker/records/absence-records';
+import { warnOnError } from '../../core/model/failure';
+import { hasProcess, isPaused } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, serversBeside } from '../../core/model/topology';
+import { otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { Startup } from '../../core/startup/read-startup';
-import { pauseCommands, RELEASE } from '../failover/failover-plan';
-import { isServerTrouble } from '../nodes/node-handle';
+import { pauseCommands, UNPAUSE_COMMAND } from '../failover/failover-plan';
+import { isServerRequestError } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
-import { endIsolation, isolate } from './isolation';
-import { freezeOf, startupOf } from './newest-copy/read-member';
+import { endIsolation, isolateContainer } from './isolation';
+import { readFreezeRecord, readNodeStartup } from './newest-copy/read-member';
 
 /** A cluster node hears of its successor with the first message from any other node. In ms. */
-const INFORMED_MS = 15_000;
+const DEMOTION_TIMEOUT_MS = 15_000;
 
 /** The built-in engine's substitute for a start without networks (built-in-engine/server-address.ts). */
-const READ_ONLY_AT_NEXT_START = { path: 'server-read-only-next', content: '', mode: 0o644, uid: 0, gid: 0 };
+const READ_ONLY_MARKER_FILE = { path: 'server-read-only-next', content: '', mode: 0o644, uid: 0, gid: 0 };
 
 /** Without a network, a script could wait for ever or compute other settings, and a server could not bind to its address. */
-const startsWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives }: Startup): boolean =>
+const canStartWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives }: Startup): boolean =>
   runsOnlyServer &&
   !isScripted &&
   directives.every(
@@ -37,8 +37,8 @@ const startsWithoutNetwork = ({ runsOnlyServer = false, isScripted, directives }
  */
 export class ClientGate {
   /** By node id. */
-  readonly #freezes = new Map<string, Freeze>();
-  readonly #isolated = new Set<string>();
+  readonly #freezes = new Map<string, FreezeRecord>();
+  readonly #isolatedIds = new Set<string>();
 
   constructor(
     private readonly monitor: NodeControl,
@@ -49,33 +49,34 @@ export class ClientGate {
   /** Reads what we recorded when we paused nodes, and ends what an interrupted start has left. @throws Failure */
   async prepare(): Promise<void> {
     const engine = await this.monitor.connect();
-    const stopped = this.topology.origin === 'discovered' ? this.nodes.filter((node) => !isUp(node)) : [];
+    const stoppedNodes =
+      this.topology.origin === 'discovered' ? this.nodes.filter((node) => !hasProcess(node)) : [];
     await endIsolation(
       engine,
-      stopped.flatMap(({ container }) => container?.id ?? []),
+      stoppedNodes.flatMap(({ container }) => container?.id ?? []),
     );
     await settleAll(
       this.nodes.map(async (node) => {
-        const record = await freezeOf(engine, node);
+        const record = await readFreezeRecord(engine, node);
         if (record) this.#freezes.set(node.id, record);
       }),
     );
   }
 
   isClosed(nodeId: string): boolean {
-    return this.#freezes.has(nodeId) || this.#isolated.has(nodeId);
+    return this.#freezes.has(nodeId) || this.#isolatedIds.has(nodeId);
   }
 
   /** Runs before a stopped node starts as a master that it must not be. @throws Failure */
   async isolate(node: NodeSnapshot): Promise<void> {
     const { monitor, topology } = this;
     const engine = await monitor.connect();
-    if ((await isBuiltIn(engine)) && serversBeside(node, topology.nodes).length === 0)
-      return putFiles(engine, containerOf(node).id, '/etc', [READ_ONLY_AT_NEXT_START]);
-    if (!startsWithoutNetwork(await startupOf(monitor, node))) return;
+    if ((await isBuiltInEngine(engine)) && otherNodesInContainer(node, topology.nodes).length === 0)
+      return putFiles(engine, requireContainer(node).id, '/etc', [READ_ONLY_MARKER_FILE]);
+    if (!canStartWithoutNetwork(await readNodeStartup(monitor, node))) return;
     // Recorded first, so that a failure halfway is undone too.
-    this.#isolated.add(node.id);
-    if (!(await isolate(engine, { node, topology }))) this.#isolated.delete(node.id);
+    this.#isolatedIds.add(node.id);
+    if (!(await isolateContainer(engine, { node, topology }))) this.#isolatedIds.delete(node.id);
   }
 
   /** Replaces the pause that a server has woken up with by one of ours. @throws NoRoute, NoReply */
@@ -83,35 +84,43 @@ export class ClientGate {
     const record = this.#freezes.get(id);
     if (!record) return;
     const connection = await this.monitor.connectionTo(id);
-    await connection.batch([['CLIENT', 'KILL', 'ID', record.client], RELEASE, ...pauseCommands('pause')]);
+    await connection.batch([
+      ['CLIENT', 'KILL', 'ID', record.client],
+      UNPAUSE_COMMAND,
+      ...pauseCommands('pause'),
+    ]);
   }
 
   /** Holds the writes of a replaced cluster master until it has made itself a replica. @throws Failure, Cancelled */
-  async untilDemoted({ id, name }: NodeSnapshot, { signal, step }: OperationContext): Promise<void> {
-    const look = async (): Promise<true | NotYet> => {
+  async waitUntilDemoted({ id, name }: NodeSnapshot, { signal, step }: OperationContext): Promise<void> {
+    const check = async (): Promise<true | NotYet> => {
       const connection = await this.monitor.connectionTo(id);
       const [, reply] = await connection.batch([...pauseCommands('pause'), ['INFO', 'replication']]);
       return parseInfo(String(reply)).get('role') === 'slave' || new NotYet('role:master');
     };
-    const waiting = text('Waiting for {0} to learn that it was replaced', name);
-    await waitUntil(waiting, look, { signal, step, timeoutMs: INFORMED_MS });
+    const stepText = text('Waiting for {0} to learn that it was replaced', name);
+    await waitUntil(stepText, check, { signal, step, timeoutMs: DEMOTION_TIMEOUT_MS });
   }
 
   /** Lets clients in. @throws Failure */
   async open(node: NodeSnapshot): Promise<void> {
     const { monitor } = this;
-    if (this.#isolated.delete(node.id)) {
-      await endIsolation(await monitor.connect(), [containerOf(node).id]);
+    if (this.#isolatedIds.delete(node.id)) {
+      await endIsolation(await monitor.connect(), [requireContainer(node).id]);
       await monitor.relist();
     }
     if (!this.#freezes.delete(node.id)) return;
-    const lapses = warnOf(monitor.log, `${node.name} resumes its writes by itself`, isServerTrouble);
-    await (await monitor.connectionTo(node.id)).run(RELEASE).catch(lapses);
+    const warnOnFailure = warnOnError(
+      monitor.log,
+      `${node.name} resumes its writes by itself`,
+      isServerRequestError,
+    );
+    await (await monitor.connectionTo(node.id)).run(UNPAUSE_COMMAND).catch(warnOnFailure);
   }
 
   /** Runs at the end, whatever happened. @throws Failure */
   async end(): Promise<void> {
-    for (const node of this.nodes) if (this.#isolated.has(node.id)) await this.open(node);
+    for (const node of this.nodes) if (this.#isolatedIds.has(node.id)) await this.open(node);
     if (this.nodes.some(isPaused)) await forgetEndedAbsences(await this.monitor.connect());
   }
 }

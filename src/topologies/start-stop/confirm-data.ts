@@ -5,21 +5,21 @@ import { type Text, text } from '../../core/model/text';
 import { findNodeByName, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { shardFor } from '../failover/plan-failover';
-import { isServerTrouble, type Task } from '../nodes/node-handle';
+import { isServerRequestError, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { LOADED_MS } from '../servers/temporary-server';
-import { hasReached, judgeRestart, positionIn, type Verdict } from './master-data';
+import { DATA_LOAD_TIMEOUT_MS } from '../servers/temporary-server';
+import { type DataVerdict, infoHasReached, judgeRestart, positionFromInfo } from './master-data';
 
 /** A master just before it stopped. */
-export interface LastState {
+export interface MasterStateAtStop {
   readonly info: Info;
   /** Whether it is certain that it accepted no write after that. */
   readonly wasPaused: boolean;
   /** The replicas that had all its writes. */
-  readonly complete: readonly NodeSnapshot[];
+  readonly syncedReplicas: readonly NodeSnapshot[];
   /** Ids of the nodes that were masters beside it. */
-  readonly rivals: readonly string[];
+  readonly otherMasterIds: readonly string[];
 }
 
 /** A master is back, but it or its successor lacks data. */
@@ -30,61 +30,68 @@ export class DataNotLoaded extends Failure {}
  * @returns a remark if it was replaced, or if that could not be checked
  * @throws DataNotLoaded, Failure, Cancelled
  */
-export async function confirmData(
+export async function verifyDataAfterRestart(
   task: Task,
   node: NodeSnapshot,
-  last: LastState,
+  stateAtStop: MasterStateAtStop,
 ): Promise<Text | undefined> {
   const { monitor } = task;
-  const unchecked = (why: string): Text =>
+  const uncheckedRemark = (why: string): Text =>
     text('{0} has restarted, but whether it has all of its data was not checked: {1}', node.name, why);
   try {
-    const own = await loadedInfo(task, node);
+    const info = await readInfoOnceLoaded(task, node);
     const topology = await monitor.query(task.topology.id);
-    const family = shardFor(topology, node.id);
-    const before = last.complete.map(({ id }) => id);
+    const shard = shardFor(topology, node.id);
+    const syncedIds = stateAtStop.syncedReplicas.map(({ id }) => id);
     const successor =
-      topology.nodes.find((one) => before.includes(one.id) && observedRole(one) === 'master') ??
-      (family?.master?.id === node.id ? undefined : family?.master);
+      topology.nodes.find((one) => syncedIds.includes(one.id) && observedRole(one) === 'master') ??
+      (shard?.master?.id === node.id ? undefined : shard?.master);
     // It was a second master, and its start has compared it with the one that it now follows.
     if (
       successor &&
-      last.rivals.includes(successor.id) &&
+      stateAtStop.otherMasterIds.includes(successor.id) &&
       observedRole(findNodeByName(topology, node.id)) === 'replica'
     )
       return undefined;
     const verdict = successor
-      ? judgeSuccessor(await readInfo(monitor, successor), last, before.includes(successor.id))
-      : judgeRestart(last.info, own, last.wasPaused);
-    if (verdict.kind === 'missing') throw notLoaded(node, successor, verdict.why);
-    if (verdict.kind === 'unchecked') return unchecked('its counters do not show what it has loaded');
+      ? judgeSuccessor(await readInfo(monitor, successor), stateAtStop, syncedIds.includes(successor.id))
+      : judgeRestart(stateAtStop.info, info, stateAtStop.wasPaused);
+    if (verdict.kind === 'missing') throw dataNotLoadedFailure(node, successor, verdict.why);
+    if (verdict.kind === 'unchecked') return uncheckedRemark('its counters do not show what it has loaded');
     return (
       successor &&
       text('{0} became master while {1} was down, and has all of its writes', successor.name, node.name)
     );
   } catch (error) {
-    if (!isServerTrouble(error)) throw error;
-    return unchecked(errorMessage(error));
+    if (!isServerRequestError(error)) throw error;
+    return uncheckedRemark(errorMessage(error));
   }
 }
 
-function loadedInfo({ monitor, operation: { signal, step } }: Task, node: NodeSnapshot): Promise<Info> {
-  const look = async (): Promise<Info | NotYet> => {
+function readInfoOnceLoaded(
+  { monitor, operation: { signal, step } }: Task,
+  node: NodeSnapshot,
+): Promise<Info> {
+  const check = async (): Promise<Info | NotYet> => {
     const info = await readInfo(monitor, node, 'all');
     return info.get('loading') === '1' ? new NotYet('loading:1') : info;
   };
-  const options = { signal, step, timeoutMs: LOADED_MS, everyMs: 200 };
-  return waitUntil(text('{0} is loading its data', node.name), look, options);
+  const options = { signal, step, timeoutMs: DATA_LOAD_TIMEOUT_MS, everyMs: 200 };
+  return waitUntil(text('{0} is loading its data', node.name), check, options);
 }
 
-/** @param wasComplete a replica that was compared key by key has all data, although its offset is lower */
-function judgeSuccessor(info: Info, last: LastState, wasComplete: boolean): Verdict {
-  const position = positionIn(last.info);
-  if (wasComplete || hasReached(info, position)) return { kind: 'found' };
+/** @param wasSynced a replica that was compared key by key has all data, although its offset is lower */
+function judgeSuccessor(info: Info, stateAtStop: MasterStateAtStop, wasSynced: boolean): DataVerdict {
+  const position = positionFromInfo(stateAtStop.info);
+  if (wasSynced || infoHasReached(info, position)) return { kind: 'found' };
   return { kind: 'missing', why: `it has not received offset ${position.offset} of the replication history` };
 }
 
-const notLoaded = (node: NodeSnapshot, successor: NodeSnapshot | undefined, why: string): DataNotLoaded =>
+const dataNotLoadedFailure = (
+  node: NodeSnapshot,
+  successor: NodeSnapshot | undefined,
+  why: string,
+): DataNotLoaded =>
   new DataNotLoaded(
     successor
       ? text('{0} became master while {1} was down, but lacks some of its writes', successor.name, node.name)

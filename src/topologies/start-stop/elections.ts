@@ -1,42 +1,48 @@
 /** A master that comes back during an election accepts writes until it is demoted, and they are lost. */
 
 import { peersById, selfPeer } from '../../core/model/cluster-facts';
-import { sentinelViews } from '../../core/model/health/node-health';
-import { isAbsent, isPresent } from '../../core/model/node-presence';
-import { HELD } from '../../core/model/observed/hold';
+import { allSentinelViews } from '../../core/model/health/node-health';
+import { isPausedOrCutOff, isRunningAndConnected } from '../../core/model/node-presence';
+import { HOLD_VALUES } from '../../core/model/observed/hold';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { masterOf, nodeAt, sentinelsMaster, votingMasters } from '../../core/model/topology';
+import { findNodeAt, masterChosenBySentinels, masterOf, votingMasters } from '../../core/model/topology';
 import { waitWhile } from '../../core/wait';
-import { failingOver } from '../failover/plan-failover';
+import { findFailingOverSentinel } from '../failover/plan-failover';
 import { isBeforePromotion } from '../failover/sentinel-reset';
 import type { Task } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 
 /** By then sentinels have completed or abandoned a failover that is in progress. In ms. */
-export const FAILED_OVER_MS = 60_000;
+export const SENTINEL_FAILOVER_TIMEOUT_MS = 60_000;
 
 /** TILT mode may last for as long as the master is down. suspended-failover.ts cancels such a failover afterwards. */
-const isSuspended = ({ answer }: NodeSnapshot): boolean =>
+const hasSuspendedFailover = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'sentinel' &&
   answer.tilt &&
   answer.views.some((view) => isBeforePromotion(view.failoverState));
 
-const activeFailover = (now: TopologySnapshot): string | undefined =>
-  failingOver({ ...now, nodes: now.nodes.filter((node) => !isSuspended(node)) });
+const findActivelyFailingOverSentinel = (currentTopology: TopologySnapshot): string | undefined =>
+  findFailingOverSentinel({
+    ...currentTopology,
+    nodes: currentTopology.nodes.filter((node) => !hasSuspendedFailover(node)),
+  });
 
 /** Sentinels that can reach a new master have done so by then. In ms. */
-const CONNECTED_MS = 3000;
+const SENTINEL_CONNECT_GRACE_MS = 3000;
 
 /**
  * A sentinel connects to a new master up to a second after the switch. With a shorter down-after-milliseconds, it takes
  * that master for dead meanwhile, and would promote the next node that starts.
  */
-const doubtingSentinel = (now: TopologySnapshot, master: NodeSnapshot): string | undefined =>
-  sentinelViews(now).find(
+const findDisagreeingSentinel = (
+  currentTopology: TopologySnapshot,
+  master: NodeSnapshot,
+): string | undefined =>
+  allSentinelViews(currentTopology).find(
     ({ view }) =>
-      nodeAt(now, view.masterIp, view.masterPort) !== master ||
+      findNodeAt(currentTopology, view.masterIp, view.masterPort) !== master ||
       view.flags.some((flag) => ['disconnected', 's_down', 'failover_in_progress'].includes(flag)),
   )?.node;
 
@@ -45,63 +51,78 @@ const doubtingSentinel = (now: TopologySnapshot, master: NodeSnapshot): string |
  * @param onChosen is awaited when they first have a master that responds
  * @throws Failure, Cancelled
  */
-export function afterFailover(task: Task, onChosen?: () => Promise<unknown>): Promise<TopologySnapshot> {
+export function waitForSentinelFailover(
+  task: Task,
+  onChosen?: () => Promise<unknown>,
+): Promise<TopologySnapshot> {
   const { signal, step } = task.operation;
   let chosenAt: number | undefined;
-  const look = async (): Promise<TopologySnapshot | NotYet> => {
-    const now = await task.monitor.query(task.topology.id);
-    const master = sentinelsMaster(now);
+  const check = async (): Promise<TopologySnapshot | NotYet> => {
+    const currentTopology = await task.monitor.query(task.topology.id);
+    const master = masterChosenBySentinels(currentTopology);
     if (master && chosenAt === undefined) await onChosen?.();
     chosenAt = master && (chosenAt ?? performance.now());
-    const isRecent = chosenAt !== undefined && performance.now() - chosenAt < CONNECTED_MS;
-    const busy = master ? (isRecent ? doubtingSentinel(now, master) : undefined) : activeFailover(now);
-    return busy === undefined ? now : new NotYet(`${busy} is failing over`);
+    const isRecent = chosenAt !== undefined && performance.now() - chosenAt < SENTINEL_CONNECT_GRACE_MS;
+    const busySentinel = master
+      ? isRecent
+        ? findDisagreeingSentinel(currentTopology, master)
+        : undefined
+      : findActivelyFailingOverSentinel(currentTopology);
+    return busySentinel === undefined ? currentTopology : new NotYet(`${busySentinel} is failing over`);
   };
-  const options = { signal, step, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
-  return waitUntil(text('Waiting for the sentinels to finish their failover'), look, options);
+  const options = { signal, step, timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS, everyMs: 200 };
+  return waitUntil(text('Waiting for the sentinels to finish their failover'), check, options);
 }
 
 /** Whether sentinels could replace their master although they were told to wait, because it has been down for too long. */
-export const outlastsHold = (topology: TopologySnapshot): boolean =>
-  topology.nodes.some(isSuspended) ||
-  sentinelViews(topology).some(
-    ({ view }) => (view.downForMs ?? 0) > Number(HELD['down-after-milliseconds']) / 2,
+export const isDownLongerThanHold = (topology: TopologySnapshot): boolean =>
+  topology.nodes.some(hasSuspendedFailover) ||
+  allSentinelViews(topology).some(
+    ({ view }) => (view.downForMs ?? 0) > Number(HOLD_VALUES['down-after-milliseconds']) / 2,
   );
 
 /** A replica stands for election within a second of its master's failure, and a second later for each better replica. In ms. */
-const ELECTED_MS = 4000;
+const ELECTION_TIMEOUT_MS = 4000;
 
 /**
  * Lets a cluster finish the elections that would replace some stopped masters. One that has not begun needs no wait: a
  * master rejects writes for two seconds after its start (cluster.c, CLUSTER_WRITABLE_DELAY), which outlasts an election.
  * @throws Failure, Cancelled
  */
-export async function afterClusterElection(task: Task, nodeIds: readonly string[]): Promise<void> {
+export async function waitForClusterElection(task: Task, nodeIds: readonly string[]): Promise<void> {
   const { monitor, topology, operation } = task;
-  const isElecting = (now: TopologySnapshot): boolean =>
-    now.nodes.some((node) => nodeIds.includes(masterOf(node, now)?.id ?? '') && isCandidate(node, now));
+  const isElecting = (currentTopology: TopologySnapshot): boolean =>
+    currentTopology.nodes.some(
+      (node) =>
+        nodeIds.includes(masterOf(node, currentTopology)?.id ?? '') &&
+        isElectionCandidate(node, currentTopology),
+    );
   if (!isElecting(await monitor.query(topology.id))) return;
   operation.step(text('Waiting for a replica to take over'));
-  const pace = { timeoutMs: ELECTED_MS, everyMs: 100, signal: operation.signal };
-  await waitWhile(async () => isElecting(await monitor.query(topology.id)), pace);
+  const pollOptions = { timeoutMs: ELECTION_TIMEOUT_MS, everyMs: 100, signal: operation.signal };
+  await waitWhile(async () => isElecting(await monitor.query(topology.id)), pollOptions);
 }
 
 /** The running replicas of those of these cluster nodes that are paused or cut off. Such a master is writable at once. */
-export const replicasOfAbsent = (now: TopologySnapshot, nodeIds: readonly string[]): NodeSnapshot[] =>
-  now.nodes.filter((node) => {
-    const master = masterOf(node, now);
-    return master !== undefined && nodeIds.includes(master.id) && isAbsent(master);
+export const replicasOfAbsentMasters = (
+  currentTopology: TopologySnapshot,
+  nodeIds: readonly string[],
+): NodeSnapshot[] =>
+  currentTopology.nodes.filter((node) => {
+    const master = masterOf(node, currentTopology);
+    return master !== undefined && nodeIds.includes(master.id) && isPausedOrCutOff(master);
   });
 
 /** Whether a replica takes its missing master for failed, and enough masters are left to vote for it. */
-function isCandidate(replica: NodeSnapshot, now: TopologySnapshot): boolean {
+function isElectionCandidate(replica: NodeSnapshot, currentTopology: TopologySnapshot): boolean {
   const self = selfPeer(replica);
   const view = replica.answer.kind === 'data' ? replica.answer.cluster : undefined;
-  const master = masterOf(replica, now);
-  if (!self || !view || !master || isPresent(master) || self.flags.includes('nofailover')) return false;
+  const master = masterOf(replica, currentTopology);
+  if (!self || !view || !master || isRunningAndConnected(master) || self.flags.includes('nofailover'))
+    return false;
   const hasFailed = peersById(view)
     .get(self.masterId ?? '')
     ?.flags.some((flag) => flag.startsWith('fail'));
   const owners = view.peers.filter(({ slots }) => slots.length > 0);
-  return hasFailed === true && isMajority(votingMasters(now).length, owners.length);
+  return hasFailed === true && isMajority(votingMasters(currentTopology).length, owners.length);
 }

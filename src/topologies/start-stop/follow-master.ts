@@ -1,7 +1,7 @@
 /** Makes a node that comes back a replica of the present master. As a second master, it would accept writes and discard them. */
 
-import { hasRunNoWrite, isUnchanged, versionOf } from '../../core/model/copies/running-copy';
-import { isAbsent } from '../../core/model/node-presence';
+import { dataFingerprint, hasRunNoWrite, isUnchangedSinceStart } from '../../core/model/copies/running-copy';
+import { isPausedOrCutOff } from '../../core/model/node-presence';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
@@ -9,30 +9,30 @@ import { masterOf, rootMaster } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { backUpNode } from '../backup/create-backup';
 import {
-  DROP_CLIENTS,
-  FOLLOW_NOBODY,
+  DROP_CLIENTS_COMMAND,
+  FOLLOW_NOBODY_COMMAND,
   nodeRef,
   pauseCommands,
-  RELEASE,
-  REWRITE,
+  REWRITE_COMMAND,
   replicaOfCommand,
+  UNPAUSE_COMMAND,
 } from '../failover/failover-plan';
 import { rejoinAsReplicas } from '../failover/rejoin-as-replica';
 import { StepLog } from '../failover/switch-roles';
-import { explained, type Task } from '../nodes/node-handle';
+import { type Task, wrapServerError } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { readSettings } from '../nodes/server-settings';
 import { WriteBlocks } from '../nodes/write-blocks';
-import { examine, hasBeenMaster, withReply } from './newest-copy/read-member';
-import { placeOf } from './roles-at-start';
+import { hasBeenMaster, inspectNode, withInfoReply } from './newest-copy/read-member';
+import { masterRefForSentinels } from './roles-at-start';
 
 /** What to send to a node as soon as it responds. It is repeated while the node loads its data, and may return a warning. */
-export type AfterStart = readonly [nodeId: string, act: () => Promise<Text | undefined>];
+export type AfterStartAction = readonly [nodeId: string, act: () => Promise<Text | undefined>];
 
-export const roleNotSet = (name: string): Text =>
+export const roleNotSetMessage = (name: string): Text =>
   text('{0} was started, but its role could not be set', name);
 
-interface Follower extends Task {
+interface FollowTask extends Task {
   readonly node: NodeSnapshot;
   /** For a node that is paused or cut off: the reply by which its data was judged. */
   readonly judged?: Info | undefined;
@@ -41,16 +41,22 @@ interface Follower extends Task {
 }
 
 /** @returns nothing if its configuration file now says so @throws Failure */
-export async function follow(follower: Follower, master: NodeSnapshot): Promise<AfterStart[]> {
-  const { monitor, topology, operation, node, judged, needsBackup = false } = follower;
+export async function prepareToFollow(task: FollowTask, master: NodeSnapshot): Promise<AfterStartAction[]> {
+  const { monitor, topology, operation, node, judged, needsBackup = false } = task;
   // The files of discovered topologies are the user's.
   const savesRole = topology.origin === 'created';
-  if (savesRole && !isAbsent(node)) {
+  if (savesRole && !isPausedOrCutOff(node)) {
     const steps = new StepLog(operation, monitor.log);
-    const { untold } = await rejoinAsReplicas(monitor, topology, [nodeRef(node)], nodeRef(master), steps);
-    if (untold.length === 0) return [];
+    const { unreconfigured } = await rejoinAsReplicas(
+      monitor,
+      topology,
+      [nodeRef(node)],
+      nodeRef(master),
+      steps,
+    );
+    if (unreconfigured.length === 0) return [];
   }
-  const place = placeOf(await monitor.query(topology.id), master);
+  const masterRef = masterRefForSentinels(await monitor.query(topology.id), master);
   const demote = async (): Promise<Text | undefined> => {
     const connection = await monitor.connectionTo(node.id);
     // Unlike REPLICAOF, a pause is accepted while the server loads its data, so it then begins before the first write.
@@ -58,16 +64,16 @@ export async function follow(follower: Follower, master: NodeSnapshot): Promise<
     await connection.run(['PING']);
     const info = parseInfo(String(reply));
     const hasNewWrites = judged
-      ? versionOf(info) !== versionOf(judged)
-      : !(typeof reply === 'string' && (isUnchanged(info) || hasRunNoWrite(info)));
+      ? dataFingerprint(info) !== dataFingerprint(judged)
+      : !(typeof reply === 'string' && (isUnchangedSinceStart(info) || hasRunNoWrite(info)));
     const isAtRisk = needsBackup || (info.get('role') === 'master' && hasNewWrites);
-    await using blocks = new WriteBlocks(follower);
-    const said = isAtRisk ? await keepData(follower, master, blocks) : undefined;
-    await lendLogin(monitor, master, node);
-    blocks.confirm();
-    await connection.run(replicaOfCommand(place));
-    await connection.batch([DROP_CLIENTS, RELEASE, ...(savesRole ? [REWRITE] : [])]);
-    return said;
+    await using blocks = new WriteBlocks(task);
+    const remark = isAtRisk ? await backUpBeforeFollowing(task, master, blocks) : undefined;
+    await copyMasterAuth(monitor, master, node);
+    blocks.assertUnbroken();
+    await connection.run(replicaOfCommand(masterRef));
+    await connection.batch([DROP_CLIENTS_COMMAND, UNPAUSE_COMMAND, ...(savesRole ? [REWRITE_COMMAND] : [])]);
+    return remark;
   };
   return [[node.id, demote]];
 }
@@ -78,30 +84,37 @@ export async function follow(follower: Follower, master: NodeSnapshot): Promise<
  * @throws Failure
  */
 export async function followIfPromoted(
-  { monitor, topology, node }: Follower,
+  { monitor, topology, node }: FollowTask,
   master: NodeSnapshot,
 ): Promise<void> {
   // Discovery takes a master that no sentinel knows for a topology of its own.
-  const all = monitor.store.topologies.flatMap(({ nodes }) => nodes);
-  const woken = all.find((one) => one.container?.id === node.container?.id && one.port === node.port) ?? node;
-  if ((await readInfo(monitor, woken, 'replication')).get('role') !== 'master') return;
-  const saving = topology.origin === 'created' ? [REWRITE] : [];
-  const connection = await monitor.connectionTo(woken.id);
-  await connection.runAll([replicaOfCommand(placeOf(topology, master)), ...saving]);
-  await monitor.askAll(monitor.store.findNode(woken.id)?.topology.id ?? topology.id);
+  const allNodes = monitor.store.topologies.flatMap(({ nodes }) => nodes);
+  const wokenNode =
+    allNodes.find((one) => one.container?.id === node.container?.id && one.port === node.port) ?? node;
+  if ((await readInfo(monitor, wokenNode, 'replication')).get('role') !== 'master') return;
+  const saveCommands = topology.origin === 'created' ? [REWRITE_COMMAND] : [];
+  const connection = await monitor.connectionTo(wokenNode.id);
+  await connection.runAll([replicaOfCommand(masterRefForSentinels(topology, master)), ...saveCommands]);
+  await monitor.queryNodes(monitor.store.findNode(wokenNode.id)?.topology.id ?? topology.id);
   await monitor.relist();
 }
 
 /** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
-async function keepData(follower: Follower, master: NodeSnapshot, blocks: WriteBlocks): Promise<Text> {
-  const { monitor, topology, operation, node } = follower;
+async function backUpBeforeFollowing(
+  task: FollowTask,
+  master: NodeSnapshot,
+  blocks: WriteBlocks,
+): Promise<Text> {
+  const { monitor, topology, operation, node } = task;
   const connection = await monitor.connectionTo(node.id);
-  await connection.run(FOLLOW_NOBODY);
-  await connection.batch([DROP_CLIENTS, RELEASE]);
+  await connection.run(FOLLOW_NOBODY_COMMAND);
+  await connection.batch([DROP_CLIENTS_COMMAND, UNPAUSE_COMMAND]);
   // With `replica-read-only no`, it would still take writes.
   await blocks.add(node);
-  const asked = withReply(node, await readInfo(monitor, node, 'all'));
-  const { name } = await backUpNode(monitor, topology, asked, operation, { isPaused: blocks.has(node) });
+  const queriedNode = withInfoReply(node, await readInfo(monitor, node, 'all'));
+  const { name } = await backUpNode(monitor, topology, queriedNode, operation, {
+    isPaused: blocks.has(node),
+  });
   return text(
     '{0} {1}',
     text('{0} may have writes that {1} lacks.', node.name, master.name),
@@ -110,31 +123,35 @@ async function keepData(follower: Follower, master: NodeSnapshot, blocks: WriteB
 }
 
 /** A node that was set up only as a master has no login for its successor. */
-async function lendLogin(monitor: NodeControl, from: NodeSnapshot, to: NodeSnapshot): Promise<void> {
-  if (monitor.store.findNode(from.id)?.node.container?.state !== 'running') return;
-  const connection = await monitor.connectionTo(to.id);
-  const { config: own } = await readSettings(connection);
-  const { config: its } = await readSettings(await monitor.connectionTo(from.id));
-  const user = its?.get('masteruser');
-  const password = its?.get(user ? 'masterauth' : 'requirepass');
-  if (own?.get('masterauth') !== '' || !password) return;
+async function copyMasterAuth(
+  monitor: NodeControl,
+  master: NodeSnapshot,
+  replica: NodeSnapshot,
+): Promise<void> {
+  if (monitor.store.findNode(master.id)?.node.container?.state !== 'running') return;
+  const connection = await monitor.connectionTo(replica.id);
+  const { config: replicaConfig } = await readSettings(connection);
+  const { config: masterConfig } = await readSettings(await monitor.connectionTo(master.id));
+  const user = masterConfig?.get('masteruser');
+  const password = masterConfig?.get(user ? 'masterauth' : 'requirepass');
+  if (replicaConfig?.get('masterauth') !== '' || !password) return;
   if (user) await connection.run(['CONFIG', 'SET', 'masteruser', user]);
   await connection.run(['CONFIG', 'SET', 'masterauth', password]);
 }
 
 /** A replica that was absent during a failover still follows the old master, which is a replica itself now. @throws Failure */
-export async function leaveOldMaster({ monitor, topology, operation, node }: Follower): Promise<void> {
-  const source = masterOf(node, topology);
+export async function leaveOldMaster({ monitor, topology, operation, node }: FollowTask): Promise<void> {
+  const directMaster = masterOf(node, topology);
   const master = rootMaster(node, topology);
-  if (!source || !master || source === master) return;
-  if (!hasBeenMaster(await examine(monitor, { node: source, topology }))) return;
+  if (!directMaster || !master || directMaster === master) return;
+  if (!hasBeenMaster(await inspectNode(monitor, { node: directMaster, topology }))) return;
   operation.step(text('{0} follows {1}', node.name, master.name));
   try {
-    await lendLogin(monitor, master, node);
+    await copyMasterAuth(monitor, master, node);
     const connection = await monitor.connectionTo(node.id);
-    await connection.run(replicaOfCommand(placeOf(topology, master)));
-    if (topology.origin === 'created') await connection.run(REWRITE);
+    await connection.run(replicaOfCommand(masterRefForSentinels(topology, master)));
+    if (topology.origin === 'created') await connection.run(REWRITE_COMMAND);
   } catch (error) {
-    throw explained(roleNotSet(node.name), error);
+    throw wrapServerError(roleNotSetMessage(node.name), error);
   }
 }

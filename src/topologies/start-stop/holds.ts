@@ -3,28 +3,28 @@
  * `status` shows it and a later operation sets it back if this process dies.
  */
 
-import { editFile } from '../../core/docker/containers/start-server';
+import { editContainerFile } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import {
   readTakeDownRecords,
   removeTakeDownRecord,
   writeTakeDownRecord,
 } from '../../core/docker/records/take-down-records';
-import { lastOf } from '../../core/model/config/directives';
+import { lastDirectiveArgs } from '../../core/model/config/directives';
 import { withSetting } from '../../core/model/config/edit';
-import { holdsIn, setCommand } from '../../core/model/copies/take-down-record';
-import { errorMessage, warnOf } from '../../core/model/failure';
-import { HELD, type Hold } from '../../core/model/observed/hold';
+import { holdSettingCommand, holdsIn } from '../../core/model/copies/take-down-record';
+import { errorMessage, warnOnError } from '../../core/model/failure';
+import { HOLD_VALUES, type Hold } from '../../core/model/observed/hold';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { containerOf, observedRole } from '../../core/model/topology';
+import { observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
-import { isServerTrouble, type Task } from '../nodes/node-handle';
-import { presentValue } from '../nodes/node-state';
+import { isServerRequestError, type Task } from '../nodes/node-handle';
+import { readHoldSetting } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
 
 /** Sentinels choose a replica by replies that are at most this old (sentinel.c, sentinelSendPeriodicCommands). ms */
-export const NOTICED_MS = 1500;
+export const SENTINEL_NOTICE_DELAY_MS = 1500;
 
 /** Whether anything but the user promotes replicas in a topology. */
 export const failsOverByItself = ({ shape }: TopologySnapshot): boolean => shape !== 'replication';
@@ -41,7 +41,7 @@ export const holdReplica = (
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeSnapshot,
-): Promise<string | undefined> => hold(monitor, topology, node, { setting: promotionSetting(topology) });
+): Promise<string | undefined> => applyHold(monitor, topology, node, { setting: promotionSetting(topology) });
 
 /**
  * Makes the sentinels wait for a master that is about to come back. If they promoted a replica just as it returns, it
@@ -50,46 +50,46 @@ export const holdReplica = (
  * @throws Failure
  */
 export async function postponeFailover(monitor: NodeControl, topology: TopologySnapshot): Promise<boolean> {
-  const watching = topology.nodes.flatMap((node) =>
+  const sentinels = topology.nodes.flatMap((node) =>
     node.answer.kind === 'sentinel' ? node.answer.views.slice(0, 1).map((view) => ({ node, view })) : [],
   );
   const setting = 'down-after-milliseconds';
   const obstacles = await settleAll(
-    watching.map(async ({ node, view: { masterName, downAfterMs } }) =>
-      downAfterMs > Number(HELD[setting])
+    sentinels.map(async ({ node, view: { masterName, downAfterMs } }) =>
+      downAfterMs > Number(HOLD_VALUES[setting])
         ? undefined
-        : hold(monitor, topology, node, { setting, masterName }),
+        : applyHold(monitor, topology, node, { setting, masterName }),
     ),
   );
-  const known = Math.max(0, ...watching.map(({ view }) => view.otherSentinels.length + 1));
-  const others = known - obstacles.filter((why) => why === undefined).length;
-  return watching.length > 0 && watching.every(({ view }) => others < view.quorum);
+  const knownCount = Math.max(0, ...sentinels.map(({ view }) => view.otherSentinels.length + 1));
+  const unheldCount = knownCount - obstacles.filter((why) => why === undefined).length;
+  return sentinels.length > 0 && sentinels.every(({ view }) => unheldCount < view.quorum);
 }
 
-const recordOf = (
+const holdRecordOf = (
   { id }: TopologySnapshot,
-  node: string,
-  what: Pick<Hold, 'setting' | 'masterName' | 'value'>,
-): Hold => ({ kind: 'hold', topology: id, node, ...what });
+  nodeId: string,
+  change: Pick<Hold, 'setting' | 'masterName' | 'value'>,
+): Hold => ({ kind: 'hold', topology: id, node: nodeId, ...change });
 
-async function hold(
+async function applyHold(
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeSnapshot,
-  what: Pick<Hold, 'setting' | 'masterName'>,
+  holdSetting: Pick<Hold, 'setting' | 'masterName'>,
 ): Promise<string | undefined> {
   try {
     const connection = await monitor.connectionTo(node.id);
-    const value = await presentValue(connection, what);
+    const value = await readHoldSetting(connection, holdSetting);
     // Either the user has set it, or an earlier hold has the value to go back to.
-    if (value === HELD[what.setting]) return undefined;
-    const record = recordOf(topology, node.id, { ...what, value });
+    if (value === HOLD_VALUES[holdSetting.setting]) return undefined;
+    const record = holdRecordOf(topology, node.id, { ...holdSetting, value });
     await writeTakeDownRecord(await monitor.connect(), topology, record);
-    await connection.run(setCommand(record, HELD[what.setting]));
+    await connection.run(holdSettingCommand(record, HOLD_VALUES[holdSetting.setting]));
     return undefined;
   } catch (error) {
-    if (!isServerTrouble(error)) throw error;
-    monitor.log.warn(`${node.name}: ${what.setting} could not be changed: ${errorMessage(error)}`);
+    if (!isServerRequestError(error)) throw error;
+    monitor.log.warn(`${node.name}: ${holdSetting.setting} could not be changed: ${errorMessage(error)}`);
     return errorMessage(error);
   }
 }
@@ -102,36 +102,37 @@ async function hold(
 export async function holdAtStart({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
   if (topology.origin !== 'created' || observedRole(node)) return;
   const engine = await monitor.connect();
-  const { id } = containerOf(node);
+  const { id } = requireContainer(node);
   const { configFile, directives } = await readStartup(engine, id);
   const setting = promotionSetting(topology);
-  const [value = setting === 'replica-priority' ? '100' : 'no'] = lastOf(setting, directives) ?? [];
-  if (configFile === undefined || value.toLowerCase() === HELD[setting]) return;
+  const [value = setting === 'replica-priority' ? '100' : 'no'] =
+    lastDirectiveArgs(setting, directives) ?? [];
+  if (configFile === undefined || value.toLowerCase() === HOLD_VALUES[setting]) return;
   // The value of an earlier hold may have been set at run time, and so be newer than that in the file.
   if (!holdsIn(await readTakeDownRecords(engine, topology.id)).some((one) => one.node === node.id))
-    await writeTakeDownRecord(engine, topology, recordOf(topology, node.id, { setting, value }));
-  const edit = (conf: string): string => withSetting(conf, { name: setting, value: HELD[setting] });
-  await editFile(engine, id, configFile, edit, undefined);
+    await writeTakeDownRecord(engine, topology, holdRecordOf(topology, node.id, { setting, value }));
+  const edit = (conf: string): string => withSetting(conf, { name: setting, value: HOLD_VALUES[setting] });
+  await editContainerFile(engine, id, configFile, edit, undefined);
 }
 
 /** For an operation that holds cluster replicas back by itself, so that `status` shows them if its process dies. */
 export interface HoldRecords {
   /** Neither rejects: the hold matters more than its record. */
-  add(nodeId: string, usual: string): Promise<void>;
+  add(nodeId: string, previousValue: string): Promise<void>;
   remove(nodeId: string): Promise<void>;
 }
 
 export function clusterHoldRecords(monitor: NodeControl, topology: TopologySnapshot): HoldRecords {
   const setting = 'cluster-replica-no-failover';
-  const change =
-    (act: (engine: Engine, record: Hold) => Promise<void>) =>
-    (node: string, value = 'no') =>
+  const recordUpdater =
+    (update: (engine: Engine, record: Hold) => Promise<void>) =>
+    (nodeId: string, value = 'no') =>
       monitor
         .connect()
-        .then((engine) => act(engine, recordOf(topology, node, { setting, value })))
-        .catch(warnOf(monitor.log, 'the record of a held replica'));
+        .then((engine) => update(engine, holdRecordOf(topology, nodeId, { setting, value })))
+        .catch(warnOnError(monitor.log, 'the record of a held replica'));
   return {
-    add: change((engine, record) => writeTakeDownRecord(engine, topology, record)),
-    remove: change(removeTakeDownRecord),
+    add: recordUpdater((engine, record) => writeTakeDownRecord(engine, topology, record)),
+    remove: recordUpdater(removeTakeDownRecord),
   };
 }

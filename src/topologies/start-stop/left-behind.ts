@@ -14,31 +14,31 @@ import { releaseHolds } from './release-holds';
 
 /**
  * Ends a pause of sentinels that an interrupted operation has left. It locks the topology only if there is one.
- * @param wanted ids of nodes that are about to be woken. If given, only a pause of one of those is ended
+ * @param wakingNodeIds ids of nodes that are about to be woken. If given, only a pause of one of those is ended
  * @throws LossRefused, Failure, Cancelled
  */
-export async function resumeLeftSentinels(
+export async function resumeLeftoverSentinelPauses(
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
-  wanted?: readonly string[],
+  wakingNodeIds?: readonly string[],
 ): Promise<Remark[]> {
   const pauses = await readSentinelPauses(await app.monitor.connect(), topology);
-  const isConcerned = topology.nodes.some(
+  const hasPause = topology.nodes.some(
     ({ id, container }) =>
-      (wanted?.includes(id) ?? true) &&
+      (wakingNodeIds?.includes(id) ?? true) &&
       pauses.some(({ sentinels }) => sentinels.includes(container?.id ?? '')),
   );
-  if (!isConcerned) return [];
+  if (!hasPause) return [];
   const doing = text('Unpausing the sentinels of {0}', topology.name);
-  const resuming = runOperation(app, topology, { doing }, operation, (own) =>
-    resumeSentinels(app.monitor, topology.id, own, wanted),
+  const result = runOperation(app, topology, { doing }, operation, (innerOperation) =>
+    resumeSentinels(app.monitor, topology.id, innerOperation, wakingNodeIds),
   );
-  return wanted ? resuming : resuming.catch(noneIfBusy);
+  return wakingNodeIds ? result : result.catch(noRemarksIfBusy);
 }
 
 /** Scripts start nodes side by side. The operation that is at work ends its own pauses and holds. */
-function noneIfBusy(error: unknown): Remark[] {
+function noRemarksIfBusy(error: unknown): Remark[] {
   if (error instanceof TopologyBusy) return [];
   throw error;
 }
@@ -48,17 +48,19 @@ function noneIfBusy(error: unknown): Remark[] {
  * @returns remarks on those that stay held
  * @throws Failure, Cancelled
  */
-export async function releaseLeftHolds(
+export async function releaseLeftoverHolds(
   app: Application,
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<Remark[]> {
   if (holdsIn(await readTakeDownRecords(await app.monitor.connect(), topology.id)).length === 0) return [];
   const doing = text('Allowing failovers in {0} again', topology.name);
-  return runOperation(app, topology, { doing }, operation, (own) =>
-    releaseHolds({ monitor: app.monitor, operation: own }, topology.id, { waitMs: ACCEPTED_MS }),
-  ).catch(noneIfBusy);
+  return runOperation(app, topology, { doing }, operation, (innerOperation) =>
+    releaseHolds({ monitor: app.monitor, operation: innerOperation }, topology.id, {
+      waitMs: MASTER_RETURN_TIMEOUT_MS,
+    }),
+  ).catch(noRemarksIfBusy);
 }
 
 /** By then sentinels and cluster nodes have noticed that a master is back. In ms. */
-const ACCEPTED_MS = 3000;
+const MASTER_RETURN_TIMEOUT_MS = 3000;

@@ -1,92 +1,104 @@
 import {
-  assertOutlivesStop,
+  assertNotAutoRemoved,
   inspectContainer,
   killContainer,
   pauseContainer,
   unpauseContainer,
 } from '../../core/docker/containers/containers';
-import { startServer } from '../../core/docker/containers/start-server';
+import { startServerContainer } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
-import { assertHolder, stopIdleHolder } from '../../core/docker/networks/shared-network';
+import { requireNetworkHolder, stopIdleNetworkHolder } from '../../core/docker/networks/shared-network';
 import { forgetEndedAbsences } from '../../core/docker/records/absence-records';
 import { forgetStopRecords } from '../../core/docker/records/stop-records';
-import { forgetMembers, rememberMembers } from '../../core/docker/records/stopped-topologies';
-import { afterChanges, failAfter } from '../../core/model/failure';
-import { isUp } from '../../core/model/node-presence';
-import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import {
+  recordStoppedTopology,
+  removeStaleStoppedTopologies,
+} from '../../core/docker/records/stopped-topologies';
+import { addChangesToFailure, rethrowWithChanges } from '../../core/model/failure';
+import { hasProcess } from '../../core/model/node-presence';
+import {
+  LockLost,
+  NEVER_ABORTED,
+  type OperationContext,
+  refuseLoss,
+} from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import {
-  containerOf,
   dataNodes,
   hasContainer,
   observedRole,
+  requireContainer,
   topologyStructure,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../../core/monitor/roles';
 import { discardSyncSnapshots } from '../backup/snapshots/data-files';
-import type { Remark, Server, Task } from '../nodes/node-handle';
+import type { NodeInTopology, Remark, Task } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
 import { WriteBlocks } from '../nodes/write-blocks';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
 import { assertStoppable } from './assert-stoppable';
-import { replicaWaits, restartOrder } from './await-replicas';
-import { bringBack } from './bring-back';
-import { freeze } from './freeze';
+import { createReplicaWaits, restartOrder } from './await-replicas';
+import { bringNodesBack } from './bring-back';
+import { freezeNode } from './freeze';
 import { endIsolation } from './isolation';
-import { beforeRestart, beforeStop, finishOpenSlots, lossByStopping } from './newest-copy/before-stop';
-import { topologiesOf, withNeighbors } from './newest-copy/find-shards';
-import type { StartOptions } from './newest-copy/prepare-starts';
+import { findLossesOfStop, finishOpenSlots, prepareRestart, prepareStop } from './newest-copy/before-stop';
+import { nodeIdsInSameContainers, topologiesWithNodes } from './newest-copy/find-shards';
+import type { StartNodesOptions } from './newest-copy/prepare-starts';
 import { withStopRecord } from './newest-copy/record-stop';
-import { releaseAfterFailure, releaseHolds } from './release-holds';
-import { serversIn, stopContainerOf } from './stop-container';
-import { detectionMs } from './succession';
+import { releaseHolds, releaseHoldsAfterFailure } from './release-holds';
+import { queryNodesInContainers, stopNodeContainer } from './stop-container';
+import { failureDetectionMs } from './succession';
 
 /** The engine sets up networks one at a time, so a higher limit is no faster. */
-const AT_A_TIME = 3;
+const MAX_CONCURRENT_ACTIONS = 3;
 
 /** How many containers stop side by side. More could keep a small machine too busy to check the masters in time. */
-const WAVE = 16;
+const MAX_CONCURRENT_STOPS = 16;
 
-type Act = (engine: Engine, containerId: string, signal: AbortSignal) => Promise<void>;
+type ContainerAction = (engine: Engine, containerId: string, signal: AbortSignal) => Promise<void>;
 
 const idsOf = (nodes: readonly NodeSnapshot[]): string[] => nodes.map(({ id }) => id);
 
 /** The nodes that still exist. */
-const nodesOf = ({ store }: TopologyReader, ids: readonly string[]): NodeSnapshot[] =>
+const existingNodesOf = ({ store }: TopologyReader, ids: readonly string[]): NodeSnapshot[] =>
   ids.flatMap((id) => store.findNode(id)?.node ?? []);
 
 /** A sentence about the nodes that are done, for the failure of a later step; none if there are none. */
-function already(monitor: TopologyReader, ids: readonly string[], say: (names: Text) => Text): Text[] {
+function describeCompleted(
+  monitor: TopologyReader,
+  ids: readonly string[],
+  describe: (names: Text) => Text,
+): Text[] {
   const names = [...new Set(ids)].map((id) => monitor.store.findNode(id)?.node.name ?? id);
-  return names.length > 0 ? [say(nameList(names))] : [];
+  return names.length > 0 ? [describe(nameList(names))] : [];
 }
 
 /** Applies `act` to the containers of several nodes, once per container. Nodes that no longer exist are skipped. */
-async function each(
+async function forEachContainer(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
-  step: (name: string) => Text,
-  act: Act,
-  atATime = AT_A_TIME,
+  describeStep: (name: string) => Text,
+  action: ContainerAction,
+  concurrency = MAX_CONCURRENT_ACTIONS,
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
-  const nodes = nodesOf(monitor, nodeIds);
-  const byContainer = new Map(nodes.map((node) => [containerOf(node).id, node]));
+  const nodes = existingNodesOf(monitor, nodeIds);
+  const byContainer = new Map(nodes.map((node) => [requireContainer(node).id, node]));
   try {
-    await forEachLimit([...byContainer], atATime, async ([containerId, node]) => {
-      const several = nodes.some((other) => other !== node && other.container?.id === containerId);
+    await forEachLimit([...byContainer], concurrency, async ([containerId, node]) => {
+      const isSharedContainer = nodes.some((other) => other !== node && other.container?.id === containerId);
       await operation.proveLock?.();
-      operation.step(step(several ? containerOf(node).name : node.name));
-      await act(engine, containerId, operation.signal);
+      operation.step(describeStep(isSharedContainer ? requireContainer(node).name : node.name));
+      await action(engine, containerId, operation.signal);
     });
   } finally {
-    await monitor.relistAfterwards();
+    await monitor.relistAfterOperation();
   }
   return [];
 }
@@ -100,35 +112,43 @@ export async function startNodes(
   monitor: Provisioner,
   nodeIds: readonly string[],
   operation: OperationContext,
-  options: StartOptions = {},
+  options: StartNodesOptions = {},
 ): Promise<readonly Remark[]> {
   if (nodeIds.length > 0) await monitor.relist();
-  const wanted = new Set(nodeIds);
-  const rebuilt: Text[] = [];
-  for (const topology of toRebuild(monitor, nodeIds)) {
-    for (const { id } of strandedIn(topology)) wanted.add(id);
-    await rebuild({ monitor, topology, operation });
-    rebuilt.push(text('The missing parts of {0} were created again.', topology.name));
+  const idsToStart = new Set(nodeIds);
+  const rebuildMessages: Text[] = [];
+  for (const topology of topologiesToRebuild(monitor, nodeIds)) {
+    for (const { id } of nodesWithoutNetwork(topology)) idsToStart.add(id);
+    await stopAndRebuild({ monitor, topology, operation });
+    rebuildMessages.push(text('The missing parts of {0} were created again.', topology.name));
   }
   // A node that dies from now on stays stopped, because nobody has checked what it would come back with.
-  const stopped = await notRunning(monitor, [...wanted], operation.signal);
-  const started: string[] = [];
-  const start = async (ids: readonly string[], own: OperationContext): Promise<void> => {
+  const stoppedIds = await findStoppedNodeIds(monitor, [...idsToStart], operation.signal);
+  const startedIds: string[] = [];
+  const start = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
     await discardSyncSnapshots(monitor, ids);
-    await each(monitor, ids, own, (name) => text('Starting {0}', name), startServer);
-    started.push(...ids);
+    await forEachContainer(
+      monitor,
+      ids,
+      innerOperation,
+      (name) => text('Starting {0}', name),
+      startServerContainer,
+    );
+    startedIds.push(...ids);
   };
-  const done = () => [
-    ...rebuilt,
-    ...already(monitor, started, (names) => text('Already started: {0}.', names)),
+  const completedChanges = () => [
+    ...rebuildMessages,
+    ...describeCompleted(monitor, startedIds, (names) => text('Already started: {0}.', names)),
   ];
-  const remarks = await bringBack(monitor, stopped, operation, start, options).catch(failAfter(done));
-  const discovered = topologiesOf(monitor, stopped).filter(({ origin }) => origin === 'discovered');
+  const remarks = await bringNodesBack(monitor, stoppedIds, operation, start, options).catch(
+    rethrowWithChanges(completedChanges),
+  );
+  const discovered = topologiesWithNodes(monitor, stoppedIds).filter(({ origin }) => origin === 'discovered');
   if (discovered.length === 0) return remarks;
-  await forgetMembers(await monitor.connect());
+  await removeStaleStoppedTopologies(await monitor.connect());
   // Nothing of ours is left among the user's volumes once all data nodes run.
-  const running = discovered.map(dataNodes).flatMap((nodes) => (nodes.every(isUp) ? nodes : []));
-  await forgetStopRecords(await monitor.connect(), running);
+  const runningNodes = discovered.map(dataNodes).flatMap((nodes) => (nodes.every(hasProcess) ? nodes : []));
+  await forgetStopRecords(await monitor.connect(), runningNodes);
   return remarks;
 }
 
@@ -136,79 +156,83 @@ export async function startNodes(
  * The topologies whose missing parts have to be there before these nodes start. If a master is down, that includes
  * nodes that stay stopped: their volumes may hold the newest data.
  */
-export function toRebuild({ store }: TopologyReader, nodeIds: readonly string[]): TopologySnapshot[] {
+export function topologiesToRebuild(
+  { store }: TopologyReader,
+  nodeIds: readonly string[],
+): TopologySnapshot[] {
   const isToStart = ({ id }: NodeSnapshot) => nodeIds.includes(id);
   return store.topologies.filter((topology) => {
     const { nodes, missing, state } = topology;
     if (!missing) return false;
     if (missing.nodes.some(isToStart)) return true;
     const isDown =
-      !dataNodes(topology).some(isUp) || topologyStructure(topology).shards.some(({ master }) => !master);
+      !dataNodes(topology).some(hasProcess) ||
+      topologyStructure(topology).shards.some(({ master }) => !master);
     return nodes.some(isToStart) && (missing.network || missing.holder || (isDown && state === 'complete'));
   });
 }
 
-const strandedIn = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
-  missing?.network || missing?.holder ? nodes.filter(isUp) : [];
+const nodesWithoutNetwork = ({ missing, nodes }: TopologySnapshot): NodeSnapshot[] =>
+  missing?.network || missing?.holder ? nodes.filter(hasProcess) : [];
 
 /**
  * Creates what was removed from a topology. Nodes that run without their network are stopped first.
  * @param suggestedImage for a topology of which nothing records the image
  * @throws Failure, LossRefused, Cancelled
  */
-export async function rebuild(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
+export async function stopAndRebuild(task: Task<Provisioner>, suggestedImage?: string): Promise<void> {
   const { monitor, topology, operation } = task;
-  const stranded = strandedIn(topology);
-  const loss = joinTexts((await lossByStopping(monitor, stranded)).warnings, '. ');
+  const disconnectedNodes = nodesWithoutNetwork(topology);
+  const loss = joinTexts((await findLossesOfStop(monitor, disconnectedNodes)).warnings, '. ');
   const next = text(
     'The nodes have to restart to be connected to a network again. Stop them, then use {0}.',
     userAction('startAll'),
   );
   if (loss) refuseLoss(operation, [loss], next);
-  if (stranded.length > 0) await stopNodes(monitor, idsOf(stranded), operation);
+  if (disconnectedNodes.length > 0) await stopNodes(monitor, idsOf(disconnectedNodes), operation);
   // This needs their logs, which go with containers that are created again.
   await discardSyncSnapshots(monitor, idsOf(topology.nodes));
   await rebuildTopology(task, suggestedImage);
 }
 
 /** Docker lists a container as running for up to a second after it has exited (core/monitor/listing/container-exits.ts). ms */
-const LISTED_MS = 20_000;
+const LISTING_TIMEOUT_MS = 20_000;
 
 /** Those of the nodes that are not running, once the engine's list has caught up. @throws Failure, Cancelled */
-export async function notRunning(
+export async function findStoppedNodeIds(
   monitor: NodeControl,
   nodeIds: readonly string[],
   signal: AbortSignal,
 ): Promise<string[]> {
   const engine = await monitor.connect();
-  const look = async () => {
+  const check = async () => {
     await monitor.relist();
-    const running = nodesOf(monitor, nodeIds)
+    const runningNodes = existingNodesOf(monitor, nodeIds)
       .filter(hasContainer)
       .filter(({ container }) => container?.state === 'running');
-    for (const { name, container } of running) {
-      const found = await inspectContainer(engine, container.id, signal).catch(ignoreNotFound);
-      if (!found?.State.Running) return new NotYet(`${name} has exited, but is listed as running`);
+    for (const { name, container } of runningNodes) {
+      const details = await inspectContainer(engine, container.id, signal).catch(ignoreNotFound);
+      if (!details?.State.Running) return new NotYet(`${name} has exited, but is listed as running`);
     }
-    return nodeIds.filter((id) => !running.some((node) => node.id === id));
+    return nodeIds.filter((id) => !runningNodes.some((node) => node.id === id));
   };
-  return waitUntil(text('Checking which nodes are stopped'), look, {
+  return waitUntil(text('Checking which nodes are stopped'), check, {
     signal,
-    timeoutMs: LISTED_MS,
+    timeoutMs: LISTING_TIMEOUT_MS,
     everyMs: 200,
   });
 }
 
-export interface StopOptions {
+export interface StopNodesOptions {
   /** Ids of the nodes that are stopped or restarted even if their memory holds the only copy of their keys. */
   readonly mayLoseData?: readonly string[];
 }
 
 /** An election, and the other replicas' change to the new master, take this much longer than noticing the failure. ms */
-const ELECTED_MS = 15_000;
+const ELECTION_GRACE_MS = 15_000;
 
 /** Nobody wants to wait longer for a stop. `status` then shows the replica that is still held back. ms */
-const MAX_WAIT_MS = 60_000;
+const FAILOVER_TIMEOUT_MS = 60_000;
 
 /**
  * Stops the nodes' containers; their servers may save first. A master is replaced only by a replica that has all of its
@@ -219,14 +243,14 @@ export async function stopNodes(
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { mayLoseData = [] }: StopOptions = {},
+  { mayLoseData = [] }: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
   const work = { monitor, operation };
-  const alsoDown = withNeighbors(monitor, nodesOf(monitor, nodeIds));
-  const topologies = topologiesOf(monitor, alsoDown).map(({ id }) => id);
+  const alsoDown = nodeIdsInSameContainers(monitor, existingNodesOf(monitor, nodeIds));
+  const topologyIds = topologiesWithNodes(monitor, alsoDown).map(({ id }) => id);
   const remarks: Remark[] = [];
   await using blocks = new WriteBlocks(work);
-  for (const id of topologies) {
+  for (const id of topologyIds) {
     // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
     await releaseHolds(work, id);
     const topology = await monitor.query(id, { retry: true });
@@ -234,59 +258,63 @@ export async function stopNodes(
       .filter((node) => alsoDown.includes(node.id))
       .map((node) => ({ node, topology }));
     await assertStoppable(work, servers);
-    remarks.push(...(await beforeStop({ ...work, topology }, alsoDown, mayLoseData, blocks)));
+    remarks.push(...(await prepareStop({ ...work, topology }, alsoDown, mayLoseData, blocks)));
     remarks.push(...(await finishOpenSlots({ ...work, topology }, alsoDown)));
   }
-  const turnOf = ({ container }: NodeSnapshot): number => {
-    const roles = nodesOf(monitor, alsoDown).flatMap((n) =>
+  const stopOrderOf = ({ container }: NodeSnapshot): number => {
+    const roles = existingNodesOf(monitor, alsoDown).flatMap((n) =>
       n.container?.id === container?.id ? [observedRole(n)] : [],
     );
     return roles.includes('master') ? 1 : roles.every((role) => role === 'sentinel') ? 0 : 2;
   };
-  const nodes = nodesOf(monitor, nodeIds);
-  const waves = [0, 1, 2].flatMap((turn) => {
+  const nodes = existingNodesOf(monitor, nodeIds);
+  const batches = [0, 1, 2].flatMap((order) => {
     const containers = [
-      ...new Set(nodes.filter((node) => turnOf(node) === turn).map((node) => containerOf(node).id)),
+      ...new Set(
+        nodes.filter((node) => stopOrderOf(node) === order).map((node) => requireContainer(node).id),
+      ),
     ];
-    return Array.from({ length: Math.ceil(containers.length / WAVE) }, (_, i) =>
-      containers.slice(i * WAVE, (i + 1) * WAVE),
+    return Array.from({ length: Math.ceil(containers.length / MAX_CONCURRENT_STOPS) }, (_, i) =>
+      containers.slice(i * MAX_CONCURRENT_STOPS, (i + 1) * MAX_CONCURRENT_STOPS),
     );
   });
-  const step = (name: string) => text('Stopping {0}, which may save its data first', name);
+  const describeStep = (name: string) => text('Stopping {0}, which may save its data first', name);
   let awaitsFailover = false;
-  const stopped: string[] = [];
+  const stoppedIds: string[] = [];
   try {
-    for (const wave of waves) {
+    for (const batch of batches) {
       // A node that is still listed as running would be asked, which takes until its connection times out.
-      if (stopped.length > 0) await notRunning(monitor, stopped, operation.signal);
-      const servers = await serversIn(monitor, wave);
-      const stop: Act = async (_, id) => {
-        blocks.confirm(idsOf(servers.map(({ node }) => node)));
-        if (await stopContainerOf(work, id, servers, { alsoDown, mayLoseData }, remarks))
+      if (stoppedIds.length > 0) await findStoppedNodeIds(monitor, stoppedIds, operation.signal);
+      const servers = await queryNodesInContainers(monitor, batch);
+      const stop: ContainerAction = async (_, id) => {
+        blocks.assertUnbroken(idsOf(servers.map(({ node }) => node)));
+        if (await stopNodeContainer(work, id, servers, { alsoDown, mayLoseData }, remarks))
           awaitsFailover = true;
-        stopped.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
+        stoppedIds.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
       };
-      const ids = idsOf(nodes.filter((node) => wave.includes(containerOf(node).id)));
-      await each(monitor, ids, operation, step, stop, WAVE);
+      const ids = idsOf(nodes.filter((node) => batch.includes(requireContainer(node).id)));
+      await forEachContainer(monitor, ids, operation, describeStep, stop, MAX_CONCURRENT_STOPS);
     }
   } catch (error) {
     // The sentinels may still be waiting for a master that was stopped before the failure.
-    if (!(error instanceof LockLost)) for (const id of topologies) await releaseAfterFailure(work, id);
-    const done = already(monitor, stopped, (names) => text('Already stopped: {0}.', names));
-    throw afterChanges(error, done);
+    if (!(error instanceof LockLost)) for (const id of topologyIds) await releaseHoldsAfterFailure(work, id);
+    const completedChanges = describeCompleted(monitor, stoppedIds, (names) =>
+      text('Already stopped: {0}.', names),
+    );
+    throw addChangesToFailure(error, completedChanges);
   }
   // What follows goes by the engine's list.
-  await notRunning(monitor, alsoDown, NEVER);
-  for (const topology of topologiesOf(monitor, alsoDown)) {
-    await rememberMembers(await monitor.connect(), topology);
+  await findStoppedNodeIds(monitor, alsoDown, NEVER_ABORTED);
+  for (const topology of topologiesWithNodes(monitor, alsoDown)) {
+    await recordStoppedTopology(await monitor.connect(), topology);
     if (awaitsFailover) operation.step(text('Waiting for a replica to take over'));
     const waitMs = awaitsFailover
-      ? Math.min((detectionMs(topology) ?? ELECTED_MS) + ELECTED_MS, MAX_WAIT_MS)
+      ? Math.min((failureDetectionMs(topology) ?? ELECTION_GRACE_MS) + ELECTION_GRACE_MS, FAILOVER_TIMEOUT_MS)
       : 0;
     remarks.push(...(await releaseHolds(work, topology.id, { waitMs })));
     if (!sharesNetwork(topology.spec)) continue;
     await operation.proveLock?.();
-    await stopIdleHolder(await monitor.connect(), topology.id);
+    await stopIdleNetworkHolder(await monitor.connect(), topology.id);
   }
   return remarks;
 }
@@ -296,7 +324,7 @@ export async function stopNodes(
  * @returns a sentence that names them; none if there are none
  * @throws Failure, Cancelled
  */
-export async function deletedByStopping(
+export async function describeAutoRemovedContainers(
   monitor: EngineAccess,
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> {
@@ -325,49 +353,62 @@ export async function restartNodes(
   monitor: Provisioner,
   nodeIds: readonly string[],
   operation: OperationContext,
-  { mayLoseData = [], isFault }: StopOptions & Pick<StartOptions, 'isFault'> = {},
+  { mayLoseData = [], isFault }: StopNodesOptions & Pick<StartNodesOptions, 'isFault'> = {},
 ): Promise<readonly Remark[]> {
   const engine = await monitor.connect();
-  for (const { container } of nodesOf(monitor, nodeIds).filter(hasContainer))
-    assertOutlivesStop(await inspectContainer(engine, container.id, operation.signal));
-  for (const { id, name } of topologiesOf(monitor, nodeIds).filter(({ spec }) => sharesNetwork(spec)))
-    await assertHolder(engine, { topology: id, name }, operation.signal);
+  for (const { container } of existingNodesOf(monitor, nodeIds).filter(hasContainer))
+    assertNotAutoRemoved(await inspectContainer(engine, container.id, operation.signal));
+  for (const { id, name } of topologiesWithNodes(monitor, nodeIds).filter(({ spec }) => sharesNetwork(spec)))
+    await requireNetworkHolder(engine, { topology: id, name }, operation.signal);
   const remarks: Remark[] = [];
-  const step = (name: string) => text('Restarting {0}, which may save its data first', name);
+  const describeStep = (name: string) => text('Restarting {0}, which may save its data first', name);
   // A drill measures how the servers recover.
-  const replicas = await replicaWaits({ monitor, operation }, isFault ? [] : nodeIds);
+  const waits = await createReplicaWaits({ monitor, operation }, isFault ? [] : nodeIds);
   const restart = async (id: string): Promise<void> => {
-    await replicas.before(id);
+    await waits.beforeRestart(id);
     await using blocks = new WriteBlocks({ monitor, operation });
-    remarks.push(...(await beforeRestart({ monitor, operation }, id, mayLoseData.includes(id), blocks)));
+    remarks.push(...(await prepareRestart({ monitor, operation }, id, mayLoseData.includes(id), blocks)));
     // A stopped node is only started, which can still be refused.
-    const comesBack = nodesOf(monitor, [id]).some(isUp);
+    const comesBack = existingNodesOf(monitor, [id]).some(hasProcess);
     const start = async (): Promise<void> => {
       // Not cancellable: the node would stay stopped.
-      const starting = startNodes(monitor, [id], { ...operation, signal: NEVER }, { comesBack, isFault });
-      const done = () =>
-        already(monitor, comesBack ? [id] : [], (name) => text('{0} was stopped for its restart.', name));
-      remarks.push(...(await starting.catch(failAfter(done))));
+      const starting = startNodes(
+        monitor,
+        [id],
+        { ...operation, signal: NEVER_ABORTED },
+        { comesBack, isFault },
+      );
+      const completedChanges = () =>
+        describeCompleted(monitor, comesBack ? [id] : [], (name) =>
+          text('{0} was stopped for its restart.', name),
+        );
+      remarks.push(...(await starting.catch(rethrowWithChanges(completedChanges))));
       // A server that does not come back ends the restart before the next one is stopped.
-      await confirmStarted(monitor, [id], { ...operation, signal: NEVER });
+      await confirmStarted(monitor, [id], { ...operation, signal: NEVER_ABORTED });
     };
-    const policy = { alsoDown: withNeighbors(monitor, nodesOf(monitor, [id])), mayLoseData, isFault };
-    await each(monitor, [id], operation, step, async (_, containerId) => {
-      const servers = await serversIn(monitor, [containerId]);
-      await stopContainerOf({ monitor, operation }, containerId, servers, policy, remarks, start);
+    const policy = {
+      alsoDown: nodeIdsInSameContainers(monitor, existingNodesOf(monitor, [id])),
+      mayLoseData,
+      isFault,
+    };
+    await forEachContainer(monitor, [id], operation, describeStep, async (_, containerId) => {
+      const servers = await queryNodesInContainers(monitor, [containerId]);
+      await stopNodeContainer({ monitor, operation }, containerId, servers, policy, remarks, start);
     });
   };
-  const restarted: string[] = [];
+  const restartedIds: string[] = [];
   try {
     for (const id of restartOrder(monitor, nodeIds)) {
       await restart(id);
-      restarted.push(id);
+      restartedIds.push(id);
     }
-    await replicas.atEnd();
+    await waits.afterRestarts();
   } catch (error) {
-    const done = already(monitor, restarted, (names) => text('Already restarted: {0}.', names));
+    const completedChanges = describeCompleted(monitor, restartedIds, (names) =>
+      text('Already restarted: {0}.', names),
+    );
     // The remarks tell of failovers and backups.
-    throw afterChanges(error, [...done, ...remarks.map(({ what }) => what)]);
+    throw addChangesToFailure(error, [...completedChanges, ...remarks.map(({ what }) => what)]);
   }
   return remarks;
 }
@@ -379,21 +420,21 @@ export async function pauseNodes(
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
   await forgetEndedAbsences(await monitor.connect());
-  const pause: Act = (engine, id, signal) => {
-    const server = serverIn(monitor, nodeIds, id);
+  const pause: ContainerAction = (engine, id, signal) => {
+    const server = findNodeInContainer(monitor, nodeIds, id);
     // In an exercise, the learner is meant to see what a master does when it wakes up.
     return server && !server.topology.exercise
-      ? freeze(monitor, server, signal)
+      ? freezeNode(monitor, server, signal)
       : pauseContainer(engine, id, signal);
   };
-  return each(monitor, nodeIds, operation, (name) => text('Pausing {0}', name), pause);
+  return forEachContainer(monitor, nodeIds, operation, (name) => text('Pausing {0}', name), pause);
 }
 
-const serverIn = (
+const findNodeInContainer = (
   { store }: TopologyReader,
   nodeIds: readonly string[],
   containerId: string,
-): Server | undefined =>
+): NodeInTopology | undefined =>
   nodeIds.map((id) => store.findNode(id)).find((one) => one?.node.container?.id === containerId);
 
 /** A master that was replaced meanwhile comes back as a replica. @throws LossRefused, Failure, Cancelled */
@@ -402,17 +443,18 @@ export function unpauseNodes(
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> {
-  const unpaused: string[] = [];
-  const wake: Act = (engine, id, signal) => {
-    const server = serverIn(monitor, nodeIds, id);
-    return (server && !isUp(server.node) ? startServer : unpauseContainer)(engine, id, signal);
+  const unpausedIds: string[] = [];
+  const wake: ContainerAction = (engine, id, signal) => {
+    const server = findNodeInContainer(monitor, nodeIds, id);
+    return (server && !hasProcess(server.node) ? startServerContainer : unpauseContainer)(engine, id, signal);
   };
-  const unpause = async (ids: readonly string[], own: OperationContext): Promise<void> => {
-    await each(monitor, ids, own, (name) => text('Unpausing {0}', name), wake);
-    unpaused.push(...ids);
+  const unpause = async (ids: readonly string[], innerOperation: OperationContext): Promise<void> => {
+    await forEachContainer(monitor, ids, innerOperation, (name) => text('Unpausing {0}', name), wake);
+    unpausedIds.push(...ids);
   };
-  const done = () => already(monitor, unpaused, (names) => text('Already unpaused: {0}.', names));
-  return bringBack(monitor, nodeIds, operation, unpause).catch(failAfter(done));
+  const completedChanges = () =>
+    describeCompleted(monitor, unpausedIds, (names) => text('Already unpaused: {0}.', names));
+  return bringNodesBack(monitor, nodeIds, operation, unpause).catch(rethrowWithChanges(completedChanges));
 }
 
 /**
@@ -426,8 +468,8 @@ export function reconnectNode(
   operation: OperationContext,
   connect: () => Promise<unknown>,
 ): Promise<readonly Remark[]> {
-  return bringBack(monitor, [node.id], operation, async () => {
-    await endIsolation(await monitor.connect(), [containerOf(node).id]);
+  return bringNodesBack(monitor, [node.id], operation, async () => {
+    await endIsolation(await monitor.connect(), [requireContainer(node).id]);
     await connect();
     await monitor.relist();
   });
@@ -439,14 +481,14 @@ export const killNodes = (
   nodeIds: readonly string[],
   operation: OperationContext,
 ): Promise<readonly Remark[]> =>
-  each(
+  forEachContainer(
     monitor,
     nodeIds,
     operation,
     (name) => text('Killing {0}', name),
     (engine, id, signal) => {
       const kill = () => killContainer(engine, id, 'SIGKILL', signal);
-      const server = serverIn(monitor, nodeIds, id);
+      const server = findNodeInContainer(monitor, nodeIds, id);
       return server ? withStopRecord(monitor, server, 'kill', kill) : kill();
     },
   );

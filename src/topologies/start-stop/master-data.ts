@@ -1,12 +1,12 @@
 /** What INFO says about the data of a master, before it stops and after it or a successor is back. */
 
-import type { Position } from '../../core/model/copies/copy';
-import { type Info, inAllDatabases, keysIn } from '../../core/model/parse/info';
+import type { StreamPosition } from '../../core/model/copies/copy';
+import { type Info, keyCountIn, sumOverDatabases } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
 import { type PauseMethod, pauseMethodOf } from '../failover/failover-plan';
 
-export const positionIn = (info: Info): Position => ({
+export const positionFromInfo = (info: Info): StreamPosition => ({
   replicationId: info.get('master_replid') ?? '',
   offset: Number(info.get('master_repl_offset')),
 });
@@ -21,9 +21,9 @@ function offsetIn(info: Info, replicationId: string): number | undefined {
 }
 
 /** Whether a server has everything up to a position. Undefined if its replication ids do not tell. */
-export function hasReached(info: Info, { replicationId, offset }: Position): boolean | undefined {
-  const reached = offsetIn(info, replicationId);
-  return reached === undefined ? undefined : reached >= offset;
+export function infoHasReached(info: Info, { replicationId, offset }: StreamPosition): boolean | undefined {
+  const reachedOffset = offsetIn(info, replicationId);
+  return reachedOffset === undefined ? undefined : reachedOffset >= offset;
 }
 
 /** Whether a server's append-only file lacks writes that it has acknowledged. */
@@ -33,7 +33,7 @@ export const failsToAppend = (info: Info): boolean =>
 const isRewriting = (info: Info): boolean =>
   info.get('aof_rewrite_in_progress') === '1' || info.get('aof_rewrite_scheduled') === '1';
 
-export type Verdict =
+export type DataVerdict =
   | { readonly kind: 'found' }
   | { readonly kind: 'missing'; readonly why: string }
   | { readonly kind: 'unchecked' };
@@ -41,72 +41,83 @@ export type Verdict =
 /**
  * Whether a restarted master has loaded all that it had. It only uses counters that do not change when clients write,
  * or when keys expire or are evicted, so a busy cache raises no alarm.
- * @param before INFO from just before it stopped
- * @param after INFO ALL from when it has loaded its data
+ * @param infoBefore INFO from just before it stopped
+ * @param infoAfter INFO ALL from when it has loaded its data
  * @param wasPaused whether it accepted no write between `before` and its stop
  */
-export function judgeRestart(before: Info, after: Info, wasPaused: boolean): Verdict {
+export function judgeRestart(infoBefore: Info, infoAfter: Info, wasPaused: boolean): DataVerdict {
   const checks =
-    after.get('aof_enabled') === '1'
-      ? [wasPaused ? byFileSize(before, after) : undefined]
-      : [byHistory(before, after), wasPaused ? byLoadedKeys(before, after) : undefined];
-  const made = [...checks, wasPaused ? byPresentKeys(before, after) : undefined].filter(
+    infoAfter.get('aof_enabled') === '1'
+      ? [wasPaused ? checkFileSize(infoBefore, infoAfter) : undefined]
+      : [checkHistory(infoBefore, infoAfter), wasPaused ? checkLoadedKeys(infoBefore, infoAfter) : undefined];
+  const results = [...checks, wasPaused ? checkPresentKeys(infoBefore, infoAfter) : undefined].filter(
     (c) => c !== undefined,
   );
-  const why = made.find((check) => check !== true);
+  const why = results.find((check) => check !== true);
   if (why !== undefined) return { kind: 'missing', why };
-  return { kind: made.length > 0 || keysIn(before) === 0 ? 'found' : 'unchecked' };
+  return { kind: results.length > 0 || keyCountIn(infoBefore) === 0 ? 'found' : 'unchecked' };
 }
 
 /** True if the data is there, what is missing if not, and undefined if this check cannot tell. */
-type Check = (before: Info, after: Info) => true | string | undefined;
+type DataCheck = (infoBefore: Info, infoAfter: Info) => true | string | undefined;
 
 /** From Redis 7 on, a master continues the history in its snapshot. An append-only file has none. */
-const byHistory: Check = (before, after) => {
-  const { replicationId, offset } = positionIn(before);
-  const reached = offsetIn(after, replicationId);
-  if (reached === undefined) return undefined;
-  return reached >= offset || `it has loaded its replication history up to offset ${reached} of ${offset}`;
+const checkHistory: DataCheck = (infoBefore, infoAfter) => {
+  const { replicationId, offset } = positionFromInfo(infoBefore);
+  const reachedOffset = offsetIn(infoAfter, replicationId);
+  if (reachedOffset === undefined) return undefined;
+  return (
+    reachedOffset >= offset ||
+    `it has loaded its replication history up to offset ${reachedOffset} of ${offset}`
+  );
 };
 
 /** An append-only file only grows, until it is rewritten. */
-const byFileSize: Check = (before, after) => {
-  if (before.get('aof_enabled') !== '1' || isRewriting(before)) return undefined;
-  if (after.get('aof_last_rewrite_time_sec') !== '-1') return undefined;
-  const had = Number(before.get('aof_current_size'));
-  const has = Number(after.get('aof_current_size'));
-  if (Number.isNaN(had) || Number.isNaN(has)) return undefined;
-  return has >= had || `its append-only file has ${has} of ${had} bytes`;
+const checkFileSize: DataCheck = (infoBefore, infoAfter) => {
+  if (infoBefore.get('aof_enabled') !== '1' || isRewriting(infoBefore)) return undefined;
+  if (infoAfter.get('aof_last_rewrite_time_sec') !== '-1') return undefined;
+  const sizeBefore = Number(infoBefore.get('aof_current_size'));
+  const sizeAfter = Number(infoAfter.get('aof_current_size'));
+  if (Number.isNaN(sizeBefore) || Number.isNaN(sizeAfter)) return undefined;
+  return sizeAfter >= sizeBefore || `its append-only file has ${sizeAfter} of ${sizeBefore} bytes`;
 };
 
 /** A hash whose last field has expired is dropped without being counted. */
-const expiringHashes = (info: Info): number => inAllDatabases(info, /(?:subexpiry|volatile_items)=(\d+)/);
+const countExpiringHashes = (info: Info): number =>
+  sumOverDatabases(info, /(?:subexpiry|volatile_items)=(\d+)/);
 
 /** Servers before 7.0 lack these counters. */
-const byLoadedKeys: Check = (before, after) => {
-  const found =
-    Number(after.get('rdb_last_load_keys_loaded')) + Number(after.get('rdb_last_load_keys_expired'));
-  if (Number.isNaN(found)) return undefined;
-  const keys = keysIn(before);
-  return found >= keys - expiringHashes(before) || `${found} of ${keys} keys were loaded`;
+const checkLoadedKeys: DataCheck = (infoBefore, infoAfter) => {
+  const loadedKeys =
+    Number(infoAfter.get('rdb_last_load_keys_loaded')) + Number(infoAfter.get('rdb_last_load_keys_expired'));
+  if (Number.isNaN(loadedKeys)) return undefined;
+  const keys = keyCountIn(infoBefore);
+  return loadedKeys >= keys - countExpiringHashes(infoBefore) || `${loadedKeys} of ${keys} keys were loaded`;
 };
 
 /** Each key that a client deletes counts as a change, until a save resets that counter. */
-const byPresentKeys: Check = (before, after) => {
-  const lasting = keysIn(before) - inAllDatabases(before, /\bexpires=(\d+)/) - expiringHashes(before);
-  const keys = keysIn(after);
-  if (keys >= lasting) return true;
+const checkPresentKeys: DataCheck = (infoBefore, infoAfter) => {
+  const persistentKeys =
+    keyCountIn(infoBefore) -
+    sumOverDatabases(infoBefore, /\bexpires=(\d+)/) -
+    countExpiringHashes(infoBefore);
+  const keys = keyCountIn(infoAfter);
+  if (keys >= persistentKeys) return true;
   const wasReset =
-    after.get('rdb_last_bgsave_time_sec') !== '-1' ||
-    ['save', 'flushall', 'flushdb'].some((command) => after.has(`cmdstat_${command}`));
-  const explained = Number(after.get('rdb_changes_since_last_save')) + Number(after.get('evicted_keys'));
-  if (wasReset || Number.isNaN(explained)) return undefined;
-  return keys + explained >= lasting || `it has ${keys} keys, but had ${lasting} that do not expire`;
+    infoAfter.get('rdb_last_bgsave_time_sec') !== '-1' ||
+    ['save', 'flushall', 'flushdb'].some((command) => infoAfter.has(`cmdstat_${command}`));
+  const explainedRemovals =
+    Number(infoAfter.get('rdb_changes_since_last_save')) + Number(infoAfter.get('evicted_keys'));
+  if (wasReset || Number.isNaN(explainedRemovals)) return undefined;
+  return (
+    keys + explainedRemovals >= persistentKeys ||
+    `it has ${keys} keys, but had ${persistentKeys} that do not expire`
+  );
 };
 
 /** How long writes are held while a container stops, which may take 30 s. ms */
-export const STOPPED_MS = 40_000;
+export const STOP_PAUSE_DURATION_MS = 40_000;
 
 /** How to hold writes on a server that is about to be stopped; undefined if it is not a master or cannot hold them. */
-export const pauseForStop = (node: NodeSnapshot): PauseMethod | undefined =>
+export const pauseMethodForStop = (node: NodeSnapshot): PauseMethod | undefined =>
   observedRole(node) === 'master' ? pauseMethodOf(node) : undefined;

@@ -1,55 +1,55 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { writeTakeDownRecord } from '../../core/docker/records/take-down-records';
-import { warnOf } from '../../core/model/failure';
+import { warnOnError } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
-import { isUp } from '../../core/model/node-presence';
+import { hasProcess } from '../../core/model/node-presence';
 import type { NodeRef } from '../../core/model/node-ref';
-import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { mayHaveMoreThanKeys } from '../../core/model/parse/beside-keys';
-import { type Info, keysIn } from '../../core/model/parse/info';
+import { type Info, keyCountIn } from '../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole, sentinelsMaster } from '../../core/model/topology';
+import { masterChosenBySentinels, observedRole, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
-import { rest } from '../../core/wait';
-import { DROP_CLIENTS, replicaOfCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
+import { cancelableDelay } from '../../core/wait';
+import { DROP_CLIENTS_COMMAND, replicaOfCommand, WRITE_PAUSE_DURATION_MS } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
-import { failingOver } from '../failover/plan-failover';
+import { findFailingOverSentinel } from '../failover/plan-failover';
 import { failWith } from '../nodes/node-handle';
-import { NotYet, reportingWait, settleAll, waitUntil } from '../nodes/wait';
-import type { LastState } from './confirm-data';
-import { FAILED_OVER_MS } from './elections';
-import { failsOverByItself, holdReplica, NOTICED_MS, postponeFailover } from './holds';
-import { failsToAppend, positionIn } from './master-data';
-import { type Plan, stepsOf } from './newest-copy/decision';
+import { NotYet, settleAll, waitUntil, waitWithProgress } from '../nodes/wait';
+import type { MasterStateAtStop } from './confirm-data';
+import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
+import { failsOverByItself, holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from './holds';
+import { failsToAppend, positionFromInfo } from './master-data';
+import { type ShardActionPlan, stepsOfKind } from './newest-copy/decision';
 import { shardsOf } from './newest-copy/find-shards';
-import { startupOf } from './newest-copy/read-member';
+import { readNodeStartup } from './newest-copy/read-member';
 import { recordConsent } from './newest-copy/record-stop';
 import { ShardReader } from './newest-copy/shard-reader';
-import { QuietServer } from './quiet-server';
-import { detectionMs, knowsOpenSlots } from './succession';
+import { StoppingServer } from './quiet-server';
+import { failureDetectionMs, knowsOpenSlots } from './succession';
 
 /** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
-const NEAR_MS = 2000;
-const SYNCED_MS = 20_000;
+const SHORT_CATCH_UP_TIMEOUT_MS = 2000;
+const LONG_CATCH_UP_TIMEOUT_MS = 20_000;
 /** The same while writes are paused. */
-const CAUGHT_UP_MS = 1000;
+const PAUSED_CATCH_UP_TIMEOUT_MS = 1000;
 
 /** Sentinels that wait this long do not notice a pause that is no longer renewed, ms. */
-const PATIENT_MS = WRITE_PAUSE_MS * 1.5;
+const MIN_SAFE_DOWN_AFTER_MS = WRITE_PAUSE_DURATION_MS * 1.5;
 
 /** Sees to it that no write of one master is lost while it is down. See take-down.ts for the order of the steps. */
 export class MasterGuard {
-  readonly #server: QuietServer;
+  readonly #server: StoppingServer;
   readonly #replicas: readonly NodeSnapshot[];
   /** Ids of the replicas that cannot be promoted. */
-  readonly #held = new Set<string>();
+  readonly #heldIds = new Set<string>();
   readonly #reader: ShardReader;
   #keepsData = false;
   #isPostponed = false;
-  #plan: Plan = { steps: [], losses: [] };
-  #last: LastState | undefined;
+  #plan: ShardActionPlan = { steps: [], losses: [] };
+  #stateAtStop: MasterStateAtStop | undefined;
   /** Its replication offset just before it saved. Its pings to replicas raise that even while writes are paused. */
   #savedOffset: string | undefined;
 
@@ -57,32 +57,32 @@ export class MasterGuard {
     private readonly monitor: NodeControl,
     readonly topology: TopologySnapshot,
     readonly node: NodeSnapshot,
-    private readonly policy: Policy,
+    private readonly policy: TakeDownPolicy,
     private readonly operation: OperationContext,
   ) {
-    this.#server = new QuietServer(monitor, node, policy.saves === true);
-    const [shard = { nodes: [node], named: undefined }] = shardsOf(topology, [node.id]);
+    this.#server = new StoppingServer(monitor, node, policy.saves === true);
+    const [shard = { nodes: [node], namedMasterId: undefined }] = shardsOf(topology, [node.id]);
     this.#reader = new ShardReader(monitor, topology, shard, operation);
     this.#replicas = shard.nodes.filter((one) => observedRole(one) !== 'master');
   }
 
   /** What it had when it stopped; undefined if it keeps nothing, or has not stopped. */
-  get last(): LastState | undefined {
-    return this.#last;
+  get stateAtStop(): MasterStateAtStop | undefined {
+    return this.#stateAtStop;
   }
 
   /** Whether a replica is held back while another one is going to take over. */
   get awaitsFailover(): boolean {
-    return this.#held.size > 0 && this.#successors().length > 0;
+    return this.#heldIds.size > 0 && this.#successors().length > 0;
   }
 
   /** For a master that stays down: says so if no failover will follow although it has replicas. */
-  get withoutSuccessor(): Text | undefined {
-    const staying = this.#replicas.filter((replica) => this.#staysUp(replica));
-    const isAnyLeft = this.topology.nodes.some((one) => isUp(one) && this.#staysUp(one));
-    const isStuck = failsOverByItself(this.topology) && staying.length > 0 && isAnyLeft;
+  get noSuccessorRemark(): Text | undefined {
+    const remainingReplicas = this.#replicas.filter((replica) => this.#staysUp(replica));
+    const isAnyLeft = this.topology.nodes.some((one) => hasProcess(one) && this.#staysUp(one));
+    const isStuck = failsOverByItself(this.topology) && remainingReplicas.length > 0 && isAnyLeft;
     // Those that respond are held back, which the result says.
-    if (!isStuck || this.#successors().length > 0 || staying.some(observedRole)) return undefined;
+    if (!isStuck || this.#successors().length > 0 || remainingReplicas.some(observedRole)) return undefined;
     return text('No replica of {0} is responding, so no failover follows', this.node.name);
   }
 
@@ -92,17 +92,18 @@ export class MasterGuard {
     this.#keepsData = policy.saves || (await this.#reader.keepsData(node));
     const info = await this.#server.info();
     // If this process died, impatient sentinels would replace the paused master, which would then accept writes again.
-    const areImpatient = (detectionMs(topology) ?? Number.POSITIVE_INFINITY) < PATIENT_MS;
-    const postpones = (policy.comesBack || areImpatient) && !policy.isFault;
-    if (postpones && topology.shape === 'sentinel' && this.#replicas.some(isUp)) {
+    const hasShortDownAfter =
+      (failureDetectionMs(topology) ?? Number.POSITIVE_INFINITY) < MIN_SAFE_DOWN_AFTER_MS;
+    const shouldPostpone = (policy.comesBack || hasShortDownAfter) && !policy.isFault;
+    if (shouldPostpone && topology.shape === 'sentinel' && this.#replicas.some(hasProcess)) {
       await operation.proveLock?.();
       this.#isPostponed = (await postponeFailover(monitor, topology)) && policy.comesBack;
     }
     // Sentinels take a paused master for down, so the first round comes before the pause.
-    await this.#holdLagging(NEAR_MS, false);
+    await this.#holdLaggingReplicas(SHORT_CATCH_UP_TIMEOUT_MS, false);
     for (;;) {
       await this.#pause();
-      if (!(await this.#holdLagging(CAUGHT_UP_MS, true))) break;
+      if (!(await this.#holdLaggingReplicas(PAUSED_CATCH_UP_TIMEOUT_MS, true))) break;
     }
     if (info.get('aof_enabled') === '1' && !failsToAppend(info)) await this.#server.makeLoadable();
     if (policy.saves) await this.#save();
@@ -118,25 +119,31 @@ export class MasterGuard {
       info = await this.#server.info();
     }
     await this.#refuseLossOfMemory(info, wasPaused);
-    await this.#record(info);
+    await this.#writeStopRecord(info);
     if (this.#savedOffset && info.get('rdb_changes_since_last_save') === '0')
       info = new Map(info).set('master_repl_offset', this.#savedOffset);
     const masters = this.#reader.shard.nodes.filter((one) => observedRole(one) === 'master');
-    const rivals = masters.map(({ id }) => id).filter((id) => id !== this.node.id);
-    if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust'), rivals };
+    const otherMasterIds = masters.map(({ id }) => id).filter((id) => id !== this.node.id);
+    if (this.#keepsData)
+      this.#stateAtStop = {
+        info,
+        wasPaused: false,
+        syncedReplicas: this.#nodesWithStep('trust'),
+        otherMasterIds,
+      };
   }
 
   /** Call as soon as it has stopped. */
-  stopped(): void {
-    this.#last &&= { ...this.#last, wasPaused: this.#server.isPaused };
+  onStopped(): void {
+    this.#stateAtStop &&= { ...this.#stateAtStop, wasPaused: this.#server.isPaused };
     this.#server.close();
   }
 
   /** For a master that was not stopped after all. If it has been replaced meanwhile, it must accept no more writes. */
   async resume(): Promise<void> {
-    const unknown = warnOf(this.monitor.log, `the successor of ${this.node.name}`);
-    const successor = await this.#successor().catch(unknown);
-    await this.#server.resume(successor ? [replicaOfCommand(successor), DROP_CLIENTS] : []);
+    const warnUnknown = warnOnError(this.monitor.log, `the successor of ${this.node.name}`);
+    const successor = await this.#waitForSuccessor().catch(warnUnknown);
+    await this.#server.resume(successor ? [replicaOfCommand(successor), DROP_CLIENTS_COMMAND] : []);
     this.#server.close();
   }
 
@@ -145,24 +152,35 @@ export class MasterGuard {
     this.#server.close();
   }
 
-  async #successor(): Promise<NodeRef | undefined> {
+  async #waitForSuccessor(): Promise<NodeRef | undefined> {
     const { monitor, topology, node } = this;
     if (topology.shape !== 'sentinel' || !this.#server.isPaused) return undefined;
-    const look = async (): Promise<TopologySnapshot | NotYet> => {
-      const now = await monitor.query(topology.id);
-      const isChosen = (sentinelsMaster(now)?.id ?? node.id) !== node.id;
-      const busy = isChosen ? undefined : failingOver(now);
-      return busy === undefined ? now : new NotYet(`${busy} is failing over`);
+    const check = async (): Promise<TopologySnapshot | NotYet> => {
+      const currentTopology = await monitor.query(topology.id);
+      const isChosen = (masterChosenBySentinels(currentTopology)?.id ?? node.id) !== node.id;
+      const busySentinel = isChosen ? undefined : findFailingOverSentinel(currentTopology);
+      return busySentinel === undefined ? currentTopology : new NotYet(`${busySentinel} is failing over`);
     };
-    const options = { signal: NEVER, step: this.operation.step, timeoutMs: FAILED_OVER_MS, everyMs: 200 };
-    const now = await waitUntil(text('Waiting for the sentinels to finish their failover'), look, options);
-    const master = sentinelsMaster(now);
-    return master && master.id !== node.id ? newMasterRef(now, master) : undefined;
+    const options = {
+      signal: NEVER_ABORTED,
+      step: this.operation.step,
+      timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
+      everyMs: 200,
+    };
+    const latestTopology = await waitUntil(
+      text('Waiting for the sentinels to finish their failover'),
+      check,
+      options,
+    );
+    const master = masterChosenBySentinels(latestTopology);
+    return master && master.id !== node.id ? newMasterRef(latestTopology, master) : undefined;
   }
 
   /** The replicas that could replace it without a loss. */
   #successors(): NodeSnapshot[] {
-    return this.#nodesTo('trust').filter((replica) => this.#staysUp(replica) && this.#knowsSlots(replica));
+    return this.#nodesWithStep('trust').filter(
+      (replica) => this.#staysUp(replica) && this.#knowsSlots(replica),
+    );
   }
 
   #staysUp({ id }: NodeSnapshot): boolean {
@@ -174,26 +192,26 @@ export class MasterGuard {
   }
 
   /** @returns whether writes were resumed, because the sentinels needed time to notice a hold */
-  async #holdLagging(waitMs: number, isPaused: boolean): Promise<boolean> {
+  async #holdLaggingReplicas(waitMs: number, isPaused: boolean): Promise<boolean> {
     const { topology, node, policy, operation } = this;
-    await this.#decide(waitMs, isPaused);
-    const isNeeded = !policy.comesBack && this.#nodesTo('trust').length === 0;
-    if (isNeeded && !isPaused && this.#replicas.some((one) => this.#staysUp(one) && isUp(one))) {
+    await this.#updatePlan(waitMs, isPaused);
+    const isNeeded = !policy.comesBack && this.#nodesWithStep('trust').length === 0;
+    if (isNeeded && !isPaused && this.#replicas.some((one) => this.#staysUp(one) && hasProcess(one))) {
       operation.step(text('Waiting for a replica of {0} to catch up', node.name));
-      await this.#decide(SYNCED_MS, false);
+      await this.#updatePlan(LONG_CATCH_UP_TIMEOUT_MS, false);
     }
-    const unfit = this.#nodesTo('hold').filter(({ id }) => !this.#held.has(id));
-    if (unfit.length === 0) return false;
+    const replicasToHold = this.#nodesWithStep('hold').filter(({ id }) => !this.#heldIds.has(id));
+    if (replicasToHold.length === 0) return false;
     await operation.proveLock?.();
-    const losses = await settleAll(unfit.map((replica) => this.#hold(replica)));
+    const losses = await settleAll(replicasToHold.map((replica) => this.#hold(replica)));
     refuseLoss(operation, losses.flat(), text('Let that replica catch up, or stop it, and then try again.'));
     if (topology.shape !== 'sentinel' || this.#isPostponed) return false;
     await this.#server.resume();
-    await rest(NOTICED_MS, operation.signal);
+    await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
     return true;
   }
 
-  async #decide(catchUpMs: number, isPaused: boolean): Promise<void> {
+  async #updatePlan(catchUpMs: number, isPaused: boolean): Promise<void> {
     const { alsoDown: nodes = [this.node.id], comesBack, saves } = this.policy;
     const acceptsLoss = this.operation.acceptLoss === true;
     const action = { kind: 'stop', nodes, comesBack, acceptsLoss } as const;
@@ -201,14 +219,14 @@ export class MasterGuard {
     this.#plan = await this.#reader.plan(action, options).finally(() => this.#reader.close());
   }
 
-  #nodesTo(kind: 'trust' | 'hold' | 'giveUp'): NodeSnapshot[] {
-    return stepsOf(this.#plan.steps, kind).map(({ node }) => this.#reader.node(node));
+  #nodesWithStep(kind: 'trust' | 'hold' | 'giveUp'): NodeSnapshot[] {
+    return stepsOfKind(this.#plan.steps, kind).map(({ node }) => this.#reader.node(node));
   }
 
   /** @returns the loss that is possible because it cannot be held */
   async #hold(replica: NodeSnapshot): Promise<Text[]> {
     const { monitor, topology, node, operation } = this;
-    this.#held.add(replica.id);
+    this.#heldIds.add(replica.id);
     operation.step(text('Holding back {0}, which lacks data that its master has', replica.name));
     const obstacle = await holdReplica(monitor, topology, replica);
     if (obstacle === undefined || this.#isPostponed || !this.#staysUp(replica)) return [];
@@ -232,8 +250,8 @@ export class MasterGuard {
 
   async #save(): Promise<void> {
     this.#savedOffset = (await this.#server.info()).get('master_repl_offset');
-    const saving = text('{0} is saving its data', this.node.name);
-    return reportingWait(this.operation.step, saving, () => this.#server.save()).catch(
+    const stepText = text('{0} is saving its data', this.node.name);
+    return waitWithProgress(this.operation.step, stepText, () => this.#server.save()).catch(
       failWith(text('{0} could not save its data', this.node.name)),
     );
   }
@@ -241,9 +259,9 @@ export class MasterGuard {
   /** Checked while writes are paused, because a client may have written since the user was asked. */
   async #refuseLossOfMemory(info: Info, wasPaused: boolean): Promise<void> {
     const { node, policy, operation } = this;
-    const keys = keysIn(info);
+    const keys = keyCountIn(info);
     if (this.#keepsData || policy.mayLoseData?.includes(node.id)) return;
-    if (!wasPaused) await this.#decide(CAUGHT_UP_MS, true);
+    if (!wasPaused) await this.#updatePlan(PAUSED_CATCH_UP_TIMEOUT_MS, true);
     if (!this.#plan.losses.some((loss) => loss.node === node.id)) return;
     const loss = text(
       '{0} keeps no data on disk, and no replica has all of its writes, so data would be lost (keys: {1}).',
@@ -254,32 +272,35 @@ export class MasterGuard {
   }
 
   /** Keeps what neither its files nor its log will show. */
-  async #record(info: Info): Promise<void> {
+  async #writeStopRecord(info: Info): Promise<void> {
     const { monitor, topology, node, operation } = this;
-    const givenUp = this.#nodesTo('giveUp');
-    for (const one of givenUp) await recordConsent({ monitor, topology, operation }, one);
+    const abandonedNodes = this.#nodesWithStep('giveUp');
+    for (const abandonedNode of abandonedNodes)
+      await recordConsent({ monitor, topology, operation }, abandonedNode);
     const isUnsaved = failsToAppend(info);
-    const complete = this.#nodesTo('trust').filter((one) => this.#knowsSlots(one));
+    const syncedReplicas = this.#nodesWithStep('trust').filter((one) => this.#knowsSlots(one));
     const canKeepWrites =
       this.#successors().length > 0 || (this.#keepsData && (this.policy.comesBack || !operation.acceptLoss));
     const hasWrites =
-      keysIn(info) > 0 || mayHaveMoreThanKeys(info) || info.get('rdb_changes_since_last_save') !== '0';
+      keyCountIn(info) > 0 || mayHaveMoreThanKeys(info) || info.get('rdb_changes_since_last_save') !== '0';
     const failoverCouldLoseWrites = failsOverByItself(topology) && canKeepWrites && hasWrites;
     // The files of a stopped replica show what it has, but not that slots are open.
-    const lagging = failoverCouldLoseWrites
-      ? this.#replicas.filter((one) => !complete.includes(one) && (isUp(one) || !this.#knowsSlots(one)))
+    const laggingReplicas = failoverCouldLoseWrites
+      ? this.#replicas.filter(
+          (one) => !syncedReplicas.includes(one) && (hasProcess(one) || !this.#knowsSlots(one)),
+        )
       : [];
-    if (lagging.length === 0 && !isUnsaved && !(await this.#startsAsReplica())) return;
+    if (laggingReplicas.length === 0 && !isUnsaved && !(await this.#startsAsReplica())) return;
     const engine = await monitor.connect();
-    const { State } = await inspectContainer(engine, containerOf(node).id, operation.signal);
+    const { State } = await inspectContainer(engine, requireContainer(node).id, operation.signal);
     await writeTakeDownRecord(engine, topology, {
       kind: 'stop',
       topology: topology.id,
       node: node.id,
       startedAt: State.StartedAt,
-      position: positionIn(info),
-      complete: complete.map(({ id }) => id),
-      lagging: lagging.map(({ id }) => id),
+      position: positionFromInfo(info),
+      complete: syncedReplicas.map(({ id }) => id),
+      lagging: laggingReplicas.map(({ id }) => id),
       hasOpenSlots: this.#replicas.some((replica) => !this.#knowsSlots(replica)),
       isUnsaved,
     });
@@ -289,12 +310,12 @@ export class MasterGuard {
   async #startsAsReplica(): Promise<boolean> {
     const { origin, shape } = this.topology;
     if (origin === 'created' || shape === 'cluster' || !this.#keepsData) return false;
-    return (await startupOf(this.monitor, this.node)).mayFollow !== undefined;
+    return (await readNodeStartup(this.monitor, this.node)).likelyReplicaOf !== undefined;
   }
 }
 
 /** How one way of taking a server down differs from the others. Nodes are given by id. */
-export interface Policy {
+export interface TakeDownPolicy {
   /** It is started again at once, so the sentinels wait for it. Otherwise they are meant to replace a master. */
   readonly comesBack: boolean;
   /** It is the fault of a drill, so the sentinels are left to fail over. */

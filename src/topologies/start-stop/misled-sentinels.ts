@@ -11,42 +11,50 @@ import {
   writeSentinelPause,
 } from '../../core/docker/records/take-down-records';
 import { errorMessage, Failure, withAdvice } from '../../core/model/failure';
-import { someNames } from '../../core/model/node-names';
-import { isUp } from '../../core/model/node-presence';
+import { joinFirstNames } from '../../core/model/node-names';
+import { hasProcess } from '../../core/model/node-presence';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
 import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  containerOf,
+  findNodeAt,
   findNodeByName,
   masterOf,
-  nodeAt,
   observedRole,
   onlyMaster,
-  serversBeside,
-  viewsOf,
+  otherNodesInContainer,
+  requireContainer,
+  sentinelViewsOf,
 } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
-import { DROP_CLIENTS, nodeRef, replicaOfCommand } from '../failover/failover-plan';
-import { keepOverwritten } from '../failover/keep-overwritten';
+import { DROP_CLIENTS_COMMAND, nodeRef, replicaOfCommand } from '../failover/failover-plan';
+import { backUpOverwrittenNodes } from '../failover/keep-overwritten';
 import { newMasterRef } from '../failover/master-address';
-import { notEverySentinel, tellSentinels } from '../failover/sentinel-failover';
-import { connectNodes, explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
+import { redirectSentinels, sentinelsDisagreeRemark } from '../failover/sentinel-failover';
+import {
+  connectFailoverNodes,
+  isExpectedError,
+  type Remark,
+  type Task,
+  wrapServerError,
+} from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { WriteBlocks } from '../nodes/write-blocks';
 
 /** A DNS lookup that hangs ends within this time. In ms. */
-const ANSWERS_MS = 30_000;
+const SENTINEL_REPLY_TIMEOUT_MS = 30_000;
 
 const runningSentinels = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended, container }) => intended === 'sentinel' && container?.state === 'running');
 
-const misledAbout = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot[] =>
+const sentinelsNotNaming = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot[] =>
   runningSentinels(topology).filter(
     (node) =>
-      !viewsOf(node).some((view) => nodeAt(topology, view.masterIp, view.masterPort)?.id === master.id),
+      !sentinelViewsOf(node).some(
+        (view) => findNodeAt(topology, view.masterIp, view.masterPort)?.id === master.id,
+      ),
   );
 
 /**
@@ -56,7 +64,7 @@ const misledAbout = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnap
  * master that they are kept from. So it is recorded first, and {@link resumeSentinels} ends it in a later operation.
  * @throws Failure; what `start` throws
  */
-export async function withoutMisledSentinels(
+export async function withMisledSentinelsPaused(
   monitor: NodeControl,
   topologyId: string,
   master: NodeSnapshot,
@@ -65,24 +73,24 @@ export async function withoutMisledSentinels(
 ): Promise<void> {
   const engine = await monitor.connect();
   const topology = await monitor.query(topologyId);
-  const alone = misledAbout(master, topology).filter(
-    (node) => serversBeside(node, topology.nodes).length === 0,
+  const pausableSentinels = sentinelsNotNaming(master, topology).filter(
+    (node) => otherNodesInContainer(node, topology.nodes).length === 0,
   );
-  if (alone.length === 0) return start();
-  const { Id, State } = await inspectContainer(engine, containerOf(master).id);
+  if (pausableSentinels.length === 0) return start();
+  const { Id, State } = await inspectContainer(engine, requireContainer(master).id);
   const pause: SentinelPause = {
     kind: 'pause',
-    sentinels: alone.map((node) => containerOf(node).id),
+    sentinels: pausableSentinels.map((node) => requireContainer(node).id),
     master: Id,
     masterStartedAt: State.StartedAt,
     stopped: topology.nodes
-      .filter((node) => node.intended !== 'sentinel' && !isUp(node))
+      .filter((node) => node.intended !== 'sentinel' && !hasProcess(node))
       .flatMap(({ container }) => container?.id ?? []),
   };
   await writeSentinelPause(engine, topology, pause);
-  const paused: string[] = [];
-  const end = async (): Promise<void> => {
-    await settleAll(paused.map((id) => unpauseContainer(engine, id)));
+  const pausedIds: string[] = [];
+  const endPause = async (): Promise<void> => {
+    await settleAll(pausedIds.map((id) => unpauseContainer(engine, id)));
     await removeSentinelPause(engine, pause);
   };
   try {
@@ -90,63 +98,73 @@ export async function withoutMisledSentinels(
       // Whoever has taken the lock meanwhile has also removed the record.
       await operation.proveLock?.();
       await pauseContainer(engine, id);
-      paused.push(id);
+      pausedIds.push(id);
     }
     await start();
   } catch (error) {
     if (error instanceof LockLost) throw error;
-    const now = await monitor.query(topologyId, { relist: true, retry: true });
-    const rivals = await returnedMasters(engine, now, pause);
-    if (rivals.length > 0) throw error instanceof Failure ? withAdvice(error, stopRivals(rivals)) : error;
-    await end();
+    const currentTopology = await monitor.query(topologyId, { relist: true, retry: true });
+    const rivalMasters = await findRestartedMasters(engine, currentTopology, pause);
+    if (rivalMasters.length > 0)
+      throw error instanceof Failure ? withAdvice(error, stopRivalsAdvice(rivalMasters)) : error;
+    await endPause();
     throw error;
   }
-  await end();
+  await endPause();
 }
 
-const stopRivals = (rivals: readonly NodeSnapshot[]): Text =>
+const stopRivalsAdvice = (rivalMasters: readonly NodeSnapshot[]): Text =>
   text(
     'The sentinels stay paused. Stop {0} or make it a replica (REPLICAOF), and then use {1}.',
-    someNames(rivals),
+    joinFirstNames(rivalMasters),
     userAction('repair'),
   );
 
 /** The nodes that have started since the pause began, and are not known to be replicas. @throws Failure */
-async function returnedMasters(
+async function findRestartedMasters(
   engine: Engine,
   { nodes }: TopologySnapshot,
   { stopped }: SentinelPause,
 ): Promise<NodeSnapshot[]> {
-  const found: NodeSnapshot[] = [];
+  const restarted: NodeSnapshot[] = [];
   for (const node of nodes) {
     if (!node.container || !stopped.includes(node.container.id) || observedRole(node) === 'replica') continue;
     // The engine's list may not show a start that was requested a moment ago.
-    if ((await inspectContainer(engine, node.container.id)).State.Running) found.push(node);
+    if ((await inspectContainer(engine, node.container.id)).State.Running) restarted.push(node);
   }
-  return found;
+  return restarted;
 }
 
 /** @returns a remark if some sentinels still name another master @throws Cancelled, LockLost */
 export async function informSentinels(task: Task, master: NodeSnapshot): Promise<Text | undefined> {
   const { monitor, operation } = task;
-  const look = async (): Promise<TopologySnapshot | NotYet> => {
-    const now = await monitor.query(task.topology.id, { relist: true, retry: true });
-    const silent = runningSentinels(now).find(({ answer }) => answer.kind !== 'sentinel');
-    return silent ? new NotYet(`${silent.name} does not answer`) : now;
+  const check = async (): Promise<TopologySnapshot | NotYet> => {
+    const currentTopology = await monitor.query(task.topology.id, { relist: true, retry: true });
+    const unresponsiveSentinel = runningSentinels(currentTopology).find(
+      ({ answer }) => answer.kind !== 'sentinel',
+    );
+    return unresponsiveSentinel
+      ? new NotYet(`${unresponsiveSentinel.name} does not answer`)
+      : currentTopology;
   };
   try {
-    const options = { signal: operation.signal, step: operation.step, timeoutMs: ANSWERS_MS, everyMs: 200 };
-    const topology = await waitUntil(text('Waiting for the sentinels to respond'), look, options);
-    if (misledAbout(master, topology).length === 0) return undefined;
+    const options = {
+      signal: operation.signal,
+      step: operation.step,
+      timeoutMs: SENTINEL_REPLY_TIMEOUT_MS,
+      everyMs: 200,
+    };
+    const topology = await waitUntil(text('Waiting for the sentinels to respond'), check, options);
+    if (sentinelsNotNaming(master, topology).length === 0) return undefined;
     operation.step(text('Telling the sentinels that {0} is master', master.name));
-    const actor = await connectNodes({ ...task, topology });
-    const sentinels = runningSentinels(topology).map((node) => actor(nodeRef(node)));
-    const to = actor(newMasterRef(topology, findNodeByName(topology, master.id)));
-    const { outcome, evidence } = await tellSentinels({ ...task, topology }, sentinels, to);
-    return outcome === 'passed' ? undefined : notEverySentinel(master, evidence.join('; '));
+    const handleOf = await connectFailoverNodes({ ...task, topology });
+    const sentinels = runningSentinels(topology).map((node) => handleOf(nodeRef(node)));
+    const newMaster = handleOf(newMasterRef(topology, findNodeByName(topology, master.id)));
+    const { outcome, evidence } = await redirectSentinels({ ...task, topology }, sentinels, newMaster);
+    return outcome === 'passed' ? undefined : sentinelsDisagreeRemark(master, evidence.join('; '));
   } catch (error) {
-    if (error instanceof LockLost || !isForeseen(error)) throw error;
-    return notEverySentinel(master, errorMessage(error));
+    if (error instanceof LockLost || !isExpectedError(error)) throw error;
+    return sentinelsDisagreeRemark(master, errorMessage(error));
   }
 }
 
@@ -154,66 +172,76 @@ export async function informSentinels(task: Task, master: NodeSnapshot): Promise
  * Ends a pause that its own operation could not end.
  * Makes an old master that has started meanwhile a replica, and then unpauses the sentinels. If it is unclear which master
  * has the newer data, they stay paused, with a remark. The caller has the topology's lock.
- * @param wanted ids of nodes that the user is about to wake. For those, staying paused is a refusal instead
+ * @param wakingNodeIds ids of nodes that the user is about to wake. For those, staying paused is a refusal instead
  * @throws LossRefused, Failure, Cancelled
  */
 export async function resumeSentinels(
   monitor: NodeControl,
   topologyId: string,
   operation: OperationContext,
-  wanted: readonly string[] = [],
+  wakingNodeIds: readonly string[] = [],
 ): Promise<Remark[]> {
   const topology = monitor.store.get(topologyId);
   if (!topology) return [];
   const remarks: Remark[] = [];
   for (const pause of await readSentinelPauses(await monitor.connect(), topology))
-    remarks.push(...(await resume({ monitor, topology, operation }, pause, wanted)));
+    remarks.push(...(await endSentinelPause({ monitor, topology, operation }, pause, wakingNodeIds)));
   return remarks;
 }
 
-async function resume(task: Task, pause: SentinelPause, wanted: readonly string[]): Promise<Remark[]> {
+async function endSentinelPause(
+  task: Task,
+  pause: SentinelPause,
+  wakingNodeIds: readonly string[],
+): Promise<Remark[]> {
   const { monitor, operation } = task;
   const engine = await monitor.connect();
   const topology = await monitor.query(task.topology.id, { relist: true, retry: true });
-  const paused = topology.nodes.filter(
+  const pausedSentinels = topology.nodes.filter(
     ({ container }) => container?.state === 'paused' && pause.sentinels.includes(container.id),
   );
-  const [first] = paused;
-  if (!first) {
+  const [firstSentinel] = pausedSentinels;
+  if (!firstSentinel) {
     await removeSentinelPause(engine, pause);
     return [];
   }
   const master = topology.nodes.find(({ container }) => container?.id === pause.master);
-  const followed = master && observedRole(master) === 'replica' ? masterOf(master, topology) : undefined;
+  const followedMaster =
+    master && observedRole(master) === 'replica' ? masterOf(master, topology) : undefined;
   // If the new master follows one of them, somebody has already chosen that one.
-  const rivals = (await returnedMasters(engine, topology, pause)).filter(({ id }) => id !== followed?.id);
-  const said: Text[] = [];
-  if (rivals.length > 0 && master && (await mayDemote(monitor, master, rivals, pause)))
-    said.push(...(await demote({ ...task, topology }, rivals, master)));
-  else if (rivals.length > 0) {
+  const rivalMasters = (await findRestartedMasters(engine, topology, pause)).filter(
+    ({ id }) => id !== followedMaster?.id,
+  );
+  const backupRemarks: Text[] = [];
+  if (rivalMasters.length > 0 && master && (await mayDemote(monitor, master, rivalMasters, pause)))
+    backupRemarks.push(...(await demoteRivals({ ...task, topology }, rivalMasters, master)));
+  else if (rivalMasters.length > 0) {
     const loss = text(
       '{0} may take {1} for the master, and would then make the other nodes copy its older data.',
-      someNames(paused),
-      someNames(rivals),
+      joinFirstNames(pausedSentinels),
+      joinFirstNames(rivalMasters),
     );
-    const next = stopRivals(rivals);
-    if (!paused.some(({ id }) => wanted.includes(id)))
-      return [{ node: first.id, what: text('{0} {1}', loss, next), isAboutData: true }];
+    const next = stopRivalsAdvice(rivalMasters);
+    if (!pausedSentinels.some(({ id }) => wakingNodeIds.includes(id)))
+      return [{ node: firstSentinel.id, what: text('{0} {1}', loss, next), isAboutData: true }];
     refuseLoss(operation, [loss], next);
   }
-  for (const sentinel of paused) {
+  for (const sentinel of pausedSentinels) {
     await operation.proveLock?.();
     operation.step(text('Unpausing {0}', sentinel.name));
-    await unpauseContainer(engine, containerOf(sentinel).id);
+    await unpauseContainer(engine, requireContainer(sentinel).id);
   }
   await removeSentinelPause(engine, pause);
-  const only = onlyMaster(await monitor.query(topology.id, { relist: true, retry: true }));
-  const misled = only && (await informSentinels(task, only));
-  const resumed = text('Unpaused {0}, which an interrupted operation had left paused.', someNames(paused));
+  const soleMaster = onlyMaster(await monitor.query(topology.id, { relist: true, retry: true }));
+  const misledRemark = soleMaster && (await informSentinels(task, soleMaster));
+  const resumedRemark = text(
+    'Unpaused {0}, which an interrupted operation had left paused.',
+    joinFirstNames(pausedSentinels),
+  );
   return [
-    { node: first.id, what: resumed },
-    ...said.map((what): Remark => ({ node: first.id, what, isAboutData: true })),
-    ...(misled ? [{ node: first.id, what: misled }] : []),
+    { node: firstSentinel.id, what: resumedRemark },
+    ...backupRemarks.map((what): Remark => ({ node: firstSentinel.id, what, isAboutData: true })),
+    ...(misledRemark ? [{ node: firstSentinel.id, what: misledRemark }] : []),
   ];
 }
 
@@ -221,29 +249,33 @@ async function resume(task: Task, pause: SentinelPause, wanted: readonly string[
 async function mayDemote(
   monitor: NodeControl,
   master: NodeSnapshot,
-  rivals: readonly NodeSnapshot[],
+  rivalMasters: readonly NodeSnapshot[],
   { masterStartedAt }: SentinelPause,
 ): Promise<boolean> {
-  if (![master, ...rivals].every((node) => observedRole(node) === 'master')) return false;
-  const { State } = await inspectContainer(await monitor.connect(), containerOf(master).id);
+  if (![master, ...rivalMasters].every((node) => observedRole(node) === 'master')) return false;
+  const { State } = await inspectContainer(await monitor.connect(), requireContainer(master).id);
   return State.StartedAt === masterStartedAt;
 }
 
 /** They may have accepted writes since they started. @returns a remark about each backup */
-async function demote(task: Task, rivals: readonly NodeSnapshot[], master: NodeSnapshot): Promise<Text[]> {
+async function demoteRivals(
+  task: Task,
+  rivalMasters: readonly NodeSnapshot[],
+  master: NodeSnapshot,
+): Promise<Text[]> {
   const { monitor, topology, operation } = task;
-  const overwrites = rivals.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
+  const overwrites = rivalMasters.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
   await using blocks = new WriteBlocks(task);
-  const remarks = await keepOverwritten(task, overwrites, blocks);
-  for (const { id, name } of rivals) {
+  const remarks = await backUpOverwrittenNodes(task, overwrites, blocks);
+  for (const { id, name } of rivalMasters) {
     await operation.proveLock?.();
-    blocks.confirm();
+    blocks.assertUnbroken();
     try {
       const connection = await monitor.connectionTo(id);
       await connection.run(replicaOfCommand(newMasterRef(topology, master)));
-      await connection.batch([DROP_CLIENTS]);
+      await connection.batch([DROP_CLIENTS_COMMAND]);
     } catch (error) {
-      throw explained(text('{0} was started, but its role could not be set', name), error);
+      throw wrapServerError(text('{0} was started, but its role could not be set', name), error);
     }
   }
   return remarks;

@@ -1,37 +1,37 @@
 import type { EngineAction } from '../../core/activity/timeline-event';
 import type { Application } from '../../core/application';
-import type { Capability } from '../../core/model/capabilities';
-import { failAfter } from '../../core/model/failure';
-import { restarting, starting, stopping } from '../../core/model/health/effects';
+import type { ContainerCapability } from '../../core/model/capabilities';
+import { rethrowWithChanges } from '../../core/model/failure';
+import { restartEffects, startEffects, stopEffects } from '../../core/model/health/effects';
 import type { OperationContext } from '../../core/model/operation-context';
-import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
+import type { OperationEffects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import type { Remark, Server } from '../nodes/node-handle';
+import type { NodeInTopology, Remark } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { prepareEndOfPartition } from '../partition/restarted-masters';
 import { runOperation } from '../run-operation';
 import {
-  type Confirmation,
   confirmKilled,
   confirmPaused,
   confirmStarted,
   confirmStopped,
   confirmUnpaused,
+  type NodeStateCheck,
 } from '../verify/node-states';
-import { resumeLeftSentinels } from './left-behind';
+import { resumeLeftoverSentinelPauses } from './left-behind';
 import {
   killNodes,
   pauseNodes,
   restartNodes,
-  type StopOptions,
+  type StopNodesOptions,
   startNodes,
   stopNodes,
-  toRebuild,
+  topologiesToRebuild,
   unpauseNodes,
 } from './lifecycle';
 
-export interface ChosenNode extends Server {
+export interface SelectedNode extends NodeInTopology {
   /** Its container runs, but its server has not answered, so a start only waits for it. */
   readonly isOnlyAwaited?: boolean;
 }
@@ -39,17 +39,17 @@ export interface ChosenNode extends Server {
 /** An action on the containers of nodes, and how the timeline describes it. */
 interface NodeAction {
   /** The capability that every chosen node must have. */
-  readonly able: Capability;
+  readonly capability: ContainerCapability;
   readonly run: (
     monitor: EngineMonitor,
     nodeIds: string[],
     operation: OperationContext,
-    options: StopOptions,
+    options: StopNodesOptions,
   ) => Promise<readonly Remark[]>;
-  readonly confirm: Confirmation;
-  readonly doing: (who: Text) => Text;
-  readonly done: (who: Text) => Text;
-  readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => Effects | undefined;
+  readonly confirm: NodeStateCheck;
+  readonly doing: (subject: Text) => Text;
+  readonly done: (subject: Text) => Text;
+  readonly effects?: (topology: TopologySnapshot, nodeIds: readonly string[]) => OperationEffects | undefined;
   readonly gathers: readonly EngineAction[];
   /** Whether the topology is locked while the action runs. */
   readonly isExclusive: (monitor: EngineMonitor, nodeIds: readonly string[]) => boolean | 'ifNeeded';
@@ -61,33 +61,33 @@ export const NODE_ACTIONS = {
    * first have to change other nodes, or to create what was removed.
    */
   start: {
-    able: 'startable',
+    capability: 'startable',
     run: (monitor, nodeIds, operation) => startNodes(monitor, nodeIds, operation),
     confirm: confirmStarted,
-    doing: (who) => text('Starting {0}', who),
-    done: (who) => text('Started {0}', who),
-    effects: starting,
+    doing: (subject) => text('Starting {0}', subject),
+    done: (subject) => text('Started {0}', subject),
+    effects: startEffects,
     gathers: ['start'],
-    isExclusive: (monitor, nodeIds) => toRebuild(monitor, nodeIds).length > 0 || 'ifNeeded',
+    isExclusive: (monitor, nodeIds) => topologiesToRebuild(monitor, nodeIds).length > 0 || 'ifNeeded',
   },
   /** Graceful: servers may save first. */
   stop: {
-    able: 'stoppable',
+    capability: 'stoppable',
     run: stopNodes,
     confirm: confirmStopped,
-    doing: (who) => text('Stopping {0}', who),
-    done: (who) => text('Stopped {0}', who),
-    effects: stopping,
+    doing: (subject) => text('Stopping {0}', subject),
+    done: (subject) => text('Stopped {0}', subject),
+    effects: stopEffects,
     gathers: ['end'],
     isExclusive: () => true,
   },
   restart: {
-    able: 'stoppable',
+    capability: 'stoppable',
     run: restartNodes,
     confirm: confirmStarted,
-    doing: (who) => text('Restarting {0}', who),
-    done: (who) => text('Restarted {0}', who),
-    effects: restarting,
+    doing: (subject) => text('Restarting {0}', subject),
+    done: (subject) => text('Restarted {0}', subject),
+    effects: restartEffects,
     gathers: ['end', 'start'],
     isExclusive: () => true,
   },
@@ -95,30 +95,30 @@ export const NODE_ACTIONS = {
    * Freezes nodes: connections stay open, but nothing answers. This is fault injection, so it is possible at any time.
    */
   pause: {
-    able: 'pausable',
+    capability: 'pausable',
     run: pauseNodes,
     confirm: confirmPaused,
-    doing: (who) => text('Pausing {0}', who),
-    done: (who) => text('Paused {0}', who),
+    doing: (subject) => text('Pausing {0}', subject),
+    done: (subject) => text('Paused {0}', subject),
     gathers: ['pause'],
     isExclusive: () => false,
   },
   unpause: {
-    able: 'unpausable',
+    capability: 'unpausable',
     run: unpauseNodes,
     confirm: confirmUnpaused,
-    doing: (who) => text('Unpausing {0}', who),
-    done: (who) => text('Unpaused {0}', who),
+    doing: (subject) => text('Unpausing {0}', subject),
+    done: (subject) => text('Unpaused {0}', subject),
     gathers: ['unpause'],
     isExclusive: () => 'ifNeeded',
   },
   /** SIGKILL without warning, like a crash. Like pausing, it needs a running container and is possible at any time. */
   kill: {
-    able: 'pausable',
+    capability: 'pausable',
     run: killNodes,
     confirm: confirmKilled,
-    doing: (who) => text('Killing {0}', who),
-    done: (who) => text('Killed {0}', who),
+    doing: (subject) => text('Killing {0}', subject),
+    done: (subject) => text('Killed {0}', subject),
     gathers: ['end'],
     isExclusive: () => false,
   },
@@ -127,19 +127,19 @@ export const NODE_ACTIONS = {
 export type NodeActionName = keyof typeof NODE_ACTIONS;
 
 /** How an action is described while it runs and afterwards, and the names of the nodes that it changes. */
-export function describeAction(
+export function describeNodeAction(
   name: NodeActionName,
-  chosen: readonly ChosenNode[],
-  who: (names: readonly string[]) => Text,
+  selectedNodes: readonly SelectedNode[],
+  subject: (names: readonly string[]) => Text,
 ): { doing: Text; done: Text; changed: string[] } {
-  const namesOf = (some: readonly ChosenNode[]): string[] => some.map(({ node }) => node.name);
-  const changed = namesOf(chosen.filter(({ isOnlyAwaited }) => !isOnlyAwaited));
-  if (changed.length === 0 && chosen.length > 0) {
-    const doing = text('Waiting for {0} to respond', who(namesOf(chosen)));
-    return { doing, done: text('None of these nodes had to be started'), changed };
+  const namesOf = (subset: readonly SelectedNode[]): string[] => subset.map(({ node }) => node.name);
+  const changedNames = namesOf(selectedNodes.filter(({ isOnlyAwaited }) => !isOnlyAwaited));
+  if (changedNames.length === 0 && selectedNodes.length > 0) {
+    const doing = text('Waiting for {0} to respond', subject(namesOf(selectedNodes)));
+    return { doing, done: text('None of these nodes had to be started'), changed: changedNames };
   }
   const { doing, done }: NodeAction = NODE_ACTIONS[name];
-  return { doing: doing(who(changed)), done: done(who(changed)), changed };
+  return { doing: doing(subject(changedNames)), done: done(subject(changedNames)), changed: changedNames };
 }
 
 /**
@@ -147,60 +147,67 @@ export function describeAction(
  * @returns side effects that the user should know about
  * @throws Failure, Cancelled
  */
-export async function actOnNodes(
+export async function runNodeAction(
   app: Application,
   name: NodeActionName,
-  chosen: readonly ChosenNode[],
+  selectedNodes: readonly SelectedNode[],
   operation: OperationContext,
-  options: StopOptions = {},
+  options: StopNodesOptions = {},
 ): Promise<readonly Remark[]> {
   const { run, confirm, effects, gathers, isExclusive }: NodeAction = NODE_ACTIONS[name];
-  const topologies = new Map(chosen.map(({ topology }) => [topology.id, topology]));
-  const ids = chosen.map(({ node }) => node.id);
-  const resume = async (wanted?: readonly string[]): Promise<Remark[]> => {
+  const topologies = new Map(selectedNodes.map(({ topology }) => [topology.id, topology]));
+  const ids = selectedNodes.map(({ node }) => node.id);
+  const resumeLeftoverPauses = async (wakingNodeIds?: readonly string[]): Promise<Remark[]> => {
     const remarks: Remark[] = [];
     for (const topology of topologies.values())
-      remarks.push(...(await resumeLeftSentinels(app, topology, operation, wanted)));
+      remarks.push(...(await resumeLeftoverSentinelPauses(app, topology, operation, wakingNodeIds)));
     return remarks;
   };
-  const all = async (own: OperationContext): Promise<readonly Remark[]> => [
-    ...(await run(app.monitor, ids, own, options)),
-    ...(await confirm(app.monitor, ids, own)),
+  const runAndConfirm = async (innerOperation: OperationContext): Promise<readonly Remark[]> => [
+    ...(await run(app.monitor, ids, innerOperation, options)),
+    ...(await confirm(app.monitor, ids, innerOperation)),
   ];
-  let inAll = all;
+  let runInAllTopologies = runAndConfirm;
   for (const topology of topologies.values()) {
-    const inner = inAll;
-    const here = chosen.filter((one) => one.topology.id === topology.id);
-    const nodes = here.map(({ node }) => node.id);
-    const { doing, done } = describeAction(name, here, (names) =>
+    const inner = runInAllTopologies;
+    const nodesOfTopology = selectedNodes.filter((one) => one.topology.id === topology.id);
+    const nodeIds = nodesOfTopology.map(({ node }) => node.id);
+    const { doing, done } = describeNodeAction(name, nodesOfTopology, (names) =>
       names.length === 1 ? text('{0}', names.join()) : text('{0} nodes', names.length),
     );
-    const ended = (remarks: readonly Remark[]) => {
-      const ours = remarks.filter((remark) => nodes.includes(remark.node));
+    const describeEnd = (remarks: readonly Remark[]) => {
+      const ownRemarks = remarks.filter((remark) => nodeIds.includes(remark.node));
       return {
-        severity: ours.length > 0 ? ('warning' as const) : ('info' as const),
-        what: joinTexts([done, ...ours.map(({ what }) => what)], '. ') ?? done,
+        severity: ownRemarks.length > 0 ? ('warning' as const) : ('info' as const),
+        what: joinTexts([done, ...ownRemarks.map(({ what }) => what)], '. ') ?? done,
       };
     };
-    const shown = {
+    const operationOptions = {
       doing,
       effects: effects?.(topology, ids),
-      exclusive: isExclusive(app.monitor, nodes),
+      exclusive: isExclusive(app.monitor, nodeIds),
       startsNodes: gathers.includes('start'),
-      entry: { nodes, gathers, ended },
+      entry: { nodes: nodeIds, stepActions: gathers, describeOutcome: describeEnd },
     };
-    inAll = (own) => runOperation(app, topology, shown, own, inner);
+    runInAllTopologies = (innerOperation) =>
+      runOperation(app, topology, operationOptions, innerOperation, inner);
   }
   // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
-  const resumed = name === 'unpause' || name === 'restart' ? await resume(ids) : [];
-  const endings = gathers.includes('start')
+  const remarksBefore = name === 'unpause' || name === 'restart' ? await resumeLeftoverPauses(ids) : [];
+  const partitionFinishers = gathers.includes('start')
     ? await settleAll([...topologies.values()].map((topology) => prepareEndOfPartition(app, topology)))
     : [];
   const remarks = await app.features
-    .recordAction(app.monitor, name, chosen, () => inAll(operation))
-    .catch(failAfter(() => resumed.map(({ what }) => what)));
-  const done = () => [describeAction(name, chosen, nameList).done, ...remarks.map(({ what }) => what)];
-  const resumedAfter = gathers.includes('start') ? await resume().catch(failAfter(done)) : [];
-  for (const end of endings) await end?.(operation).catch(failAfter(done));
-  return [...resumed, ...remarks, ...resumedAfter];
+    .recordExerciseAction(app.monitor, name, selectedNodes, () => runInAllTopologies(operation))
+    .catch(rethrowWithChanges(() => remarksBefore.map(({ what }) => what)));
+  const completedChanges = () => [
+    describeNodeAction(name, selectedNodes, nameList).done,
+    ...remarks.map(({ what }) => what),
+  ];
+  const remarksAfter = gathers.includes('start')
+    ? await resumeLeftoverPauses().catch(rethrowWithChanges(completedChanges))
+    : [];
+  for (const finishPartition of partitionFinishers)
+    await finishPartition?.(operation).catch(rethrowWithChanges(completedChanges));
+  return [...remarksBefore, ...remarks, ...remarksAfter];
 }

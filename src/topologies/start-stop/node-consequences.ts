@@ -1,19 +1,19 @@
-import { namesOf } from '../../core/model/node-names';
+import { joinNames } from '../../core/model/node-names';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
-import { deletedByStopping, type StopOptions } from './lifecycle';
-import { lossByRestarting, lossByStopping } from './newest-copy/before-stop';
+import { describeAutoRemovedContainers, type StopNodesOptions } from './lifecycle';
+import { findLossesOfRestart, findLossesOfStop } from './newest-copy/before-stop';
 import type { NodeActionName } from './node-actions';
 
 /** What an action on nodes does that the user may not expect. */
-export interface Consequences extends StopOptions {
+export interface NodeActionConsequences extends StopNodesOptions {
   readonly warnings: readonly Text[];
 }
 
-const ON_SHARED_CONTAINER: Partial<Record<NodeActionName, DescribeShared>> = {
+const SHARED_CONTAINER_WARNINGS: Partial<Record<NodeActionName, DescribeShared>> = {
   stop: (...names) => text('Stopping {0} stops all servers in it: {1}', ...names),
   restart: (...names) => text('Restarting {0} restarts all servers in it: {1}', ...names),
   kill: (...names) => text('Killing {0} kills all servers in it: {1}', ...names),
@@ -21,18 +21,23 @@ const ON_SHARED_CONTAINER: Partial<Record<NodeActionName, DescribeShared>> = {
 };
 
 /** Finds out whether an action would delete data, or affect servers that were not chosen. @throws Failure */
-export async function consequencesOf(
+export async function findConsequences(
   monitor: EngineMonitor,
   action: NodeActionName,
   nodes: readonly NodeSnapshot[],
-): Promise<Consequences> {
-  const describe = ON_SHARED_CONTAINER[action];
-  const others = describe ? sharedContainerWarnings(monitor, nodes, describe) : [];
-  const deleted = action === 'stop' || action === 'kill' ? await deletedByStopping(monitor, nodes) : [];
+): Promise<NodeActionConsequences> {
+  const describe = SHARED_CONTAINER_WARNINGS[action];
+  const sharedWarnings = describe ? sharedContainerWarnings(monitor, nodes, describe) : [];
+  const deletionWarnings =
+    action === 'stop' || action === 'kill' ? await describeAutoRemovedContainers(monitor, nodes) : [];
   // That a killed node's memory is lost is what the user wants.
-  if (action !== 'stop' && action !== 'restart') return { warnings: [...deleted, ...others] };
-  const { warnings, nodeIds } = await (action === 'stop' ? lossByStopping : lossByRestarting)(monitor, nodes);
-  return { warnings: [...deleted, ...warnings, ...others], mayLoseData: nodeIds };
+  if (action !== 'stop' && action !== 'restart')
+    return { warnings: [...deletionWarnings, ...sharedWarnings] };
+  const { warnings, nodeIds } = await (action === 'stop' ? findLossesOfStop : findLossesOfRestart)(
+    monitor,
+    nodes,
+  );
+  return { warnings: [...deletionWarnings, ...warnings, ...sharedWarnings], mayLoseData: nodeIds };
 }
 
 /** Describes the effect on all servers of a container, which are listed. */
@@ -44,14 +49,16 @@ type DescribeShared = (container: string, servers: string) => Text;
  */
 export function sharedContainerWarnings(
   { store }: EngineMonitor,
-  chosen: readonly NodeSnapshot[],
+  selectedNodes: readonly NodeSnapshot[],
   describe: DescribeShared,
 ): Text[] {
-  const all = store.topologies.flatMap((topology) => topology.nodes);
-  return [...new Set(chosen.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
-    const isIn = ({ container }: NodeSnapshot): boolean => container?.id === id;
-    const servers = firstOfEach(all.filter(isIn), ({ port }) => port);
-    const other = servers.find(({ port }) => !chosen.some((node) => isIn(node) && node.port === port));
-    return other ? describe(containerOf(other).name, namesOf(servers)) : [];
+  const allNodes = store.topologies.flatMap((topology) => topology.nodes);
+  return [...new Set(selectedNodes.flatMap(({ container }) => container?.id ?? []))].flatMap((id) => {
+    const isInContainer = ({ container }: NodeSnapshot): boolean => container?.id === id;
+    const servers = firstOfEach(allNodes.filter(isInContainer), ({ port }) => port);
+    const unselectedServer = servers.find(
+      ({ port }) => !selectedNodes.some((node) => isInContainer(node) && node.port === port),
+    );
+    return unselectedServer ? describe(requireContainer(unselectedServer).name, joinNames(servers)) : [];
   });
 }

@@ -1,24 +1,24 @@
 import type { Application } from '../../core/application';
 import { startableNodes } from '../../core/model/capabilities';
-import { assertPossible } from '../../core/model/conditions';
+import { assertActionPossible } from '../../core/model/conditions';
 import { nothingChanged } from '../../core/model/failure';
 import { isPaused } from '../../core/model/node-presence';
-import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import { pausedNodeFor, selectContainerNodes } from '../../core/select-node';
+import { resolvePausedNodeName, selectContainerNodes } from '../../core/select-node';
 import type { Proposal } from '../proposal';
-import { keepTopology } from '../temporary/keep-topology';
-import { tiltRemarks } from '../verify/tilted-sentinels';
-import { releaseLeftHolds, resumeLeftSentinels } from './left-behind';
-import { notRunning } from './lifecycle';
-import { stoppedAs } from './newest-copy/read-member';
-import { actOnNodes, type ChosenNode, describeAction, type NodeActionName } from './node-actions';
-import { consequencesOf } from './node-consequences';
+import { makeTopologyPermanent } from '../temporary/keep-topology';
+import { describeTiltedSentinels } from '../verify/tilted-sentinels';
+import { releaseLeftoverHolds, resumeLeftoverSentinelPauses } from './left-behind';
+import { findStoppedNodeIds } from './lifecycle';
+import { findStoppedNodeWithRole } from './newest-copy/read-member';
+import { describeNodeAction, type NodeActionName, runNodeAction, type SelectedNode } from './node-actions';
+import { findConsequences } from './node-consequences';
 
-export interface NodesChanged {
+export interface NodeActionOutcome {
   /** Without those that were in the requested state already. */
   readonly nodes: readonly string[];
   readonly summary: Text;
@@ -29,7 +29,7 @@ const isUp = ({ container }: NodeSnapshot): boolean =>
   container !== undefined && !['exited', 'created'].includes(container.state);
 
 /** Whether an action would change a node. */
-const CHANGES: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>> = {
+const WOULD_CHANGE: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>> = {
   // Docker lists a container as running for up to a second after it has exited.
   start: (node) => observedRole(node) === undefined,
   stop: isUp,
@@ -40,50 +40,54 @@ const CHANGES: Readonly<Record<NodeActionName, (node: NodeSnapshot) => boolean>>
 };
 
 /** After an action that brings nodes back, users count on the sentinels. */
-const tiltAfter = async (
+const tiltRemarksAfter = async (
   { monitor }: Application,
   action: NodeActionName,
   nodes: readonly NodeSnapshot[],
 ): Promise<Text[]> =>
-  action === 'start' || action === 'restart' || action === 'unpause' ? tiltRemarks(monitor, nodes) : [];
+  action === 'start' || action === 'restart' || action === 'unpause'
+    ? describeTiltedSentinels(monitor, nodes)
+    : [];
 
 /** Includes nodes that have to be rebuilt, which stops all others if their network is gone. */
-function nodesToStart(topology: TopologySnapshot, wanted: readonly string[]): NodeSnapshot[] {
+function nodesToStart(topology: TopologySnapshot, selectors: readonly string[]): NodeSnapshot[] {
   const { missing } = topology;
-  if (wanted.length === 0 && (missing?.network || missing?.holder)) return startableNodes(topology);
-  const removed = (missing?.nodes ?? []).filter(({ name }) => wanted.length === 0 || wanted.includes(name));
-  const others = wanted.filter((one) => !removed.some(({ name }) => name === one));
-  if (wanted.length > 0 && others.length === 0) return removed;
-  const present = selectContainerNodes(topology, others)
-    .filter(CHANGES.start)
-    .filter(({ container }) => wanted.length > 0 || container?.state !== 'paused');
-  return [...present, ...removed];
+  if (selectors.length === 0 && (missing?.network || missing?.holder)) return startableNodes(topology);
+  const removedNodes = (missing?.nodes ?? []).filter(
+    ({ name }) => selectors.length === 0 || selectors.includes(name),
+  );
+  const otherSelectors = selectors.filter((one) => !removedNodes.some(({ name }) => name === one));
+  if (selectors.length > 0 && otherSelectors.length === 0) return removedNodes;
+  const existingNodes = selectContainerNodes(topology, otherSelectors)
+    .filter(WOULD_CHANGE.start)
+    .filter(({ container }) => selectors.length > 0 || container?.state !== 'paused');
+  return [...existingNodes, ...removedNodes];
 }
 
 /** The ids of the nodes whose containers run and keep running, although their servers have not told their roles. */
-async function silentAmong(
+async function findRunningButSilent(
   { monitor }: Application,
   { missing }: TopologySnapshot,
   nodes: readonly NodeSnapshot[],
   signal: AbortSignal,
 ): Promise<string[]> {
-  const listed = nodes.filter(({ container }) => container?.state === 'running').map(({ id }) => id);
-  if (listed.length === 0 || missing?.network || missing?.holder) return [];
-  const exited = await notRunning(monitor, listed, signal);
-  return listed.filter((id) => !exited.includes(id));
+  const listedAsRunning = nodes.filter(({ container }) => container?.state === 'running').map(({ id }) => id);
+  if (listedAsRunning.length === 0 || missing?.network || missing?.holder) return [];
+  const exitedIds = await findStoppedNodeIds(monitor, listedAsRunning, signal);
+  return listedAsRunning.filter((id) => !exitedIds.includes(id));
 }
 
 /** `start master` undoes `stop master`, so a role means a node that had it when it stopped. Names come first. */
-const withStoppedRoles = (
+const resolveStoppedRoles = (
   { monitor }: Application,
   topology: TopologySnapshot,
-  wanted: readonly string[],
+  selectors: readonly string[],
 ): Promise<string[]> =>
   Promise.all(
-    wanted.map(async (one) =>
-      topology.nodes.some(({ name }) => name === one)
-        ? one
-        : ((await stoppedAs(monitor, topology, one))?.name ?? one),
+    selectors.map(async (selector) =>
+      topology.nodes.some(({ name }) => name === selector)
+        ? selector
+        : ((await findStoppedNodeWithRole(monitor, topology, selector))?.name ?? selector),
     ),
   );
 
@@ -91,18 +95,19 @@ const withStoppedRoles = (
 function nodesToChange(
   topology: TopologySnapshot,
   action: NodeActionName,
-  wanted: readonly string[],
+  selectors: readonly string[],
 ): NodeSnapshot[] {
-  const removed = action === 'stop' || action === 'unpause' ? (topology.missing?.nodes ?? []) : [];
-  const others = wanted.filter((one) => !removed.some(({ name }) => name === one));
-  if (wanted.length > 0 && others.length === 0) return [];
-  const named = action === 'unpause' ? others.map((one) => pausedNodeFor(topology, one)) : others;
-  return selectContainerNodes(topology, named).filter(CHANGES[action]);
+  const removedNodes = action === 'stop' || action === 'unpause' ? (topology.missing?.nodes ?? []) : [];
+  const otherSelectors = selectors.filter((one) => !removedNodes.some(({ name }) => name === one));
+  if (selectors.length > 0 && otherSelectors.length === 0) return [];
+  const resolvedSelectors =
+    action === 'unpause' ? otherSelectors.map((one) => resolvePausedNodeName(topology, one)) : otherSelectors;
+  return selectContainerNodes(topology, resolvedSelectors).filter(WOULD_CHANGE[action]);
 }
 
 /**
  * Plans an action on the containers of nodes. If there are remarks, it runs only with `acceptLoss`.
- * @param wanted names or roles; all nodes if empty
+ * @param selectors names or roles; all nodes if empty
  * @param areRemarksAccepted what the stopping nodes have only in memory may go. Any other loss still needs `acceptLoss`
  * @throws Failure, Cancelled
  */
@@ -110,18 +115,18 @@ export async function proposeNodeAction(
   app: Application,
   topology: TopologySnapshot,
   action: NodeActionName,
-  wanted: readonly string[],
-  signal: AbortSignal = NEVER,
+  selectors: readonly string[],
+  signal: AbortSignal = NEVER_ABORTED,
   areRemarksAccepted = false,
-): Promise<Proposal<NodesChanged>> {
+): Promise<Proposal<NodeActionOutcome>> {
   // Like a stopped node, one without a container is restarted by starting it.
   if (action === 'restart' && topology.nodes.length === 0)
-    return proposeNodeAction(app, topology, 'start', wanted, signal);
-  if (action === 'start' || action === 'kill' || action === 'pause') assertPossible(topology, action);
+    return proposeNodeAction(app, topology, 'start', selectors, signal);
+  if (action === 'start' || action === 'kill' || action === 'pause') assertActionPossible(topology, action);
   const nodes =
     action === 'start'
-      ? nodesToStart(topology, await withStoppedRoles(app, topology, wanted))
-      : nodesToChange(topology, action, wanted);
+      ? nodesToStart(topology, await resolveStoppedRoles(app, topology, selectors))
+      : nodesToChange(topology, action, selectors);
   if (nodes.length === 0) {
     const summary =
       topology.nodes.length === 0
@@ -131,25 +136,26 @@ export async function proposeNodeAction(
             userAction('startAll'),
           )
         : text('Nothing to do: the nodes are already in that state.');
-    const run = async (operation: OperationContext): Promise<NodesChanged> => {
+    const run = async (operation: OperationContext): Promise<NodeActionOutcome> => {
       // Whoever starts a topology means to use it, whether or not it was running.
-      await keepTopology(app, topology, operation);
-      const resumed = action === 'start' ? await resumeLeftSentinels(app, topology, operation) : [];
-      const held = action === 'start' ? await releaseLeftHolds(app, topology, operation) : [];
-      const remarks = [...resumed, ...held].map(({ what }) => what);
+      await makeTopologyPermanent(app, topology, operation);
+      const resumeRemarks =
+        action === 'start' ? await resumeLeftoverSentinelPauses(app, topology, operation) : [];
+      const holdRemarks = action === 'start' ? await releaseLeftoverHolds(app, topology, operation) : [];
+      const remarks = [...resumeRemarks, ...holdRemarks].map(({ what }) => what);
       return {
         nodes: [],
         summary: remarks.length > 0 ? text('None of these nodes is stopped.') : summary,
-        remarks: [...remarks, ...(await tiltAfter(app, action, topology.nodes))],
+        remarks: [...remarks, ...(await tiltRemarksAfter(app, action, topology.nodes))],
       };
     };
     return { title: summary, remarks: [], lines: [], run };
   }
-  const silent = action === 'start' ? await silentAmong(app, topology, nodes, signal) : [];
-  const proposal = await proposeActionOn(
+  const silentIds = action === 'start' ? await findRunningButSilent(app, topology, nodes, signal) : [];
+  const proposal = await proposeActionOnNodes(
     app,
     action,
-    nodes.map((node) => ({ node, topology, isOnlyAwaited: silent.includes(node.id) })),
+    nodes.map((node) => ({ node, topology, isOnlyAwaited: silentIds.includes(node.id) })),
   );
   if (areRemarksAccepted) return proposal;
   return {
@@ -164,24 +170,30 @@ export async function proposeNodeAction(
 }
 
 /** Plans an action on nodes of any topologies. The caller has its remarks confirmed. @throws Failure */
-export async function proposeActionOn(
+export async function proposeActionOnNodes(
   app: Application,
   action: NodeActionName,
-  chosen: readonly ChosenNode[],
-): Promise<Proposal<NodesChanged>> {
+  selectedNodes: readonly SelectedNode[],
+): Promise<Proposal<NodeActionOutcome>> {
   if (action !== 'kill' && action !== 'unpause')
-    for (const { topology } of chosen) assertPossible(topology, 'change');
-  const nodes = chosen.map(({ node }) => node);
-  const { doing, done, changed } = describeAction(action, chosen, (names) => text('{0}', names.join(', ')));
-  const { warnings, ...options } = await consequencesOf(app.monitor, action, nodes);
+    for (const { topology } of selectedNodes) assertActionPossible(topology, 'change');
+  const nodes = selectedNodes.map(({ node }) => node);
+  const { doing, done, changed } = describeNodeAction(action, selectedNodes, (names) =>
+    text('{0}', names.join(', ')),
+  );
+  const { warnings, ...options } = await findConsequences(app.monitor, action, nodes);
   return {
     title: doing,
     remarks: warnings,
     lines: [],
     async run(operation) {
-      const remarks = await actOnNodes(app, action, chosen, operation, options);
-      const tilt = await tiltAfter(app, action, nodes);
-      return { nodes: changed, summary: done, remarks: [...remarks.map(({ what }) => what), ...tilt] };
+      const remarks = await runNodeAction(app, action, selectedNodes, operation, options);
+      const tiltMessages = await tiltRemarksAfter(app, action, nodes);
+      return {
+        nodes: changed,
+        summary: done,
+        remarks: [...remarks.map(({ what }) => what), ...tiltMessages],
+      };
     },
   };
 }

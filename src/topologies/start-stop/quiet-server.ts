@@ -1,5 +1,5 @@
 import { restrictsLoading } from '../../core/model/config/acl';
-import { debugOf, warnOf } from '../../core/model/failure';
+import { debugOnError, warnOnError } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
@@ -8,21 +8,21 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
-import { pauseCommands, type RedisCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
-import { ownConnection } from '../nodes/node-handle';
-import { pauseWrites, pausingOf, type WritePause } from '../nodes/pause-writes';
+import { pauseCommands, type RedisCommand, WRITE_PAUSE_DURATION_MS } from '../failover/failover-plan';
+import { openDedicatedConnection } from '../nodes/node-handle';
+import { pauseStrategyFor, pauseWrites, type WritePause } from '../nodes/pause-writes';
 import { readSettings } from '../nodes/server-settings';
-import { pauseForStop, STOPPED_MS } from './master-data';
+import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from './master-data';
 
 /** The server writes its whole data set while clients wait. In ms. */
-const SAVED_MS = 120_000;
+const SAVE_TIMEOUT_MS = 120_000;
 
-const ALREADY = /Background save already in progress/;
+const SAVE_IN_PROGRESS_PATTERN = /Background save already in progress/;
 
-const RENEW_MS = WRITE_PAUSE_MS / 4;
+const RENEW_INTERVAL_MS = WRITE_PAUSE_DURATION_MS / 4;
 
 /** A server that is about to stop. If it is a master, its writes are paused, so that what it reports stays true. */
-export class QuietServer {
+export class StoppingServer {
   readonly #connection: NodeConnection;
   readonly #log: Log;
   /** How long a pause lasts unless it is renewed, ms. */
@@ -31,7 +31,7 @@ export class QuietServer {
   #pause: WritePause | undefined;
   #renewal: NodeJS.Timeout | undefined;
   /** When the pause may expire (performance.now(), ms). */
-  #until = 0;
+  #pausedUntil = 0;
   #hasLapsed = false;
 
   /**
@@ -43,40 +43,40 @@ export class QuietServer {
     readonly node: NodeSnapshot,
     saves: boolean,
   ) {
-    this.#connection = ownConnection(monitor, node);
+    this.#connection = openDedicatedConnection(monitor, node);
     this.#log = monitor.log;
-    this.#pauseMs = saves ? STOPPED_MS : WRITE_PAUSE_MS;
+    this.#pauseMs = saves ? STOP_PAUSE_DURATION_MS : WRITE_PAUSE_DURATION_MS;
   }
 
   /** Whether no write can have been accepted since the last {@link info}. */
   get isPaused(): boolean {
-    return this.#pause !== undefined && !this.#hasLapsed && performance.now() < this.#until;
+    return this.#pause !== undefined && !this.#hasLapsed && performance.now() < this.#pausedUntil;
   }
 
   /** Does nothing on a replica. @throws Failure, NoRoute, NoReply, ServerError */
   async pause(): Promise<void> {
-    const how = pauseForStop(this.node);
-    if (!how) return;
+    const pauseMethod = pauseMethodForStop(this.node);
+    if (!pauseMethod) return;
     await this.#connection.run(['PING']);
     const server = { name: this.node.name, connection: this.#connection };
     this.#pause = await pauseWrites(
       server,
-      pausingOf(this.monitor, this.node.id, how),
+      pauseStrategyFor(this.monitor, this.node.id, pauseMethod),
       this.#log,
       this.#pauseMs,
-      REPLY_MS,
+      PAUSE_REPLY_TIMEOUT_MS,
     );
-    this.#until = this.#pause.until;
-    this.#pauseCommands = pauseCommands(how, this.#pauseMs);
-    if (this.#pauseMs === WRITE_PAUSE_MS && how === 'pause')
-      this.#renewal = setInterval(() => this.#renew(), RENEW_MS);
+    this.#pausedUntil = this.#pause.until;
+    this.#pauseCommands = pauseCommands(pauseMethod, this.#pauseMs);
+    if (this.#pauseMs === WRITE_PAUSE_DURATION_MS && pauseMethod === 'pause')
+      this.#renewal = setInterval(() => this.#renew(), RENEW_INTERVAL_MS);
   }
 
   /** Renews the pause too. @throws NoRoute, NoReply, ServerError */
   async info(): Promise<Info> {
     const sentAt = performance.now();
     const replies = await this.#connection.runAll([...this.#pauseCommands, ['INFO']]);
-    this.#until = Math.max(this.#until, sentAt + this.#pauseMs);
+    this.#pausedUntil = Math.max(this.#pausedUntil, sentAt + this.#pauseMs);
     this.#hasLapsed = false;
     return parseInfo(String(replies.at(-1)));
   }
@@ -88,13 +88,14 @@ export class QuietServer {
    */
   async save(): Promise<void> {
     const save = async (): Promise<ServerError | undefined> =>
-      (await this.#connection.batch([['SAVE'], ...this.#pauseCommands], SAVED_MS)).find(
+      (await this.#connection.batch([['SAVE'], ...this.#pauseCommands], SAVE_TIMEOUT_MS)).find(
         (reply) => reply instanceof ServerError,
       );
     // A background save that is already running lacks the latest writes, so try again after it.
-    const isFinal = (refusal: ServerError | undefined): boolean => !refusal || !ALREADY.test(refusal.message);
-    const refused = await poll(save, isFinal, { timeoutMs: SAVED_MS, everyMs: 50 });
-    if (refused) throw refused;
+    const isFinal = (refusal: ServerError | undefined): boolean =>
+      !refusal || !SAVE_IN_PROGRESS_PATTERN.test(refusal.message);
+    const lastRefusal = await poll(save, isFinal, { timeoutMs: SAVE_TIMEOUT_MS, everyMs: 50 });
+    if (lastRefusal) throw lastRefusal;
   }
 
   /**
@@ -108,13 +109,14 @@ export class QuietServer {
       await compactAppendOnlyFile({ name: this.node.name, connection }, this.#pauseCommands);
   }
 
-  /** Lets clients write again. Never throws. @param first what to send before that */
-  async resume(first: readonly RedisCommand[] = []): Promise<void> {
+  /** Lets clients write again. Never throws. @param precedingCommands what to send before that */
+  async resume(precedingCommands: readonly RedisCommand[] = []): Promise<void> {
     clearInterval(this.#renewal);
     const pause = this.#pause;
     this.#pause = undefined;
     this.#pauseCommands = [];
-    if (first.length > 0) await this.#connection.batch(first).catch(warnOf(this.#log, this.node.name));
+    if (precedingCommands.length > 0)
+      await this.#connection.batch(precedingCommands).catch(warnOnError(this.#log, this.node.name));
     await pause?.release();
   }
 
@@ -122,23 +124,23 @@ export class QuietServer {
   close(): void {
     clearInterval(this.#renewal);
     // Unlike a pause, a refusal has a note, whose lease this process would keep.
-    if (pauseForStop(this.node) === 'refuse') void this.#pause?.release();
+    if (pauseMethodForStop(this.node) === 'refuse') void this.#pause?.release();
     this.#connection.close();
   }
 
   #renew(): void {
     const sentAt = performance.now();
-    this.#hasLapsed ||= sentAt > this.#until;
-    this.#until = sentAt + this.#pauseMs;
+    this.#hasLapsed ||= sentAt > this.#pausedUntil;
+    this.#pausedUntil = sentAt + this.#pauseMs;
     // A server that does not reply is saving or has exited, and accepts no writes either.
-    this.#connection.batch(this.#pauseCommands).catch(debugOf(this.#log, `pausing ${this.node.name}`));
+    this.#connection.batch(this.#pauseCommands).catch(debugOnError(this.#log, `pausing ${this.node.name}`));
   }
 }
 
-const REPLY_MS = 3000;
+const PAUSE_REPLY_TIMEOUT_MS = 3000;
 
 /** Makes a server write a snapshot, without pausing its writes. @throws Failure, NoRoute, NoReply, ServerError */
 export function saveUnpaused(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
-  const server = new QuietServer(monitor, node, false);
+  const server = new StoppingServer(monitor, node, false);
   return server.save().finally(() => server.close());
 }

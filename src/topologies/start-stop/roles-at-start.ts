@@ -2,63 +2,81 @@
 
 import { peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
-import { sentinelViews } from '../../core/model/health/node-health';
+import { allSentinelViews } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { findNodeByName, nodeAt, sentinelsMaster } from '../../core/model/topology';
+import { findNodeAt, findNodeByName, masterChosenBySentinels } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { nodeRef, type Promotion, replicaOfCommand } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
-import { failingOver, promotions, shardFor } from '../failover/plan-failover';
-import { promote } from '../failover/promote';
+import { findFailingOverSentinel, planPromotions, shardFor } from '../failover/plan-failover';
+import { runPromotion } from '../failover/promote';
 import { runFailover } from '../failover/run-failover';
-import { isForeseen, type Task } from '../nodes/node-handle';
+import { isExpectedError, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
-import { FAILED_OVER_MS } from './elections';
-import { promotedFirst } from './newest-copy/decision';
-import { namedBySentinels } from './succession';
+import { SENTINEL_FAILOVER_TIMEOUT_MS } from './elections';
+import { promotedFirstMessage } from './newest-copy/decision';
+import { masterNamedBySentinels } from './succession';
 
 /**
  * Promotes a node that has more data than the stopped master.
  * @returns the new master, which is another node if that was elected meanwhile
  * @throws LossRefused, Failure, Cancelled
  */
-export async function takeOver(task: Task, heir: NodeSnapshot, old: NodeSnapshot): Promise<NodeSnapshot> {
+export async function promoteBeforeStart(
+  task: Task,
+  successor: NodeSnapshot,
+  oldMaster: NodeSnapshot,
+): Promise<NodeSnapshot> {
   const { monitor, topology, operation } = task;
-  const { id, name } = heir;
-  operation.step(promotedFirst(old.name, name));
-  const look = async (): Promise<NodeSnapshot | Promotion | NotYet> => {
-    const now = await monitor.query(topology.id, { retry: true });
-    const node = findNodeByName(now, id);
-    const shard = shardFor(now, id);
-    const busy = failingOver(now);
-    if (busy !== undefined) return new NotYet(`${busy} is failing over`);
-    if (shard?.master === node && namedBySentinels(now)?.id === old.id && !sentinelsMaster(now)) {
+  const { id, name } = successor;
+  operation.step(promotedFirstMessage(oldMaster.name, name));
+  const check = async (): Promise<NodeSnapshot | Promotion | NotYet> => {
+    const currentTopology = await monitor.query(topology.id, { retry: true });
+    const node = findNodeByName(currentTopology, id);
+    const shard = shardFor(currentTopology, id);
+    const busySentinel = findFailingOverSentinel(currentTopology);
+    if (busySentinel !== undefined) return new NotYet(`${busySentinel} is failing over`);
+    if (
+      shard?.master === node &&
+      masterNamedBySentinels(currentTopology)?.id === oldMaster.id &&
+      !masterChosenBySentinels(currentTopology)
+    ) {
       // It has started as a master, but the sentinels name the old one, and we tell them only as part of a promotion.
       // So it first becomes a replica of the old master, which is down and cannot overwrite its data.
-      await (await monitor.connectionTo(id)).run(replicaOfCommand(placeOf(now, old)));
+      await (await monitor.connectionTo(id)).run(
+        replicaOfCommand(masterRefForSentinels(currentTopology, oldMaster)),
+      );
       return new NotYet(`${name} is not a replica yet`);
     }
     if (shard?.master)
-      return isContested(shard.master, now) ? new NotYet(`${name} has outdated slots`) : shard.master;
+      return isContested(shard.master, currentTopology)
+        ? new NotYet(`${name} has outdated slots`)
+        : shard.master;
     return (
-      (shard && promotions(now, shard, node)[0]) ??
+      (shard && planPromotions(currentTopology, shard, node)[0]) ??
       new NotYet(`${name} does not answer as a replica with data`)
     );
   };
-  const refused = text('{0} was not started, because its replicas would then lose their data', old.name);
-  const found = await waitUntil(refused, look, {
+  const refusalMessage = text(
+    '{0} was not started, because its replicas would then lose their data',
+    oldMaster.name,
+  );
+  const masterOrPromotion = await waitUntil(refusalMessage, check, {
     signal: operation.signal,
     step: operation.step,
-    shown: text('Waiting until {0} can be promoted', name),
-    timeoutMs: FAILED_OVER_MS,
+    stepText: text('Waiting until {0} can be promoted', name),
+    timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
     everyMs: 200,
   });
-  if (!('method' in found)) return found;
-  await promote(monitor, topology.id, id, found.method, operation, { isForStart: true, isCompared: true });
+  if (!('method' in masterOrPromotion)) return masterOrPromotion;
+  await runPromotion(monitor, topology.id, id, masterOrPromotion.method, operation, {
+    isForStart: true,
+    isCompared: true,
+  });
   return findNodeByName(await monitor.query(topology.id), id);
 }
 
@@ -70,27 +88,35 @@ function isContested(master: NodeSnapshot, { nodes }: TopologySnapshot): boolean
 }
 
 /** Gives a master its role back once it has copied the data. @returns what became of it @throws Cancelled, LockLost */
-export async function handBack(task: Task, from: NodeSnapshot, to: NodeSnapshot): Promise<Text> {
+export async function failBack(
+  task: Task,
+  interimMaster: NodeSnapshot,
+  originalMaster: NodeSnapshot,
+): Promise<Text> {
   const { monitor, topology, operation } = task;
-  const copying = text('{0} synchronizes with {1}', to.name, from.name);
+  const stepText = text('{0} synchronizes with {1}', originalMaster.name, interimMaster.name);
   const isLinked = async (): Promise<true | NotYet> =>
-    (await readInfo(monitor, to, 'replication')).get('master_link_status') === 'up' ||
+    (await readInfo(monitor, originalMaster, 'replication')).get('master_link_status') === 'up' ||
     new NotYet('master_link_status:down');
   try {
-    operation.step(copying);
-    await waitUntil(copying, isLinked, { signal: operation.signal, timeoutMs: FAILED_OVER_MS, everyMs: 200 });
-    await runFailover(monitor, topology.id, to.id, operation);
+    operation.step(stepText);
+    await waitUntil(stepText, isLinked, {
+      signal: operation.signal,
+      timeoutMs: SENTINEL_FAILOVER_TIMEOUT_MS,
+      everyMs: 200,
+    });
+    await runFailover(monitor, topology.id, originalMaster.id, operation);
     return text(
       '{0} had lost data, and got it back from {1} before it became master again',
-      to.name,
-      from.name,
+      originalMaster.name,
+      interimMaster.name,
     );
   } catch (error) {
-    if (error instanceof LockLost || !isForeseen(error)) throw error;
+    if (error instanceof LockLost || !isExpectedError(error)) throw error;
     return text(
       '{0} had lost data, so {1} was promoted. Giving the role back failed ({2}). Use {3} to try again.',
-      to.name,
-      from.name,
+      originalMaster.name,
+      interimMaster.name,
       errorMessage(error),
       userAction('failover'),
     );
@@ -98,10 +124,12 @@ export async function handBack(task: Task, from: NodeSnapshot, to: NodeSnapshot)
 }
 
 /** The address under which the sentinels know a master, if they do. */
-export function placeOf(now: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
-  const master = findNodeByName(now, id);
-  const view = sentinelViews(now).find(
-    (one) => nodeAt(now, one.view.masterIp, one.view.masterPort) === master,
+export function masterRefForSentinels(currentTopology: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
+  const master = findNodeByName(currentTopology, id);
+  const view = allSentinelViews(currentTopology).find(
+    (one) => findNodeAt(currentTopology, one.view.masterIp, one.view.masterPort) === master,
   )?.view;
-  return view ? { ...nodeRef(master), ip: view.masterIp, port: view.masterPort } : newMasterRef(now, master);
+  return view
+    ? { ...nodeRef(master), ip: view.masterIp, port: view.masterPort }
+    : newMasterRef(currentTopology, master);
 }

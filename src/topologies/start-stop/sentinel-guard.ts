@@ -1,79 +1,89 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { warnOf } from '../../core/model/failure';
-import { isPresent, isUp } from '../../core/model/node-presence';
+import { warnOnError } from '../../core/model/failure';
+import { hasProcess, isRunningAndConnected } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, dataNodes, observedRole, sentinelNodes, viewsOf } from '../../core/model/topology';
-import { rest } from '../../core/wait';
+import {
+  dataNodes,
+  observedRole,
+  requireContainer,
+  sentinelNodes,
+  sentinelViewsOf,
+} from '../../core/model/topology';
+import { cancelableDelay } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
-import { isServerTrouble, type Task } from '../nodes/node-handle';
+import { isServerRequestError, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { afterFailover, outlastsHold } from './elections';
-import { holdReplica, NOTICED_MS, postponeFailover } from './holds';
-import { awaitReconnection, releaseHolds } from './release-holds';
-import { detectionMs, namedBySentinels } from './succession';
+import { isDownLongerThanHold, waitForSentinelFailover } from './elections';
+import { holdReplica, postponeFailover, SENTINEL_NOTICE_DELAY_MS } from './holds';
+import { releaseHolds, waitForSentinelReconnection } from './release-holds';
+import { failureDetectionMs, masterNamedBySentinels } from './succession';
 
 /** How long a master takes to start and be heard by the sentinels. In ms. */
-const START_MS = 5000;
+const MASTER_START_DURATION_MS = 5000;
 
 /** How long sentinels take to agree that a master is down, and to begin an election. In ms. */
-const AGREED_MS = 2500;
+const SENTINEL_AGREEMENT_DURATION_MS = 2500;
 
 /** Sees to it that a master returns either as the one that the sentinels wait for, or after they have replaced it. */
 export class SentinelGuard {
   /** Ids of the replicas that it has held back, because the sentinels could not be told to wait. */
-  heldReplicas: readonly string[] = [];
+  heldReplicaIds: readonly string[] = [];
   hasHolds = false;
   /** Whether any node comes back beside live sentinels, or is one that wakes up. */
   readonly isWatched: boolean;
   /** The data nodes that come back beside live sentinels. */
-  readonly #starting: readonly NodeSnapshot[];
+  readonly #startingNodes: readonly NodeSnapshot[];
 
   /** @param nodeIds the nodes that start; none if the sentinels are to be left alone */
   constructor(
     private readonly task: Task,
     nodeIds: readonly string[],
   ) {
-    this.isWatched = nodeIds.length > 0 && sentinelNodes(task.topology).some(isUp);
-    this.#starting = dataNodes(task.topology).filter(
-      (node) => this.isWatched && nodeIds.includes(node.id) && !isPresent(node),
+    this.isWatched = nodeIds.length > 0 && sentinelNodes(task.topology).some(hasProcess);
+    this.#startingNodes = dataNodes(task.topology).filter(
+      (node) => this.isWatched && nodeIds.includes(node.id) && !isRunningAndConnected(node),
     );
   }
 
   /** Those of these nodes that are data nodes, and come back beside live sentinels. */
   startingAmong(nodeIds: readonly string[]): NodeSnapshot[] {
-    return this.#starting.filter(({ id }) => nodeIds.includes(id));
+    return this.#startingNodes.filter(({ id }) => nodeIds.includes(id));
   }
 
   /** The starting node that the sentinels still take for their master, if a running node could replace it. @throws Failure */
-  async awaited(): Promise<NodeSnapshot | undefined> {
+  async findAwaitedMaster(): Promise<NodeSnapshot | undefined> {
     const { monitor, topology } = this.task;
-    if (this.#starting.length === 0 || !dataNodes(topology).some(isPresent)) return undefined;
-    return this.#namedIn(await monitor.query(topology.id));
+    if (this.#startingNodes.length === 0 || !dataNodes(topology).some(isRunningAndConnected))
+      return undefined;
+    return this.#startingMasterIn(await monitor.query(topology.id));
   }
 
   /** Prevents a failover, or lets it finish. Without the lock, it can only do the latter. @throws Failure, Cancelled */
   async beforePlan(): Promise<void> {
     const { monitor, topology, operation } = this.task;
-    if (this.#starting.length === 0 || !dataNodes(topology).some(isPresent)) return;
-    const before = await monitor.query(topology.id);
-    const master = this.#namedIn(before);
-    if (master && operation.withLock) await this.#untilNoticed(master, before);
-    if (!master || operation.withLock) return void (await afterFailover(this.task));
+    if (this.#startingNodes.length === 0 || !dataNodes(topology).some(isRunningAndConnected)) return;
+    const topologyBefore = await monitor.query(topology.id);
+    const master = this.#startingMasterIn(topologyBefore);
+    if (master && operation.withLock) await this.#waitIfFailoverImminent(master, topologyBefore);
+    if (!master || operation.withLock) return void (await waitForSentinelFailover(this.task));
     await operation.proveLock?.();
     this.hasHolds = true;
-    const isPostponed = await postponeFailover(monitor, before);
+    const isPostponed = await postponeFailover(monitor, topologyBefore);
     // A failover may have begun before the hold. The longer timeout would keep its leader waiting for frozen replicas.
-    const resume = () => releaseHolds(this.task, topology.id, { complete: this.heldReplicas });
-    const now = await afterFailover(this.task, resume);
-    if (!this.#namedIn(now) || (isPostponed && !outlastsHold(before))) return;
-    const replicas = now.nodes.filter((node) => observedRole(node) === 'replica' && !isNeverElected(node));
+    const release = () => releaseHolds(this.task, topology.id, { complete: this.heldReplicaIds });
+    const currentTopology = await waitForSentinelFailover(this.task, release);
+    if (!this.#startingMasterIn(currentTopology) || (isPostponed && !isDownLongerThanHold(topologyBefore)))
+      return;
+    const replicas = currentTopology.nodes.filter(
+      (node) => observedRole(node) === 'replica' && !isNeverElected(node),
+    );
     if (replicas.length === 0) return;
-    this.heldReplicas = replicas.map((node) => node.id);
+    this.heldReplicaIds = replicas.map((node) => node.id);
     await operation.proveLock?.();
-    await settleAll(replicas.map((node) => holdReplica(monitor, now, node)));
-    await rest(NOTICED_MS, operation.signal);
-    await afterFailover(this.task, resume);
+    await settleAll(replicas.map((node) => holdReplica(monitor, currentTopology, node)));
+    await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
+    await waitForSentinelFailover(this.task, release);
   }
 
   /**
@@ -84,32 +94,36 @@ export class SentinelGuard {
   async afterStart(nodeIds: readonly string[]): Promise<void> {
     const { monitor, topology } = this.task;
     if (dataNodes(topology).length < 2 || this.startingAmong(nodeIds).length === 0) return;
-    const now = await monitor.query(topology.id);
-    const master = this.#namedIn(now);
-    if (!master || !nodeIds.includes(master.id) || (await monitor.postMortem(master)) !== undefined) return;
+    const currentTopology = await monitor.query(topology.id);
+    const master = this.#startingMasterIn(currentTopology);
+    if (!master || !nodeIds.includes(master.id) || (await monitor.readExitReason(master)) !== undefined)
+      return;
     await settleAll(
-      now.nodes.map(async (node) => {
-        const [view] = viewsOf(node);
+      currentTopology.nodes.map(async (node) => {
+        const [view] = sentinelViewsOf(node);
         if (!view) return;
-        const unasked = warnOf(monitor.log, node.name, isServerTrouble);
-        await awaitReconnection(this.task, node, view.masterName).catch(unasked);
+        const warnUnanswered = warnOnError(monitor.log, node.name, isServerRequestError);
+        await waitForSentinelReconnection(this.task, node, view.masterName).catch(warnUnanswered);
       }),
     );
   }
 
   /** If the sentinels are about to give up on their master, this waits until they have. */
-  async #untilNoticed(master: NodeSnapshot, now: TopologySnapshot): Promise<void> {
+  async #waitIfFailoverImminent(master: NodeSnapshot, currentTopology: TopologySnapshot): Promise<void> {
     const { monitor, operation } = this.task;
     const engine = await monitor.connect();
-    const { State } = await inspectContainer(engine, containerOf(master).id);
-    const leftMs = engine.onOurClock(Date.parse(State.FinishedAt)) + (detectionMs(now) ?? 0) - Date.now();
-    if (leftMs > START_MS || leftMs < -AGREED_MS) return;
+    const { State } = await inspectContainer(engine, requireContainer(master).id);
+    const msUntilDown =
+      engine.toLocalTime(Date.parse(State.FinishedAt)) +
+      (failureDetectionMs(currentTopology) ?? 0) -
+      Date.now();
+    if (msUntilDown > MASTER_START_DURATION_MS || msUntilDown < -SENTINEL_AGREEMENT_DURATION_MS) return;
     operation.step(text('Waiting for the sentinels to finish their failover'));
-    await rest(leftMs + AGREED_MS, operation.signal);
+    await cancelableDelay(msUntilDown + SENTINEL_AGREEMENT_DURATION_MS, operation.signal);
   }
 
-  #namedIn(now: TopologySnapshot): NodeSnapshot | undefined {
-    const named = namedBySentinels(now);
-    return this.#starting.some(({ id }) => id === named?.id) ? named : undefined;
+  #startingMasterIn(currentTopology: TopologySnapshot): NodeSnapshot | undefined {
+    const namedMaster = masterNamedBySentinels(currentTopology);
+    return this.#startingNodes.some(({ id }) => id === namedMaster?.id) ? namedMaster : undefined;
   }
 }

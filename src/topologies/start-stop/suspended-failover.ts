@@ -8,23 +8,23 @@
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { isBeingDemoted } from '../../core/model/health/node-health';
-import { isUp } from '../../core/model/node-presence';
+import { hasProcess } from '../../core/model/node-presence';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
-import { fieldsOf } from '../../core/model/parse/sentinel';
+import { flatReplyToMap } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  containerOf,
   dataNodes,
+  findNodeAt,
   findNodeByName,
-  nodeAt,
   observedRole,
   onlyMaster,
+  requireContainer,
   sentinelNodes,
 } from '../../core/model/topology';
-import { MAX_LOOKUP_MS } from '../../core/redis/stalls';
-import { isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
-import { isForeseen, type Remark, type Task, type Work } from '../nodes/node-handle';
+import { DNS_LOOKUP_TIMEOUT_MS } from '../../core/redis/stalls';
+import { isBeforePromotion, sentinelResetCommand } from '../failover/sentinel-reset';
+import { isExpectedError, type Remark, type Task, type Work } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 
 /**
@@ -33,40 +33,42 @@ import { NotYet, settleAll, waitUntil } from '../nodes/wait';
  * @throws Failure, Cancelled
  */
 export async function cancelSuspendedFailovers(task: Task, startedIds: readonly string[]): Promise<Remark[]> {
-  const { monitor, topology: before, operation } = task;
-  const topology = await monitor.query(before.id);
+  const { monitor, topology: topologyBefore, operation } = task;
+  const topology = await monitor.query(topologyBefore.id);
   // No failover outlasts a restart of its sentinel.
-  const sentinelIds = sentinelNodes(before)
-    .filter(isUp)
+  const sentinelIds = sentinelNodes(topologyBefore)
+    .filter(hasProcess)
     .map(({ id }) => id);
-  const running = sentinelIds.some((id) => startedIds.includes(id)) ? onlyMaster(topology) : undefined;
-  const masterIds = running ? [running.id] : startedIds;
+  const runningMaster = sentinelIds.some((id) => startedIds.includes(id)) ? onlyMaster(topology) : undefined;
+  const masterIds = runningMaster ? [runningMaster.id] : startedIds;
   const masters = possibleMasters(topology, masterIds);
-  const [started] = masters;
-  if (!started) return [];
+  const [firstMaster] = masters;
+  if (!firstMaster) return [];
   const check = async (sentinel: NodeSnapshot): Promise<Text | undefined> => {
     try {
-      const view = await failoverOf(task, before.id, sentinel, masterIds);
+      const view = await waitForSuspendedFailover(task, topologyBefore.id, sentinel, masterIds);
       if (!view) return undefined;
-      const act = (own: OperationContext): Promise<Text> =>
-        cancel({ monitor, operation: own }, sentinel, view);
-      return await (operation.withLock ? operation.withLock(act) : act(operation));
+      const runCancel = (lockedOperation: OperationContext): Promise<Text> =>
+        cancelFailover({ monitor, operation: lockedOperation }, sentinel, view);
+      return await (operation.withLock ? operation.withLock(runCancel) : runCancel(operation));
     } catch (error) {
-      if (error instanceof LockLost || !isForeseen(error)) throw error;
-      return mayGoOn(sentinel, errorMessage(error));
+      if (error instanceof LockLost || !isExpectedError(error)) throw error;
+      return mayContinueRemark(sentinel, errorMessage(error));
     }
   };
-  const suspects = topology.nodes.filter((node) => sentinelIds.includes(node.id) && mayHaveSuspended(node));
-  const said = await settleAll(suspects.map(check));
+  const suspects = topology.nodes.filter(
+    (node) => sentinelIds.includes(node.id) && mayHaveSuspendedFailover(node),
+  );
+  const messages = await settleAll(suspects.map(check));
   for (const master of masters)
     if (startedIds.includes(master.id) && isBeingReplaced(master, topology))
-      said.push(
+      messages.push(
         text(
           '{0} is back as a master, but the sentinels are replacing it. If they demote it, the writes that it has accepted since the promotion are lost.',
           master.name,
         ),
       );
-  return said.flatMap((what) => (what ? { node: started.id, what, isAboutData: true } : []));
+  return messages.flatMap((what) => (what ? { node: firstMaster.id, what, isAboutData: true } : []));
 }
 
 /** A failover that is not suspended moves too fast to be canceled safely. */
@@ -75,7 +77,9 @@ const isBeingReplaced = (master: NodeSnapshot, topology: TopologySnapshot): bool
   (observedRole(master) === 'master' &&
     topology.nodes
       .flatMap(({ answer }) => (answer.kind === 'sentinel' && !answer.tilt ? answer.views : []))
-      .some((view) => isFailingOver(view) && nodeAt(topology, view.masterIp, view.masterPort) === master));
+      .some(
+        (view) => isFailingOver(view) && findNodeAt(topology, view.masterIp, view.masterPort) === master,
+      ));
 
 /** A node that has only just started has not told its role yet. */
 const possibleMasters = (topology: TopologySnapshot, masterIds: readonly string[]): NodeSnapshot[] =>
@@ -85,7 +89,7 @@ const possibleMasters = (topology: TopologySnapshot, masterIds: readonly string[
   );
 
 /** False also if waiting cannot help, as with a sentinel that is paused or rejects our login. */
-function mayHaveSuspended({ container, answer }: NodeSnapshot): boolean {
+function mayHaveSuspendedFailover({ container, answer }: NodeSnapshot): boolean {
   if (container?.state !== 'running' || container.machineIsAway) return false;
   if (answer.kind === 'unreachable') return answer.reason === 'timeout' || answer.reason === 'route';
   if (answer.kind !== 'sentinel') return answer.kind === 'pending';
@@ -100,54 +104,61 @@ const isFailingOver = ({ failoverState }: SentinelView): boolean => failoverStat
  * only that master can tell it of the replicas again.
  * @throws Failure, Cancelled
  */
-function failoverOf(
+function waitForSuspendedFailover(
   { monitor, operation: { signal, step } }: Work,
   topologyId: string,
   { id, name }: NodeSnapshot,
   masterIds: readonly string[],
 ): Promise<SentinelView | undefined> {
   let isSilentWithoutLookup = false;
-  const look = async (): Promise<SentinelView | NotYet | undefined> => {
-    const now = await monitor.query(topologyId, { relist: true });
-    if (possibleMasters(now, masterIds).length === 0) return undefined;
-    const sentinel = findNodeByName(now, id);
+  const check = async (): Promise<SentinelView | NotYet | undefined> => {
+    const currentTopology = await monitor.query(topologyId, { relist: true });
+    if (possibleMasters(currentTopology, masterIds).length === 0) return undefined;
+    const sentinel = findNodeByName(currentTopology, id);
     const { answer } = sentinel;
     const failovers = answer.kind === 'sentinel' ? answer.views.filter(isFailingOver) : [];
-    if (failovers.length === 0 && !mayHaveSuspended(sentinel)) return undefined;
+    if (failovers.length === 0 && !mayHaveSuspendedFailover(sentinel)) return undefined;
     if (answer.kind === 'unreachable') {
       // It was asked once more, because a lookup could have ended just before we looked for one.
       if (isSilentWithoutLookup) throw new Failure(text('{0} is not responding', name));
-      isSilentWithoutLookup = !(await isWaitingForDns(await monitor.connect(), containerOf(sentinel).id));
+      isSilentWithoutLookup = !(await isWaitingForDns(
+        await monitor.connect(),
+        requireContainer(sentinel).id,
+      ));
     }
     if (answer.kind !== 'sentinel') return new NotYet(`${name} does not answer`);
-    const master = onlyMaster(now)?.answer;
+    const master = onlyMaster(currentTopology)?.answer;
     if (master?.kind !== 'data') return new NotYet('there is not exactly one master');
     return (
       failovers.find(({ masterRunId }) => masterRunId === master.server.runId) ??
       new NotYet(`${name} has not reached the master`)
     );
   };
-  const options = { signal, step, timeoutMs: MAX_LOOKUP_MS, everyMs: 500 };
-  return waitUntil(text('Waiting for {0} to reconnect to its master', name), look, options);
+  const options = { signal, step, timeoutMs: DNS_LOOKUP_TIMEOUT_MS, everyMs: 500 };
+  return waitUntil(text('Waiting for {0} to reconnect to its master', name), check, options);
 }
 
 /** @throws Failure, and connection errors */
-async function cancel(work: Work, sentinel: NodeSnapshot, { masterName }: SentinelView): Promise<Text> {
+async function cancelFailover(
+  work: Work,
+  sentinel: NodeSnapshot,
+  { masterName }: SentinelView,
+): Promise<Text> {
   const { monitor, operation } = work;
   const connection = await monitor.connectionTo(sentinel.id);
   await operation.proveLock?.();
   // TILT mode may have ended while we waited for the lock.
-  const fields = fieldsOf(await connection.run(['SENTINEL', 'MASTER', masterName]));
+  const fields = flatReplyToMap(await connection.run(['SENTINEL', 'MASTER', masterName]));
   const state = fields?.get('failover-state') ?? 'none';
-  if (!isBeforePromotion(state)) return mayGoOn(sentinel, `failover-state ${state}`);
-  await connection.run(resetCommand(masterName));
+  if (!isBeforePromotion(state)) return mayContinueRemark(sentinel, `failover-state ${state}`);
+  await connection.run(sentinelResetCommand(masterName));
   return text(
     '{0} would have finished an earlier failover after TILT mode, which loses writes now that the master is back. That failover was canceled with SENTINEL RESET, so the sentinel discovers the running nodes again.',
     sentinel.name,
   );
 }
 
-const mayGoOn = ({ name }: NodeSnapshot, why: string): Text =>
+const mayContinueRemark = ({ name }: NodeSnapshot, why: string): Text =>
   text(
     '{0} may still finish a failover, although the master is back ({1}). Writes can be lost until that sentinel has left TILT mode and there is only one master, so keep your programs from writing until then.',
     name,

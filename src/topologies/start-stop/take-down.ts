@@ -3,22 +3,22 @@ import { LockLost } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import {
-  explained,
   failWith,
-  isServerTrouble,
+  isServerRequestError,
+  type NodeInTopology,
   type Remark,
-  type Server,
   type Work,
+  wrapServerError,
 } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { assertStoppable } from './assert-stoppable';
-import { confirmData } from './confirm-data';
-import { MasterGuard, type Policy } from './master-guard';
+import { verifyDataAfterRestart } from './confirm-data';
+import { MasterGuard, type TakeDownPolicy } from './master-guard';
 import { saveUnpaused } from './quiet-server';
-import { releaseAfterFailure, releaseHolds } from './release-holds';
+import { releaseHolds, releaseHoldsAfterFailure } from './release-holds';
 
 /** What the caller does to the container. */
-interface Steps {
+interface TakeDownSteps {
   /** Stops it, and calls `beforeStop` right before that. If it throws, the server is taken to be running. */
   stop(beforeStop: () => Promise<void>): Promise<void>;
   /** Starts it again, if the policy says that it comes back. */
@@ -26,10 +26,10 @@ interface Steps {
 }
 
 /** A cluster accepts a master that was marked as failed only after twice the node timeout. ms */
-const TRUSTED_MS = 40_000;
+const MASTER_ACCEPTED_TIMEOUT_MS = 40_000;
 
 /** If a server still runs this long after it was told to stop, it probably cannot, and its clients need not wait. ms */
-const STUCK_MS = 30_000;
+const STUCK_STOP_TIMEOUT_MS = 30_000;
 
 /**
  * The one way to take the servers of a container down on purpose: for stop, restart, apply, repair and rebuild. For each
@@ -49,9 +49,9 @@ const STUCK_MS = 30_000;
  */
 export async function takeDown(
   work: Work,
-  nodes: readonly Server[],
-  policy: Policy,
-  steps: Steps,
+  nodes: readonly NodeInTopology[],
+  policy: TakeDownPolicy,
+  steps: TakeDownSteps,
   remarks: Remark[],
 ): Promise<boolean> {
   const { monitor, operation } = work;
@@ -60,35 +60,36 @@ export async function takeDown(
   const guards = nodes
     .filter(({ node }) => observedRole(node) === 'master')
     .map(({ node, topology }) => new MasterGuard(monitor, topology, node, policy, operation));
-  const topologies = new Set(guards.map(({ topology }) => topology.id));
+  const topologyIds = new Set(guards.map(({ topology }) => topology.id));
   let isStopped = false;
   try {
-    for (const guard of guards) await guarded(guard, () => guard.prepare());
+    for (const guard of guards) await runGuardStep(guard, () => guard.prepare());
     for (const { node } of nodes)
       if (policy.saves && observedRole(node) === 'replica')
         await saveUnpaused(monitor, node).catch(failWith(text('{0} could not save its data', node.name)));
     await stopUnlessStuck();
     isStopped = true;
-    for (const guard of guards) guard.stopped();
+    for (const guard of guards) guard.onStopped();
     if (!steps.start) {
-      for (const { node, withoutSuccessor } of guards)
-        if (withoutSuccessor) remarks.push({ node: node.id, what: withoutSuccessor });
+      for (const { node, noSuccessorRemark } of guards)
+        if (noSuccessorRemark) remarks.push({ node: node.id, what: noSuccessorRemark });
       return guards.some((guard) => guard.awaitsFailover);
     }
     await steps.start();
-    for (const { topology, node, last } of guards) {
-      const what = last && (await confirmData({ ...work, topology }, node, last));
+    for (const { topology, node, stateAtStop } of guards) {
+      const what = stateAtStop && (await verifyDataAfterRestart({ ...work, topology }, node, stateAtStop));
       if (what) remarks.push({ node: node.id, what });
     }
   } catch (error) {
     if (error instanceof LockLost) for (const guard of guards) guard.abandon();
     else {
       if (!isStopped) await settleAll(guards.map((guard) => guard.resume()));
-      for (const id of topologies) remarks.push(...(await releaseAfterFailure(work, id)));
+      for (const id of topologyIds) remarks.push(...(await releaseHoldsAfterFailure(work, id)));
     }
     throw error;
   }
-  for (const id of topologies) remarks.push(...(await releaseHolds(work, id, { waitMs: TRUSTED_MS })));
+  for (const id of topologyIds)
+    remarks.push(...(await releaseHolds(work, id, { waitMs: MASTER_ACCEPTED_TIMEOUT_MS })));
   return false;
 
   async function stopUnlessStuck(): Promise<void> {
@@ -97,11 +98,14 @@ export async function takeDown(
       await steps.stop(async () => {
         // The look at the masters can save their data, which only the holder of the lock may do.
         await operation.proveLock?.();
-        for (const guard of guards) await guarded(guard, () => guard.beforeStop());
+        for (const guard of guards) await runGuardStep(guard, () => guard.beforeStop());
         await operation.proveLock?.();
         throwIfCancelled(operation.signal);
         if (!policy.saves)
-          timer = setTimeout(() => void settleAll(guards.map((guard) => guard.resume())), STUCK_MS);
+          timer = setTimeout(
+            () => void settleAll(guards.map((guard) => guard.resume())),
+            STUCK_STOP_TIMEOUT_MS,
+          );
       });
     } finally {
       clearTimeout(timer);
@@ -109,12 +113,12 @@ export async function takeDown(
   }
 
   /** A server that has died or hangs meanwhile must still be stoppable, unless its data has to be saved first. */
-  async function guarded({ node }: MasterGuard, step: () => Promise<void>): Promise<void> {
+  async function runGuardStep({ node }: MasterGuard, step: () => Promise<void>): Promise<void> {
     try {
       await step();
     } catch (error) {
-      if (policy.saves || !isServerTrouble(error))
-        throw explained(text('{0} could not save its data', node.name), error);
+      if (policy.saves || !isServerRequestError(error))
+        throw wrapServerError(text('{0} could not save its data', node.name), error);
       monitor.log.warn(`${node.name} is stopped without a check of its replicas: ${errorMessage(error)}`);
       const what = text(
         '{0} did not respond, so whether its replicas have all of its writes was not checked',

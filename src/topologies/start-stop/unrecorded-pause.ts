@@ -3,27 +3,27 @@
 import { inspectContainer, killContainer, unpauseContainer } from '../../core/docker/containers/containers';
 import { peersOf } from '../../core/model/cluster-facts';
 import { runningCopy } from '../../core/model/copies/examined-copy';
-import { hasReached } from '../../core/model/copies/proofs';
+import { hasReachedPosition } from '../../core/model/copies/proofs';
 import { isPaused } from '../../core/model/node-presence';
-import { NEVER, refuseLoss } from '../../core/model/operation-context';
+import { NEVER_ABORTED, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, isAt, observedRole, serversBeside } from '../../core/model/topology';
+import { isNodeAt, observedRole, otherNodesInContainer, requireContainer } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
-import { failWith, type Remark, type Server, type Task } from '../nodes/node-handle';
+import { failWith, type NodeInTopology, type Remark, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { confirmKilled } from '../verify/node-states';
 import { failsOverByItself } from './holds';
-import { endIsolation, isolate } from './isolation';
-import { stopMasterFirst } from './newest-copy/decision';
+import { endIsolation, isolateContainer } from './isolation';
+import { stopMasterFirstAdvice } from './newest-copy/decision';
 import { findShards } from './newest-copy/find-shards';
-import { type Examined, examine, freezeOf, readFullInfo } from './newest-copy/read-member';
+import { inspectNode, type NodeInspection, readFreezeRecord, readFullInfo } from './newest-copy/read-member';
 import { saveUnpaused } from './quiet-server';
 
 /** A paused node, and the running master of its shard. */
-export interface Sleeper extends Task, Server {
+export interface PausedNodeTask extends Task, NodeInTopology {
   readonly master: NodeSnapshot;
-  readonly examined: Examined;
+  readonly examined: NodeInspection;
 }
 
 /**
@@ -31,52 +31,57 @@ export interface Sleeper extends Task, Server {
  * data. It changes nothing.
  * @throws LossRefused, Failure
  */
-export async function replacedWhilePaused(task: Task, nodeIds: readonly string[]): Promise<Sleeper[]> {
+export async function findMastersReplacedWhilePaused(
+  task: Task,
+  nodeIds: readonly string[],
+): Promise<PausedNodeTask[]> {
   const { monitor, operation } = task;
   const engine = await monitor.connect();
-  const paused = (monitor.store.get(task.topology.id)?.nodes ?? []).filter(
+  const pausedNodes = (monitor.store.get(task.topology.id)?.nodes ?? []).filter(
     (node) => nodeIds.includes(node.id) && node.intended !== 'sentinel' && isPaused(node),
   );
-  const records = await settleAll(paused.map((node) => freezeOf(engine, node)));
-  const unrecorded = paused.filter((_, i) => !records[i]).map(({ id }) => id);
-  if (unrecorded.length === 0) return [];
+  const records = await settleAll(pausedNodes.map((node) => readFreezeRecord(engine, node)));
+  const unrecordedIds = pausedNodes.filter((_, i) => !records[i]).map(({ id }) => id);
+  if (unrecordedIds.length === 0) return [];
   const topology = await monitor.query(task.topology.id);
-  const replaced: Sleeper[] = [];
-  for (const { nodes, named } of await findShards(monitor, topology)) {
-    const master = nodes.find((one) => observedRole(one) === 'master' && (named ?? one.id) === one.id);
-    for (const node of nodes.filter(({ id }) => unrecorded.includes(id))) {
-      if (!master || serversBeside(node, topology.nodes).length > 0) continue;
-      const examined = await examine(monitor, { node, topology });
-      const sleeper = { monitor, topology, operation, node, master, examined };
-      if (!wasMaster(sleeper, examined)) await refuseOverwrite(sleeper);
-      else if (failsOverByItself(topology) && named === master.id) replaced.push(sleeper);
+  const replacedMasters: PausedNodeTask[] = [];
+  for (const { nodes, namedMasterId } of await findShards(monitor, topology)) {
+    const master = nodes.find(
+      (one) => observedRole(one) === 'master' && (namedMasterId ?? one.id) === one.id,
+    );
+    for (const node of nodes.filter(({ id }) => unrecordedIds.includes(id))) {
+      if (!master || otherNodesInContainer(node, topology.nodes).length > 0) continue;
+      const examined = await inspectNode(monitor, { node, topology });
+      const pausedNode = { monitor, topology, operation, node, master, examined };
+      if (!wasMaster(pausedNode, examined)) await refuseOverwrite(pausedNode);
+      else if (failsOverByItself(topology) && namedMasterId === master.id) replacedMasters.push(pausedNode);
     }
   }
-  return replaced;
+  return replacedMasters;
 }
 
 /** The others remember its last role. Without them, its log or its configuration tells. */
-export function wasMaster({ node, topology }: Server, { history, startup }: Examined): boolean {
-  const peer = topology.nodes.flatMap(peersOf).find(({ ip, port }) => isAt(node, ip, port));
-  return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.mayFollow === undefined);
+export function wasMaster({ node, topology }: NodeInTopology, { history, startup }: NodeInspection): boolean {
+  const peer = topology.nodes.flatMap(peersOf).find(({ ip, port }) => isNodeAt(node, ip, port));
+  return peer ? peer.flags.includes('master') : (history?.isMaster ?? startup.likelyReplicaOf === undefined);
 }
 
 /** Say its master has restarted empty. A replica copies that within moments of waking up. @throws LossRefused, Failure */
-async function refuseOverwrite(sleeper: Sleeper): Promise<void> {
-  const { monitor, topology, operation, node, master, examined } = sleeper;
+async function refuseOverwrite(pausedNode: PausedNodeTask): Promise<void> {
+  const { monitor, topology, operation, node, master, examined } = pausedNode;
   const engine = await monitor.connect();
-  const startOf = async (one: NodeSnapshot): Promise<number> =>
-    Date.parse((await inspectContainer(engine, containerOf(one).id)).State.StartedAt);
-  const facts = master.answer.kind === 'data' ? master.answer.replication : undefined;
-  const isListed = facts?.replicas?.some(({ ip, port }) => isAt(node, ip, port));
-  if (isListed || (await startOf(master)) < (await startOf(node))) return;
+  const readStartTime = async (target: NodeSnapshot): Promise<number> =>
+    Date.parse((await inspectContainer(engine, requireContainer(target).id)).State.StartedAt);
+  const replication = master.answer.kind === 'data' ? master.answer.replication : undefined;
+  const isListed = replication?.replicas?.some(({ ip, port }) => isNodeAt(node, ip, port));
+  if (isListed || (await readStartTime(master)) < (await readStartTime(node))) return;
   const info = await readFullInfo(monitor, master).catch(
     failWith(text('{0} could not be checked', master.name)),
   );
-  const evidence = await examine(monitor, { node: master, topology });
+  const evidence = await inspectNode(monitor, { node: master, topology });
   const copy = runningCopy(info, { ...evidence, stopRecord: undefined });
   const links = [...copy.links, ...(examined.history?.links ?? [])];
-  const hasAllWrites = examined.history?.endsAt.some((end) => hasReached(copy, end, links));
+  const hasAllWrites = examined.history?.endsAt.some((end) => hasReachedPosition(copy, end, links));
   if (hasAllWrites || (info.get('aof_enabled') === '1' && copy.content === 'data')) return;
   if (examined.files?.kind === 'aof' && examined.files.content === 'blank') return;
   refuseLoss(
@@ -88,7 +93,7 @@ async function refuseOverwrite(sleeper: Sleeper): Promise<void> {
         master.name,
       ),
     ],
-    stopMasterFirst(node.name, master.name),
+    stopMasterFirstAdvice(node.name, master.name),
   );
 }
 
@@ -98,18 +103,18 @@ async function refuseOverwrite(sleeper: Sleeper): Promise<void> {
  * @returns no remark if it has to be unpaused after all, which the user has then accepted
  * @throws LossRefused, Failure, Cancelled
  */
-export async function endReplacedMaster(sleeper: Sleeper): Promise<Remark[]> {
-  const { monitor, operation, node, master, examined } = sleeper;
+export async function endReplacedMaster(pausedNode: PausedNodeTask): Promise<Remark[]> {
+  const { monitor, operation, node, master, examined } = pausedNode;
   const engine = await monitor.connect();
-  const { id } = containerOf(node);
-  const replaced = text('{1} replaced {0} while it was paused.', node.name, master.name);
+  const { id } = requireContainer(node);
+  const replacedMessage = text('{1} replaced {0} while it was paused.', node.name, master.name);
   if ((await inspectContainer(engine, id)).HostConfig.AutoRemove) {
     const loss = text(
       'Once unpaused, it accepts the writes that are waiting for it, and then discards them.',
     );
     refuseLoss(
       operation,
-      [replaced, loss],
+      [replacedMessage, loss],
       text('Its container was started with --rm, so it cannot be restarted instead.'),
     );
     return [];
@@ -117,23 +122,23 @@ export async function endReplacedMaster(sleeper: Sleeper): Promise<Remark[]> {
   await operation.proveLock?.();
   operation.step(text('Restarting {0} as a replica of {1}', node.name, master.name));
   const hasWritesOnDisk = examined.files?.kind === 'aof';
-  if (!hasWritesOnDisk && (await isolate(engine, sleeper))) await saveInIsolation(monitor, node);
+  if (!hasWritesOnDisk && (await isolateContainer(engine, pausedNode))) await saveInIsolation(monitor, node);
   else if (!hasWritesOnDisk) {
     const loss = text('It has to restart as a replica, which drops any writes that are only in its memory.');
-    refuseLoss(operation, [replaced, loss], text('It stays paused.'));
+    refuseLoss(operation, [replacedMessage, loss], text('It stays paused.'));
   }
   await killContainer(engine, id, 'SIGKILL');
-  await confirmKilled(monitor, [node.id], { ...operation, signal: NEVER });
+  await confirmKilled(monitor, [node.id], { ...operation, signal: NEVER_ABORTED });
   await endIsolation(engine, [id]);
-  const restarted = text(
+  const restartedMessage = text(
     'It was restarted as a replica, because it would have accepted the writes that were waiting for it, and then discarded them. Settings that it had only in memory are gone.',
   );
-  return [{ node: node.id, what: text('{0} {1}', replaced, restarted), isAboutData: true }];
+  return [{ node: node.id, what: text('{0} {1}', replacedMessage, restartedMessage), isAboutData: true }];
 }
 
 /** It runs the writes that have waited, but its replies never leave the container. @throws Failure */
 async function saveInIsolation(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
-  await unpauseContainer(await monitor.connect(), containerOf(node).id);
+  await unpauseContainer(await monitor.connect(), requireContainer(node).id);
   await monitor.relist();
   await saveUnpaused(monitor, node).catch(
     failWith(text('{0} could not save its data, so it stays cut off from its network', node.name)),

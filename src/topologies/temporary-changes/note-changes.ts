@@ -4,25 +4,31 @@
  */
 
 import { removeChangeNote, writeChangeNote } from '../../core/docker/records/change-notes';
-import { beginWork } from '../../core/locks/work-lease';
-import { existing, warnOf } from '../../core/model/failure';
+import { takeWorkLease } from '../../core/locks/work-lease';
+import { requireExisting, warnOnError } from '../../core/model/failure';
 import {
   type ChangeNote,
-  changedNode,
   type SavedSettings,
-  type SettingChange,
   type TemporaryChange,
   type TemporarySetting,
+  type TemporarySettingChange,
   type TemporaryValues,
+  toChangedNode,
 } from '../../core/model/observed/change-note';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { render } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
-import { infoOf, type Server, settingOf } from '../compare-data/keyspace';
-import { ownConnection } from '../nodes/node-handle';
+import { type ConnectedServer, queryInfo, querySetting } from '../compare-data/keyspace';
+import { openDedicatedConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { describeProblems, findChangedNode, homeOf, type UndoResult, undoNote } from './undo-changes';
+import {
+  describeUndoProblems,
+  findChangedNode,
+  findNoteLocation,
+  type UndoResult,
+  undoNote,
+} from './undo-changes';
 import { readSettingsToSave, withoutClearPassword } from './undo-restart';
 
 /** Only the first call of any method has an effect. */
@@ -32,13 +38,13 @@ export interface NotedChanges extends AsyncDisposable {
   /** Leaves the note to the next command. */
   abandon(): Promise<void>;
   /** Removes the note without undoing anything, for changes that have ended with their server. @throws Failure */
-  forget(): Promise<void>;
+  discardNote(): Promise<void>;
 }
 
 export const NO_CHANGES: NotedChanges = {
   undo: async () => [],
   abandon: async () => {},
-  forget: async () => {},
+  discardNote: async () => {},
   [Symbol.asyncDispose]: async () => {},
 };
 
@@ -56,51 +62,57 @@ export async function noteChanges(
 ): Promise<NotedChanges> {
   if (changes.length === 0) return NO_CHANGES;
   const engine = await monitor.connect();
-  const home = existing(homeOf(monitor, changes));
-  const topology = home.topology.id;
-  const lease = creator ? undefined : await beginWork(engine, topology, monitor.log);
+  const noteLocation = requireExisting(findNoteLocation(monitor, changes));
+  const topology = noteLocation.topology.id;
+  const lease = creator ? undefined : await takeWorkLease(engine, topology, monitor.log);
   const content = { topology, at: monitor.now(), creator: creator ?? lease?.creator, changes };
   let note: ChangeNote | undefined;
   try {
-    note = await writeChangeNote(engine, home, content, saved && withoutClearPassword(saved));
+    note = await writeChangeNote(engine, noteLocation, content, saved && withoutClearPassword(saved));
   } catch (error) {
     await lease?.release();
     throw error;
   }
-  const end = async <T>(act: (note: ChangeNote) => Promise<T>): Promise<T | undefined> => {
-    const own = note;
+  const finishOnce = async <T>(action: (note: ChangeNote) => Promise<T>): Promise<T | undefined> => {
+    const pendingNote = note;
     note = undefined;
-    return own && act(own).finally(() => lease?.release());
+    return pendingNote && action(pendingNote).finally(() => lease?.release());
   };
-  const undoOwn = async (own: ChangeNote): Promise<UndoResult[]> => {
+  const undoPendingNote = async (pendingNote: ChangeNote): Promise<UndoResult[]> => {
     // A node may have been started or unpaused since the last listing.
     if (changes.some((one) => findChangedNode(monitor, one)?.node.container?.state !== 'running'))
       await monitor.relist();
-    return undoNote(monitor, own, { isLeft: false, saved });
+    return undoNote(monitor, pendingNote, { isLeftover: false, saved });
   };
-  const undo = async (): Promise<UndoResult[]> => (await end(undoOwn)) ?? [];
+  const undo = async (): Promise<UndoResult[]> => (await finishOnce(undoPendingNote)) ?? [];
   return {
     undo,
-    abandon: () => end(async () => {}),
-    forget: () => end((own) => removeChangeNote(engine, own)),
+    abandon: () => finishOnce(async () => {}),
+    discardNote: () => finishOnce((pendingNote) => removeChangeNote(engine, pendingNote)),
     async [Symbol.asyncDispose](): Promise<void> {
-      const results = await undo().catch(warnOf(monitor.log, 'undoing temporary changes'));
-      for (const problem of describeProblems(results ?? [])) monitor.log.warn(render(problem));
+      const results = await undo().catch(warnOnError(monitor.log, 'undoing temporary changes'));
+      for (const problem of describeUndoProblems(results ?? [])) monitor.log.warn(render(problem));
     },
   };
 }
 
 /** Leaves out the settings that have these values already, or that the server does not report. @throws NoRoute, NoReply */
-export async function planSettings(
+export async function planSettingChanges(
   node: NodeSnapshot,
-  server: Server,
+  server: ConnectedServer,
   values: TemporaryValues,
-): Promise<SettingChange[]> {
-  const changes: SettingChange[] = [];
-  for (const [name, during] of Object.entries(values) as [TemporarySetting, string][]) {
-    const before = await settingOf(server, name);
-    if (before !== undefined && before !== during)
-      changes.push({ kind: 'setting', ...changedNode(node), name, before, during });
+): Promise<TemporarySettingChange[]> {
+  const changes: TemporarySettingChange[] = [];
+  for (const [name, temporaryValue] of Object.entries(values) as [TemporarySetting, string][]) {
+    const previousValue = await querySetting(server, name);
+    if (previousValue !== undefined && previousValue !== temporaryValue)
+      changes.push({
+        kind: 'setting',
+        ...toChangedNode(node),
+        name,
+        before: previousValue,
+        during: temporaryValue,
+      });
   }
   return changes;
 }
@@ -110,38 +122,40 @@ export async function planSettings(
  * @param onError makes the change optional: it gets the errors of a node, and the others are changed all the same
  * @throws Failure, NoRoute, NoReply, ServerError; the settings have been set back then
  */
-export async function changeSettings(
+export async function changeSettingsTemporarily(
   monitor: NodeControl,
   nodes: readonly NodeSnapshot[],
   values: TemporaryValues,
   onError?: (node: NodeSnapshot, error: unknown) => void,
 ): Promise<NotedChanges> {
-  const onEach = <T>(act: (node: NodeSnapshot, server: Server) => Promise<T[]>): Promise<T[]> =>
+  const runOnEachNode = <T>(
+    action: (node: NodeSnapshot, server: ConnectedServer) => Promise<T[]>,
+  ): Promise<T[]> =>
     settleAll(
       nodes.map(async (node) => {
         try {
-          using connection = ownConnection(monitor, node);
-          return await act(node, { name: node.name, connection });
+          using connection = openDedicatedConnection(monitor, node);
+          return await action(node, { name: node.name, connection });
         } catch (error) {
           if (!onError) throw error;
           onError(node, error);
           return [];
         }
       }),
-    ).then((all) => all.flat());
-  const changes = await onEach((node, server) => planSettings(node, server, values));
-  const noted = await noteChanges(monitor, changes);
+    ).then((results) => results.flat());
+  const changes = await runOnEachNode((node, server) => planSettingChanges(node, server, values));
+  const notedChanges = await noteChanges(monitor, changes);
   try {
-    await onEach(async ({ id }, { connection }) => {
+    await runOnEachNode(async ({ id }, { connection }) => {
       for (const { node, name, during } of changes)
         if (node === id) await connection.run(['CONFIG', 'SET', name, during], timeLimits.stalledReply);
       return [];
     });
   } catch (error) {
-    await noted[Symbol.asyncDispose]();
+    await notedChanges[Symbol.asyncDispose]();
     throw error;
   }
-  return noted;
+  return notedChanges;
 }
 
 /**
@@ -150,7 +164,7 @@ export async function changeSettings(
  */
 export async function noteRestart(monitor: NodeControl, node: NodeSnapshot): Promise<NotedChanges> {
   const server = { name: node.name, connection: await monitor.connectionTo(node.id) };
-  const runId = (await infoOf(server, 'server')).get('run_id');
+  const runId = (await queryInfo(server, 'server')).get('run_id');
   const saved = await readSettingsToSave(monitor, node, server);
-  return noteChanges(monitor, [{ kind: 'restart', ...changedNode(node), runId }], { saved });
+  return noteChanges(monitor, [{ kind: 'restart', ...toChangedNode(node), runId }], { saved });
 }

@@ -2,7 +2,7 @@
 
 import { listAllContainers } from '../../core/docker/containers/list-containers';
 import {
-  type NoteHome,
+  type NoteLocation,
   readSavedSettingsOf,
   removeChangeNote,
   writeChangeNote,
@@ -20,7 +20,11 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { NodeControl } from '../../core/monitor/roles';
 import { admitClients } from '../backup/lockout/admit-clients';
-import { isForeseen, type Server as ListedNode, ownConnection } from '../nodes/node-handle';
+import {
+  isExpectedError,
+  type NodeInTopology as ListedNode,
+  openDedicatedConnection,
+} from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { type RestoredSettings, undoRestart, withoutClearPassword } from './undo-restart';
 import { undoSettings } from './undo-setting';
@@ -32,7 +36,7 @@ export interface UndoResult {
   /** The names of the settings that were set back. */
   readonly settings?: readonly string[];
   /** Whether clients were still locked out. */
-  readonly wasLocked?: boolean;
+  readonly wereClientsLockedOut?: boolean;
   readonly restart?: RestoredSettings | undefined;
   /** Set if the changes are still to be undone. */
   readonly isPending?: boolean;
@@ -42,7 +46,7 @@ export interface UndoResult {
 
 export interface UndoOptions {
   /** Whether the operation that made the changes has ended. */
-  readonly isLeft: boolean;
+  readonly isLeftover: boolean;
   /** For a restart; read from the note if missing. */
   readonly saved?: SavedSettings | undefined;
   /** The ids of the nodes that the caller has just started. */
@@ -50,15 +54,20 @@ export interface UndoOptions {
 }
 
 export function findChangedNode({ store }: NodeControl, change: ChangedNode): ListedNode | undefined {
-  const all = store.topologies.flatMap((topology) => topology.nodes.map((node) => ({ topology, node })));
-  return all.find(({ node }) => node.container && isChangeOf(change, node));
+  const listedNodes = store.topologies.flatMap((topology) =>
+    topology.nodes.map((node) => ({ topology, node })),
+  );
+  return listedNodes.find(({ node }) => node.container && isChangeOf(change, node));
 }
 
 /** Where to keep the note of some changes; undefined if none of their nodes has a container. */
-export function homeOf(monitor: NodeControl, changes: readonly ChangedNode[]): NoteHome | undefined {
+export function findNoteLocation(
+  monitor: NodeControl,
+  changes: readonly ChangedNode[],
+): NoteLocation | undefined {
   for (const change of changes) {
     const { topology, node } = findChangedNode(monitor, change) ?? {};
-    if (topology && node?.container) return { topology, beside: node.container };
+    if (topology && node?.container) return { topology, container: node.container };
   }
   return undefined;
 }
@@ -73,18 +82,23 @@ export async function undoNote(
   options: UndoOptions,
 ): Promise<UndoResult[]> {
   const engine = await monitor.connect();
-  const changes = await withoutObsolete(monitor, note.changes);
-  const home = homeOf(monitor, changes);
-  const hasFile = home && changes.some(({ kind }) => kind === 'restart');
-  const saved = options.saved ?? (hasFile ? await readSavedSettingsOf(engine, home, note) : undefined);
+  const changes = await withoutObsoleteChanges(monitor, note.changes);
+  const noteLocation = findNoteLocation(monitor, changes);
+  const hasSavedSettingsFile = noteLocation && changes.some(({ kind }) => kind === 'restart');
+  const saved =
+    options.saved ??
+    (hasSavedSettingsFile ? await readSavedSettingsOf(engine, noteLocation, note) : undefined);
   const results = await undoChanges(monitor, changes, note.at, { ...options, saved });
-  const pending = changes.filter((one) => !results.some((to) => !to.isPending && to.changes.includes(one)));
-  const isSame = pending.length > 0 && pending.length === note.changes.length && note.creator === undefined;
-  if (isSame || (pending.length > 0 && !home)) return results;
+  const pending = changes.filter(
+    (change) => !results.some((result) => !result.isPending && result.changes.includes(change)),
+  );
+  const isNoteUnchanged =
+    pending.length > 0 && pending.length === note.changes.length && note.creator === undefined;
+  if (isNoteUnchanged || (pending.length > 0 && !noteLocation)) return results;
   // If the note is gone, another process has taken over.
-  if (home && pending.length > 0 && (await hasVolume(engine, note.volume))) {
-    const rest = { topology: note.topology, at: note.at, creator: undefined, changes: pending };
-    await writeChangeNote(engine, home, rest, saved && withoutClearPassword(saved));
+  if (noteLocation && pending.length > 0 && (await hasVolume(engine, note.volume))) {
+    const remainingNote = { topology: note.topology, at: note.at, creator: undefined, changes: pending };
+    await writeChangeNote(engine, noteLocation, remainingNote, saved && withoutClearPassword(saved));
   }
   await removeChangeNote(engine, note);
   return results;
@@ -94,7 +108,7 @@ export async function undoNote(
  * Leaves out the changes of nodes that were removed, and of containers that the user has replaced. A node of ours keeps
  * its files in a new container, and a repair keeps the old container until the new one has its settings.
  */
-export async function withoutObsolete(
+export async function withoutObsoleteChanges(
   monitor: NodeControl,
   changes: readonly TemporaryChange[],
 ): Promise<TemporaryChange[]> {
@@ -105,55 +119,68 @@ export async function withoutObsolete(
     const isSameContainer = change.container === undefined || change.container === node.container?.id;
     return isSameContainer || topology?.origin === 'created' || change.kind === 'lockout';
   };
-  const rows = changes.every(isCurrent) ? [] : await listAllContainers(await monitor.connect());
-  return changes.filter((one) => isCurrent(one) || rows.some(({ facts }) => facts.id === one.container));
+  const containers = changes.every(isCurrent) ? [] : await listAllContainers(await monitor.connect());
+  return changes.filter(
+    (one) => isCurrent(one) || containers.some(({ facts }) => facts.id === one.container),
+  );
 }
 
-/** @param at when they were noted, ms since 1970 @returns a result for each of their nodes that is listed */
+/** @param notedAt when they were noted, ms since 1970 @returns a result for each of their nodes that is listed */
 export function undoChanges(
   monitor: NodeControl,
   changes: readonly TemporaryChange[],
-  at: number,
+  notedAt: number,
   options: UndoOptions,
 ): Promise<UndoResult[]> {
   const byNode = Map.groupBy(changes, (change) => findChangedNode(monitor, change)?.node);
   return settleAll(
-    [...byNode].flatMap(([node, its]) => (node ? undoOn(monitor, node, its, at, options) : [])),
+    [...byNode].flatMap(([node, nodeChanges]) =>
+      node ? undoChangesOnNode(monitor, node, nodeChanges, notedAt, options) : [],
+    ),
   );
 }
 
-async function undoOn(
+async function undoChangesOnNode(
   monitor: NodeControl,
   node: NodeSnapshot,
   changes: readonly TemporaryChange[],
-  at: number,
-  { isLeft, saved, started = [] }: UndoOptions,
+  notedAt: number,
+  { isLeftover, saved, started = [] }: UndoOptions,
 ): Promise<UndoResult> {
   const state = node.container?.state;
   if (state !== 'running')
     return { node, changes, isPending: true, problem: state === 'paused' ? text('paused') : undefined };
   try {
-    using connection = ownConnection(monitor, node);
+    using connection = openDedicatedConnection(monitor, node);
     const server = { name: node.name, connection };
-    const change = changes.find((one) => one.kind === 'restart');
+    const restartChange = changes.find((one) => one.kind === 'restart');
     const isJustStarted = started.includes(node.id);
     const restart =
-      change &&
+      restartChange &&
       saved &&
-      (await undoRestart(monitor, { node, server, change, saved, at, isLeft, isJustStarted }));
+      (await undoRestart(monitor, {
+        node,
+        server,
+        change: restartChange,
+        saved,
+        at: notedAt,
+        isLeftover,
+        isJustStarted,
+      }));
     const lockout = changes.find((one) => one.kind === 'lockout');
-    const wasLocked = lockout !== undefined && (await admitClients(monitor, node, server, lockout.loader));
-    const ofSettings = changes.filter((one) => one.kind === 'setting');
-    const settings = await undoSettings(monitor, node, server, ofSettings, at);
-    return { node, changes, settings, wasLocked, restart };
+    const wereClientsLockedOut =
+      lockout !== undefined && (await admitClients(monitor, node, server, lockout.loader));
+    const settingChanges = changes.filter((one) => one.kind === 'setting');
+    const restoredSettingNames = await undoSettings(monitor, node, server, settingChanges, notedAt);
+    return { node, changes, settings: restoredSettingNames, wereClientsLockedOut, restart };
   } catch (error) {
-    if (!isForeseen(error)) throw error;
+    if (!isExpectedError(error)) throw error;
     return { node, changes, isPending: true, problem: errorMessage(error) };
   }
 }
 
 /** A sentence for each node that runs or is paused, and still has its changes. */
-export const describeProblems = (results: readonly UndoResult[]): Text[] =>
+export const describeUndoProblems = (results: readonly UndoResult[]): Text[] =>
   results.flatMap(({ node, changes, problem }) => {
     if (problem === undefined) return [];
     return changes.some(({ kind }) => kind === 'lockout')
@@ -170,7 +197,7 @@ export const describeProblems = (results: readonly UndoResult[]): Text[] =>
   });
 
 /** A sentence about the settings and users that a restarted server has rejected. */
-export function describeRefusals({ node, restart }: UndoResult): Text[] {
+export function describeRefusedSettings({ node, restart }: UndoResult): Text[] {
   const list = restart?.refused.map(({ name, why }) => `${name} (${why})`).join(', ');
   return list
     ? [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)]

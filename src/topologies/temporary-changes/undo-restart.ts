@@ -2,21 +2,21 @@
 
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { usualName } from '../../core/model/config/directives';
+import { canonicalDirectiveName } from '../../core/model/config/directives';
 import {
-  aclEntry,
-  differingSettings,
+  aclEntryName,
+  differingSettingNames,
   differingUsers,
   isIdentitySetting,
   type ServerSettings,
 } from '../../core/model/config/server-settings';
 import type { RestartChange, SavedSettings } from '../../core/model/observed/change-note';
-import { HELD } from '../../core/model/observed/hold';
+import { HOLD_VALUES } from '../../core/model/observed/hold';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { EngineAccess } from '../../core/monitor/roles';
 import { readStartup } from '../../core/startup/read-startup';
-import { infoOf, type Server } from '../compare-data/keyspace';
+import { type ConnectedServer, queryInfo } from '../compare-data/keyspace';
 import { applySettings, readSettings } from '../nodes/server-settings';
 import { wasWrittenSince } from './undo-setting';
 
@@ -24,16 +24,16 @@ import { wasWrittenSince } from './undo-setting';
 export async function readSettingsToSave(
   monitor: EngineAccess,
   node: NodeSnapshot,
-  { connection }: Server,
+  { connection }: ConnectedServer,
 ): Promise<SavedSettings> {
-  const [{ config, users }, configured] = await Promise.all([
+  const [{ config, users }, configHashes] = await Promise.all([
     readSettings(connection),
     hashConfiguration(monitor, node),
   ]);
   return {
     config: config && Object.fromEntries(config),
     users: users && Object.fromEntries(users),
-    configured,
+    configured: configHashes,
   };
 }
 
@@ -44,22 +44,24 @@ export const withoutClearPassword = ({ config, ...rest }: SavedSettings): SavedS
 });
 
 async function hashConfiguration(monitor: EngineAccess, node: NodeSnapshot): Promise<Record<string, string>> {
-  const { directives } = await readStartup(await monitor.connect(), containerOf(node).id);
-  const lines = Map.groupBy(directives, ([name, user = '']) =>
-    name === 'user' ? aclEntry(user) : usualName(name),
+  const { directives } = await readStartup(await monitor.connect(), requireContainer(node).id);
+  const directivesByName = Map.groupBy(directives, ([name, user = '']) =>
+    name === 'user' ? aclEntryName(user) : canonicalDirectiveName(name),
   );
-  return Object.fromEntries([...lines].map(([name, all]) => [name, hash('sha256', JSON.stringify(all))]));
+  return Object.fromEntries(
+    [...directivesByName].map(([name, group]) => [name, hash('sha256', JSON.stringify(group))]),
+  );
 }
 
-export interface Restarted {
+export interface RestartedNode {
   readonly node: NodeSnapshot;
-  readonly server: Server;
+  readonly server: ConnectedServer;
   readonly change: RestartChange;
   readonly saved: SavedSettings;
   /** When they were saved, ms since 1970. */
   readonly at: number;
   /** Whether the operation that saved them has ended, so that the user may have changed the node since. */
-  readonly isLeft: boolean;
+  readonly isLeftover: boolean;
   /** Whether the caller has just started the server, so that any CONFIG SET since then was ours. */
   readonly isJustStarted: boolean;
 }
@@ -69,40 +71,47 @@ export interface RestoredSettings {
   readonly restored: readonly string[];
   readonly refused: readonly { readonly name: string; readonly why: string }[];
   /** These differ from before the restart, but may have been changed on purpose since. */
-  readonly doubtful: readonly string[];
+  readonly possiblyIntended: readonly string[];
 }
 
 /** Changes no file. @throws Failure, NoRoute, NoReply, ServerError */
-export async function undoRestart(monitor: EngineAccess, restarted: Restarted): Promise<RestoredSettings> {
-  const { node, server, change, saved, isLeft } = restarted;
+export async function undoRestart(
+  monitor: EngineAccess,
+  restartedNode: RestartedNode,
+): Promise<RestoredSettings> {
+  const { node, server, change, saved, isLeftover } = restartedNode;
   const { connection } = server;
-  if ((await infoOf(server, 'server')).get('run_id') === change.runId)
-    return { restored: [], refused: [], doubtful: [] };
+  if ((await queryInfo(server, 'server')).get('run_id') === change.runId)
+    return { restored: [], refused: [], possiblyIntended: [] };
   const before: ServerSettings = {
     config: saved.config && new Map(Object.entries(saved.config)),
     users: saved.users && new Map(Object.entries(saved.users)),
   };
-  const { wanted, doubtful } = isLeft
-    ? await withoutLaterChanges(monitor, restarted, before)
-    : { wanted: before, doubtful: [] };
+  const { toRestore, possiblyIntended } = isLeftover
+    ? await withoutLaterChanges(monitor, restartedNode, before)
+    : { toRestore: before, possiblyIntended: [] };
   // A new container may have another address, from which its start script has set these.
   const isSkipped = (name: string): boolean =>
-    (isLeft || node.container?.id !== change.container) && isIdentitySetting(name);
+    (isLeftover || node.container?.id !== change.container) && isIdentitySetting(name);
   // A limit that comes before the policy `noeviction` could evict keys under the policy from the file.
-  const isFirst = (name: string): boolean =>
-    name === 'maxmemory-policy' && wanted.config?.get(name) === 'noeviction';
-  const first = await applySettings(connection, { ...wanted, users: undefined }, (name) => !isFirst(name));
-  const { changed, refused } = await applySettings(connection, wanted, isSkipped);
+  const mustApplyFirst = (name: string): boolean =>
+    name === 'maxmemory-policy' && toRestore.config?.get(name) === 'noeviction';
+  const firstPass = await applySettings(
+    connection,
+    { ...toRestore, users: undefined },
+    (name) => !mustApplyFirst(name),
+  );
+  const { changed, refused } = await applySettings(connection, toRestore, isSkipped);
   return {
-    restored: [...first.changed, ...changed],
+    restored: [...firstPass.changed, ...changed],
     refused,
-    doubtful: doubtful.filter((name) => !isSkipped(name)),
+    possiblyIntended: possiblyIntended.filter((name) => !isSkipped(name)),
   };
 }
 
 /** What a start sets on purpose: a hold, and the login for a new master. */
-const isSetByStart = (name: string, before: string | undefined, now: string | undefined): boolean =>
-  Object.entries(HELD).some(([setting, held]) => setting === name && held === now) ||
+const isSetByStart = (name: string, before: string | undefined, current: string | undefined): boolean =>
+  Object.entries(HOLD_VALUES).some(([setting, heldValue]) => setting === name && heldValue === current) ||
   (/^master(auth|user)$/.test(name) && before === '');
 
 /**
@@ -111,44 +120,50 @@ const isSetByStart = (name: string, before: string | undefined, now: string | un
  */
 async function withoutLaterChanges(
   monitor: EngineAccess,
-  { node, server, saved, at, isJustStarted }: Restarted,
+  { node, server, saved, at, isJustStarted }: RestartedNode,
   before: ServerSettings,
-): Promise<{ wanted: ServerSettings; doubtful: string[] }> {
-  const [now, counts, configured] = await Promise.all([
+): Promise<{ toRestore: ServerSettings; possiblyIntended: string[] }> {
+  const [current, commandStats, configHashes] = await Promise.all([
     readSettings(server.connection),
-    infoOf(server, 'commandstats'),
+    queryInfo(server, 'commandstats'),
     hashConfiguration(monitor, node),
   ]);
   // Before Redis 7.0, subcommands are counted under their command.
   const wasSent = (command: string, ...subcommands: string[]): boolean =>
     !isJustStarted &&
-    [command, ...subcommands.map((one) => `${command}|${one}`)].some((one) => counts.has(`cmdstat_${one}`));
+    [command, ...subcommands.map((one) => `${command}|${one}`)].some((one) =>
+      commandStats.has(`cmdstat_${one}`),
+    );
   const isEdited = (name: string): boolean =>
-    saved.configured !== undefined && saved.configured[name] !== configured[name];
-  const aclFile = now.config?.get('aclfile');
-  const folder = now.config?.get('dir') ?? '/';
+    saved.configured !== undefined && saved.configured[name] !== configHashes[name];
+  const aclFile = current.config?.get('aclfile');
+  const folder = current.config?.get('dir') ?? '/';
   const areUsersChanged =
     wasSent('acl', 'setuser', 'deluser', 'load', 'setrole', 'delrole') ||
     Boolean(aclFile && (await wasWrittenSince(monitor, node, posix.resolve(folder, aclFile), at)));
   const areSettingsChanged = wasSent('config', 'set');
 
-  const doubtful: string[] = [];
+  const possiblyIntended: string[] = [];
   const config = new Map<string, string>();
-  for (const name of differingSettings(before, now)) {
+  for (const name of differingSettingNames(before, current)) {
     const value = before.config?.get(name);
-    if (isEdited(usualName(name)) || isSetByStart(usualName(name), value, now.config?.get(name))) continue;
-    if (areSettingsChanged) doubtful.push(name);
+    if (
+      isEdited(canonicalDirectiveName(name)) ||
+      isSetByStart(canonicalDirectiveName(name), value, current.config?.get(name))
+    )
+      continue;
+    if (areSettingsChanged) possiblyIntended.push(name);
     else config.set(name, value ?? '');
   }
-  const users = now.users && new Map(now.users);
-  for (const name of differingUsers(before, now)) {
+  const users = current.users && new Map(current.users);
+  for (const name of differingUsers(before, current)) {
     const rules = before.users?.get(name);
     const isDefault = name === 'default';
-    if (isEdited(aclEntry(name)) || (isDefault && isEdited('requirepass'))) continue;
+    if (isEdited(aclEntryName(name)) || (isDefault && isEdited('requirepass'))) continue;
     if (areUsersChanged || (isDefault && areSettingsChanged)) {
-      if (rules) doubtful.push(aclEntry(name));
+      if (rules) possiblyIntended.push(aclEntryName(name));
     } else if (rules) users?.set(name, rules);
     else users?.delete(name);
   }
-  return { wanted: { config, users }, doubtful };
+  return { toRestore: { config, users }, possiblyIntended };
 }

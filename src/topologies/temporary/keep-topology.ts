@@ -1,19 +1,24 @@
 import type { Application } from '../../core/application';
 import type { Engine } from '../../core/docker/engine';
-import { readOffers, readTemporary, removeMarks, removePin } from '../../core/docker/records/temporary-marks';
+import {
+  readReuseOffers,
+  readTemporaryTopologies,
+  removeRunPin,
+  removeTemporaryMarks,
+} from '../../core/docker/records/temporary-marks';
 import { type Lease, LeaseTaken } from '../../core/locks/lease';
 import { RUN_HOLDER, takeOverRunLease } from '../../core/locks/run-lease';
-import { errorMessage, existing } from '../../core/model/failure';
+import { errorMessage, requireExisting } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { scaled } from '../../core/time-limits';
-import { isForeseen, nodeHandles } from '../nodes/node-handle';
+import { scaleTimeout } from '../../core/time-limits';
+import { isExpectedError, nodeHandles } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { assertUntouched, forgetReads } from './reset-topology';
 
 /** How long another process may take to remove the topology, or to make it an ordinary one, ms. */
-const MAX_WAIT_MS = 60_000;
+const LEASE_WAIT_TIMEOUT_MS = 60_000;
 
 /**
  * Makes a topology that a run has left behind an ordinary one, which no run empties or removes, and says so. Call it
@@ -21,8 +26,8 @@ const MAX_WAIT_MS = 60_000;
  * the caller.
  * @throws Failure, also if a run has just removed it; Cancelled
  */
-export async function keepTopology(
-  { monitor, timeline, notify }: Pick<Application, 'monitor' | 'timeline' | 'notify'>,
+export async function makeTopologyPermanent(
+  { monitor, activity, notify }: Pick<Application, 'monitor' | 'activity' | 'notify'>,
   topology: TopologySnapshot,
   operation: OperationContext,
 ): Promise<void> {
@@ -32,23 +37,23 @@ export async function keepTopology(
   const { lease } = await waitUntil(text('Checking {0}', name), () => tryLease(engine, topology, operation), {
     signal: operation.signal,
     step: operation.step,
-    timeoutMs: scaled(MAX_WAIT_MS),
+    timeoutMs: scaleTimeout(LEASE_WAIT_TIMEOUT_MS),
   });
   if (!lease) return;
   try {
-    if ((await readTemporary(engine)).has(id)) {
+    if ((await readTemporaryTopologies(engine)).has(id)) {
       const what = text('{0} is now a permanent topology, so later runs will not reuse or remove it', name);
-      await removeMarks(engine, id);
-      await removePin(engine, id);
+      await removeTemporaryMarks(engine, id);
+      await removeRunPin(engine, id);
       await lease.prove();
       (operation.onRemark ?? notify)(what);
-      timeline.note(id, { severity: 'info', what, nodes: [] });
+      activity.addEvent(id, { severity: 'info', what, nodes: [] });
     }
   } finally {
     await lease.release();
   }
   await monitor.relist();
-  if (topology.nodes.length > 0) existing(monitor.store.get(id));
+  if (topology.nodes.length > 0) requireExisting(monitor.store.get(id));
 }
 
 /** @returns no lease if a run has it */
@@ -71,38 +76,38 @@ async function tryLease(
  * a program that still works with it, and replace it.
  * @throws what `read` throws
  */
-export async function whileReading<T>(
+export async function withUncountedReads<T>(
   { monitor, log }: Pick<Application, 'monitor' | 'log'>,
   topology: TopologySnapshot,
   read: () => Promise<T>,
 ): Promise<T> {
   if (topology.temporary !== 'reusable') return read();
   const engine = await monitor.connect();
-  const currentOffer = async (): Promise<string | undefined> =>
-    (await readOffers(engine)).find((offer) => offer.topology === topology.id)?.volume;
+  const readCurrentOffer = async (): Promise<string | undefined> =>
+    (await readReuseOffers(engine)).find((offer) => offer.topology === topology.id)?.volume;
   /** The next run checks the topology itself, and says why it replaces it. */
   const leaveToNextRun = (error: unknown): undefined => {
-    if (!(error instanceof LeaseTaken || isForeseen(error))) throw error;
+    if (!(error instanceof LeaseTaken || isExpectedError(error))) throw error;
     log.info(`reads from ${topology.name} stay in its statistics: ${errorMessage(error)}`);
   };
-  const untouchedOffer = async (): Promise<string | undefined> => {
-    const offer = await currentOffer();
+  const readOfferIfUntouched = async (): Promise<string | undefined> => {
+    const offer = await readCurrentOffer();
     await assertUntouched(await nodeHandles(monitor, topology));
     return offer;
   };
-  const forget = async (offer: string): Promise<void> => {
+  const clearReadStatistics = async (offer: string): Promise<void> => {
     const lease = await takeOverRunLease(engine, topology.id, 'read');
     try {
       // Otherwise, a run has had it meanwhile, or it has become permanent.
-      if ((await currentOffer()) === offer) await forgetReads(await nodeHandles(monitor, topology));
+      if ((await readCurrentOffer()) === offer) await forgetReads(await nodeHandles(monitor, topology));
     } finally {
       await lease.release();
     }
   };
-  const offer = await untouchedOffer().catch(leaveToNextRun);
+  const offer = await readOfferIfUntouched().catch(leaveToNextRun);
   try {
     return await read();
   } finally {
-    if (offer !== undefined) await forget(offer).catch(leaveToNextRun);
+    if (offer !== undefined) await clearReadStatistics(offer).catch(leaveToNextRun);
   }
 }

@@ -2,24 +2,28 @@
 
 import type { Application } from '../../core/application';
 import { LABEL } from '../../core/docker/labels';
-import { readTemporary, removePin, type Temporary } from '../../core/docker/records/temporary-marks';
+import {
+  readTemporaryTopologies,
+  removeRunPin,
+  type TemporaryStatus,
+} from '../../core/docker/records/temporary-marks';
 import { listAllLeaseVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { LeaseTaken } from '../../core/locks/lease';
-import { readPins, takeOverRunLease } from '../../core/locks/run-lease';
+import { readLeasePins, takeOverRunLease } from '../../core/locks/run-lease';
 import { readAnnouncement } from '../../core/locks/work-lease';
-import { ignoring, isA } from '../../core/model/failure';
-import { NEVER, type OperationContext } from '../../core/model/operation-context';
+import { ignoreErrors, isInstanceOf } from '../../core/model/failure';
+import { NEVER_ABORTED, type OperationContext } from '../../core/model/operation-context';
 import { text } from '../../core/model/text';
-import { scaled } from '../../core/time-limits';
+import { scaleTimeout } from '../../core/time-limits';
 import { tearDownTopology } from '../create/create';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { removeByLabel } from '../removal/remove-topology';
 
 /** What cleans up must not be canceled with what it cleans up after. */
-export const unstoppable: OperationContext = { signal: NEVER, step() {} };
+export const UNCANCELABLE_OPERATION: OperationContext = { signal: NEVER_ABORTED, step() {} };
 
 /** Whether any run removes a topology: its run is gone, or it has waited too long for the next one. */
-export const isDue = ({ state, offer }: Temporary, now: number): boolean =>
+export const isDueForRemoval = ({ state, offer }: TemporaryStatus, now: number): boolean =>
   state === 'abandoned' || (offer !== undefined && offer.until <= now);
 
 /** Removes a temporary topology whose lease the caller holds. @throws Failure */
@@ -38,7 +42,7 @@ export async function removeTemporary(
 }
 
 /** How long another run may take to remove its topology, ms. */
-const MAX_REMOVAL_MS = 60_000;
+const REMOVAL_TIMEOUT_MS = 60_000;
 
 /** Waits for the runs that are removing their topologies now, as the library does after its test. @throws Failure, Cancelled */
 export async function waitForRemovals(
@@ -46,48 +50,50 @@ export async function waitForRemovals(
   { signal, step }: OperationContext,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const beingRemoved = async (): Promise<string[]> => {
-    const [leases, pins] = await Promise.all([listAllLeaseVolumes(engine), readPins(engine)]);
+  const listIdsBeingRemoved = async (): Promise<string[]> => {
+    const [leases, pins] = await Promise.all([listAllLeaseVolumes(engine), readLeasePins(engine)]);
     return leases.flatMap(({ labels }) => {
       const { topology = '', effects } = readAnnouncement(labels[LABEL.leaseHolder]) ?? {};
       return effects?.removesAll && pins.get(topology)?.state === 'connected' ? topology : [];
     });
   };
-  const awaited = await beingRemoved();
-  if (awaited.length === 0) return;
+  const awaitedIds = await listIdsBeingRemoved();
+  if (awaitedIds.length === 0) return;
   await waitUntil(
     text('Waiting until an earlier run has removed its topology'),
     async () =>
-      (await beingRemoved()).some((id) => awaited.includes(id))
+      (await listIdsBeingRemoved()).some((id) => awaitedIds.includes(id))
         ? new NotYet('it is still being removed')
         : true,
-    { signal, step, timeoutMs: scaled(MAX_REMOVAL_MS) },
+    { signal, step, timeoutMs: scaleTimeout(REMOVAL_TIMEOUT_MS) },
   );
   await monitor.relist();
 }
 
-type Choice = (temporary: Temporary, id: string) => boolean;
+type TemporaryFilter = (temporary: TemporaryStatus, id: string) => boolean;
 
 /** Removes the chosen temporary topologies, except those that a run uses. @throws Failure; the next run tries again */
-export async function removeLeftovers(app: Application, isChosen: Choice): Promise<void> {
-  const all = await readTemporary(await app.monitor.connect());
+export async function removeLeftovers(app: Application, isChosen: TemporaryFilter): Promise<void> {
+  const temporaries = await readTemporaryTopologies(await app.monitor.connect());
   await settleAll(
-    [...all].filter(([id, one]) => isChosen(one, id)).map(([id]) => removeLeftover(app, id, isChosen)),
+    [...temporaries]
+      .filter(([id, one]) => isChosen(one, id))
+      .map(([id]) => removeLeftover(app, id, isChosen)),
   );
 }
 
-async function removeLeftover(app: Application, id: string, isChosen: Choice): Promise<void> {
+async function removeLeftover(app: Application, id: string, isChosen: TemporaryFilter): Promise<void> {
   const engine = await app.monitor.connect();
-  const lease = await takeOverRunLease(engine, id, 'cleanup').catch(ignoring(isA(LeaseTaken)));
+  const lease = await takeOverRunLease(engine, id, 'cleanup').catch(ignoreErrors(isInstanceOf(LeaseTaken)));
   if (!lease) return;
   try {
     // Until we had the lease, it could be reused or become an ordinary topology.
-    const temporary = (await readTemporary(engine)).get(id);
+    const temporary = (await readTemporaryTopologies(engine)).get(id);
     if (!temporary || !isChosen(temporary, id)) return;
     // A removal that is interrupted must not leave half a topology on offer.
     if (temporary.offer) await removeVolume(engine, temporary.offer.volume);
-    await removeTemporary(app, id, { ...unstoppable, proveLock: () => lease.prove() });
-    await removePin(engine, id);
+    await removeTemporary(app, id, { ...UNCANCELABLE_OPERATION, proveLock: () => lease.prove() });
+    await removeRunPin(engine, id);
   } finally {
     await lease.release();
   }

@@ -2,9 +2,9 @@ import type { TemporaryState } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 
 /** How lists mark a topology that belongs to runs. */
-export const temporaryLabel = (state: TemporaryState): Text => LABELS[state];
+export const temporaryLabel = (state: TemporaryState): Text => STATE_LABELS[state];
 
-const LABELS: Readonly<Record<TemporaryState, Text>> = {
+const STATE_LABELS: Readonly<Record<TemporaryState, Text>> = {
   inUse: text('in use by a run'),
   reusable: text('left for reuse'),
   abandoned: text('left by a run'),

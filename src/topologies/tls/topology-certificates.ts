@@ -1,52 +1,65 @@
 import { X509Certificate } from 'node:crypto';
 import { inspectContainer } from '../../core/docker/containers/containers';
 import type { Engine } from '../../core/docker/engine';
-import { putFiles, readFile } from '../../core/docker/files/files';
-import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
+import { putFiles, readContainerFile } from '../../core/docker/files/files';
+import { CA_CERTIFICATE_PATH, DATA_DIR } from '../../core/model/config/node-paths';
 import { causedBy, Failure } from '../../core/model/failure';
-import type { Issuer } from '../../core/model/secrets';
+import type { CertificateIssuer } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
-import { CA_KEY, NO_INDEX, NODE_CERTIFICATE, SOON_MS, tlsFiles } from '../create/tls';
+import {
+  CA_KEY,
+  CERTIFICATE_EXPIRY_THRESHOLD_MS,
+  INDEX_WITHOUT_CA_KEY,
+  NODE_CERTIFICATE,
+  tlsFiles,
+} from '../create/tls';
 import type { Task } from '../nodes/node-handle';
 import { PRIVATE_FILE } from '../servers/inspect-image';
-import { authority, reachedAt, renewed } from './authority';
+import { findExternalHosts, loadAuthority, renewAuthorityCertificate } from './authority';
 
 /**
  * The certificate authority of an existing topology, for issuing certificates to its nodes. An authority that expires
  * soon is renewed first, because the certificates it issues would expire with it.
- * @param further names and addresses to include in certificates, in addition to those from the settings
+ * @param extraHosts names and addresses to include in certificates, in addition to those from the settings
  * @throws Failure when no node has the authority's key any longer, or it is invalid; Cancelled
  */
-export async function issuerOf(
+export async function loadIssuer(
   monitor: Provisioner,
   topology: TopologySnapshot,
   signal: AbortSignal,
-  further: readonly string[] = [],
-): Promise<Issuer> {
+  extraHosts: readonly string[] = [],
+): Promise<CertificateIssuer> {
   const engine = await monitor.connect();
   const { certificate, key, containerId } = await readAuthority(engine, topology, signal);
   const now = monitor.now();
-  const outside = [...reachedAt(engine, monitor.containerSettings()), ...further];
+  const externalHosts = [...findExternalHosts(engine, monitor.containerSettings()), ...extraHosts];
   try {
-    const isLasting = Date.parse(new X509Certificate(certificate).validTo) - now > SOON_MS;
-    if (isLasting) return authority(certificate, key, now, outside);
+    const isValidLongEnough =
+      Date.parse(new X509Certificate(certificate).validTo) - now > CERTIFICATE_EXPIRY_THRESHOLD_MS;
+    if (isValidLongEnough) return loadAuthority(certificate, key, now, externalHosts);
     // Stored next to its key, so that later operations find the new one.
-    const content = renewed(certificate, key, now);
-    await putFiles(engine, containerId, DATA_DIR, [{ path: CA_CERTIFICATE, content, ...PRIVATE_FILE }], {
-      signal,
-    });
-    monitor.credentials.rememberAuthority(topology.id, content);
-    return authority(content, key, now, outside);
+    const renewedCertificate = renewAuthorityCertificate(certificate, key, now);
+    await putFiles(
+      engine,
+      containerId,
+      DATA_DIR,
+      [{ path: CA_CERTIFICATE_PATH, content: renewedCertificate, ...PRIVATE_FILE }],
+      {
+        signal,
+      },
+    );
+    monitor.credentials.rememberCaCertificate(topology.id, renewedCertificate);
+    return loadAuthority(renewedCertificate, key, now, externalHosts);
   } catch (error) {
     if (error instanceof Failure) throw error;
     throw new Failure(text('The certificate authority of {0} cannot be used', topology.name), {
       ...causedBy(error),
       next: text(
         'Restore {0} and {1} in a node’s volume, or create the topology again.',
-        CA_CERTIFICATE,
+        CA_CERTIFICATE_PATH,
         CA_KEY,
       ),
     });
@@ -54,7 +67,7 @@ export async function issuerOf(
 }
 
 /** A topology's certificate authority as stored on a node, both parts in PEM. */
-interface KeptAuthority {
+interface StoredAuthority {
   readonly certificate: string;
   readonly key: string;
   /** The container whose volume has the key. */
@@ -69,10 +82,11 @@ async function readAuthority(
   engine: Engine,
   topology: Pick<TopologySnapshot, 'name' | 'nodes'>,
   signal?: AbortSignal,
-): Promise<KeptAuthority> {
-  for (const { id } of topology.nodes.map(containerOf)) {
-    const key = await readFile(engine, id, `${DATA_DIR}/${CA_KEY}`, signal);
-    const certificate = key && (await readFile(engine, id, `${DATA_DIR}/${CA_CERTIFICATE}`, signal));
+): Promise<StoredAuthority> {
+  for (const { id } of topology.nodes.map(requireContainer)) {
+    const key = await readContainerFile(engine, id, `${DATA_DIR}/${CA_KEY}`, signal);
+    const certificate =
+      key && (await readContainerFile(engine, id, `${DATA_DIR}/${CA_CERTIFICATE_PATH}`, signal));
     if (certificate) return { certificate: certificate.toString(), key: key.toString(), containerId: id };
   }
   throw new Failure(
@@ -94,12 +108,12 @@ async function readAuthority(
 export async function copyCaKey(
   engine: Engine,
   topology: TopologySnapshot,
-  heirContainerId: string,
+  targetContainerId: string,
 ): Promise<void> {
   const { key, containerId } = await readAuthority(engine, topology);
-  if (containerId === heirContainerId) return;
+  if (containerId === targetContainerId) return;
   const file = { path: CA_KEY, content: key, ...PRIVATE_FILE };
-  await putFiles(engine, heirContainerId, DATA_DIR, [file]);
+  await putFiles(engine, targetContainerId, DATA_DIR, [file]);
 }
 
 /**
@@ -112,14 +126,23 @@ export async function issueCertificate(
   node: NodeSnapshot,
 ): Promise<string | undefined> {
   const engine = await monitor.connect();
-  const { id, name: container, ip } = containerOf(node);
+  const { id, name: container, ip } = requireContainer(node);
   const { NetworkSettings } = await inspectContainer(engine, id);
   const addresses = Object.values(NetworkSettings.Networks ?? {})
     .flatMap((network) => [network?.IPAddress, network?.IPAMConfig?.IPv4Address])
     .filter((address): address is string => Boolean(address));
-  const issuer = await issuerOf(monitor, topology, operation.signal, addresses);
-  const whom = { container, name: node.name, address: ip ?? addresses[0] ?? '127.0.0.1', index: NO_INDEX };
-  const files = tlsFiles(whom, issuer).map(({ name: path, content }) => ({ path, content, ...PRIVATE_FILE }));
+  const issuer = await loadIssuer(monitor, topology, operation.signal, addresses);
+  const certifiedNode = {
+    container,
+    name: node.name,
+    address: ip ?? addresses[0] ?? '127.0.0.1',
+    index: INDEX_WITHOUT_CA_KEY,
+  };
+  const files = tlsFiles(certifiedNode, issuer).map(({ name: path, content }) => ({
+    path,
+    content,
+    ...PRIVATE_FILE,
+  }));
   await putFiles(engine, id, DATA_DIR, files, { signal: operation.signal });
   return files.find(({ path }) => path === NODE_CERTIFICATE)?.content;
 }

@@ -5,5 +5,5 @@ import { createHash } from 'node:crypto';
  * everyone who uses the engine.
  * @param uri one of VS Code's. Node's file URLs differ in some characters, and in the drives of Windows.
  */
-export const fileMark = (uri: { toString(): string }): string =>
+export const hashFileUri = (uri: { toString(): string }): string =>
   createHash('sha256').update(uri.toString()).digest('hex').slice(0, 16);

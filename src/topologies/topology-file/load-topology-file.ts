@@ -6,39 +6,42 @@ import { URI } from 'vscode-uri';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import { checkEncoding, decodeText } from '../../core/model/util/decode-text';
-import { fileMark } from './file-mark';
+import { hashFileUri } from './file-mark';
 import {
   checkFileSize,
-  type FileFormat,
-  LARGEST_FILE_BYTES,
-  type ParsedFile,
-  parseFile,
+  type JsonFileFormat,
+  MAX_JSON_FILE_BYTES,
+  type ParsedTopologyFile,
+  parseJsonFile,
   TOPOLOGY_FORMAT,
 } from './topology-file';
 
-export interface TopologyFile extends ParsedFile {
+export interface TopologyFile extends ParsedTopologyFile {
   /** Identifies the file in the labels of its topology. */
-  readonly mark: string;
+  readonly uriHash: string;
 }
 
 /** Reads a topology file from this machine's disk. @throws Failure */
 export const loadTopologyFile = async (path: string): Promise<TopologyFile> => ({
-  ...(await loadFile(TOPOLOGY_FORMAT, path)),
-  mark: fileMark(URI.file(resolve(path))),
+  ...(await loadJsonFile(TOPOLOGY_FORMAT, path)),
+  uriHash: hashFileUri(URI.file(resolve(path))),
 });
 
 /** Reads a file from this machine's disk. @throws Failure */
-export async function loadFile<Read extends object>(format: FileFormat<Read>, path: string): Promise<Read> {
+export async function loadJsonFile<Parsed extends object>(
+  format: JsonFileFormat<Parsed>,
+  path: string,
+): Promise<Parsed> {
   const bytes = await readSmallFile(path);
   checkFileSize(format, bytes.length, path);
   const content = decodeText(bytes);
   // Comments are often in the system's encoding, such as GBK, and do no harm.
   checkEncoding(stripComments(content), path);
-  return parseFile(format, content, resolve(path));
+  return parseJsonFile(format, content, resolve(path));
 }
 
-/** Reads at most one byte more than {@link LARGEST_FILE_BYTES}, however large the file is. @throws Failure */
+/** Reads at most one byte more than {@link MAX_JSON_FILE_BYTES}, however large the file is. @throws Failure */
 export const readSmallFile = (path: string): Promise<Buffer> =>
-  buffer(createReadStream(resolve(path), { end: LARGEST_FILE_BYTES })).catch((error: unknown) => {
+  buffer(createReadStream(resolve(path), { end: MAX_JSON_FILE_BYTES })).catch((error: unknown) => {
     throw new Failure(text('{0} cannot be read', path), { why: errorMessage(error) });
   });

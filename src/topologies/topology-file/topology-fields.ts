@@ -8,7 +8,7 @@ import { joinTexts, type Text, text } from '../../core/model/text';
 import { closestWord } from '../../core/model/util/closest-word';
 import { extraConfigProblem, specProblems } from '../../core/model/validate-spec';
 import { toTopologyName } from './topology-file-name';
-import { SHAPE_SCHEMAS, SHAPES, topologySchema } from './topology-schema';
+import { SHAPE_NAMES, SHAPE_SCHEMAS, topologySchema } from './topology-schema';
 
 /** The fields of a topology as a user wrote them. Omitted ones have the wizard's defaults. */
 export type TopologyFields = Readonly<Record<string, unknown>>;
@@ -17,14 +17,14 @@ export interface FieldProblem {
   /** The names of fields and the indexes in lists that lead to it. */
   readonly path: readonly (string | number)[];
   /** Whether the name of the field is wrong, rather than its value. */
-  readonly inName?: true;
+  readonly isInName?: true;
   readonly what: Text;
 }
 
 export type CheckedFields =
   { readonly spec: Spec; readonly fields: TopologyFields } | { readonly problems: readonly FieldProblem[] };
 
-const TYPES = new Map(
+const FIELD_TYPES = new Map(
   Object.entries(topologySchema.shape).map(([name, schema]) => [
     name,
     schema.type === 'optional' ? schema.def.innerType : schema,
@@ -36,26 +36,26 @@ const TYPES = new Map(
  * @throws Failure that says which fields are wrong and why
  */
 export function specFromFields(fields: object, defaultName: string): Spec {
-  const checked = checkFields(fields, defaultName);
+  const checked = checkTopologyFields(fields, defaultName);
   if ('spec' in checked) return checked.spec;
-  throw invalidTopology(
+  throw invalidTopologyFailure(
     defaultName,
     checked.problems.map(({ what }) => what),
   );
 }
 
 /** Some other JSON file has as many problems as fields. */
-export const MAX_PROBLEMS = 5;
+export const MAX_FIELD_PROBLEMS = 5;
 
-export const invalidTopology = (source: string, problems: readonly Text[]): Failure =>
+export const invalidTopologyFailure = (source: string, problems: readonly Text[]): Failure =>
   new Failure(text('{0} does not describe a valid topology', source), {
-    next: joinTexts(problems.slice(0, MAX_PROBLEMS), ' ') ?? text(''),
+    next: joinTexts(problems.slice(0, MAX_FIELD_PROBLEMS), ' ') ?? text(''),
   });
 
 /** @returns the spec and the given fields in their standard form, or everything that is wrong with them */
-export function checkFields(given: object, defaultName: string): CheckedFields {
-  const fields = normalizeFields(given);
-  const shape = SHAPES.find((one) => one === fields.shape);
+export function checkTopologyFields(input: object, defaultName: string): CheckedFields {
+  const fields = normalizeFields(input);
+  const shape = SHAPE_NAMES.find((one) => one === fields.shape);
   const { error } = (shape ? SHAPE_SCHEMAS[shape] : topologySchema).safeParse(fields);
   if (!shape || error)
     return { problems: (error?.issues ?? []).flatMap((issue) => describeIssue(issue, fields, shape)) };
@@ -63,56 +63,56 @@ export function checkFields(given: object, defaultName: string): CheckedFields {
   if (shape === 'cluster' && 'replicas' in fields) {
     if ((fields.replicasPerMaster ?? fields.replicas) !== fields.replicas) {
       const what = text('In a cluster, “replicas” is the same as “replicasPerMaster”. Keep one of them.');
-      return { problems: [{ path: ['replicas'], inName: true, what }] };
+      return { problems: [{ path: ['replicas'], isInName: true, what }] };
     }
     fields.replicasPerMaster = fields.replicas;
     delete fields.replicas;
   }
   if (fields.tls === false) delete fields.tls;
   // A spec ends up in labels, where everyone who uses the engine would see the paths.
-  const { seed = [], ...described } = fields;
-  const quorum = typeof fields.sentinels === 'number' && { quorum: majorityOf(fields.sentinels) };
-  const spec = { ...defaultSpec(shape, defaultName, DEFAULT_IMAGE), ...quorum, ...described } as Spec;
-  const problems = [...ruleProblems(spec), ...seedProblems(seed as string[])];
+  const { seed = [], ...specFields } = fields;
+  const defaultQuorum = typeof fields.sentinels === 'number' && { quorum: majorityOf(fields.sentinels) };
+  const spec = { ...defaultSpec(shape, defaultName, DEFAULT_IMAGE), ...defaultQuorum, ...specFields } as Spec;
+  const problems = [...findSpecRuleProblems(spec), ...findSeedProblems(seed as string[])];
   return problems.length > 0 ? { problems } : { spec, fields };
 }
 
 /** Rewrites what can have only one meaning, such as `"2"` and `"Cluster"`, and leaves the rest for the schema to judge. */
-export function normalizeFields(given: object): Record<string, unknown> {
+export function normalizeFields(input: object): Record<string, unknown> {
   return Object.fromEntries(
-    Object.entries(given)
+    Object.entries(input)
       .filter(([name, value]) => name !== '$schema' && value !== undefined && value !== null)
-      .map(([name, value]) => [name, normalized(name, value)]),
+      .map(([name, value]) => [name, normalizeValue(name, value)]),
   );
 }
 
-function normalized(name: string, value: unknown): unknown {
-  if (typeof value === 'string') return fromString(name, value);
-  return Array.isArray(value) ? untilProblems(value) : value;
+function normalizeValue(name: string, value: unknown): unknown {
+  if (typeof value === 'string') return parseStringValue(name, value);
+  return Array.isArray(value) ? truncateAtMaxProblems(value) : value;
 }
 
 /**
  * Cuts a list off after as many wrong items as are reported. All our lists are of strings, and the schema overflows the
  * stack if it finds a hundred thousand problems.
  */
-export function untilProblems(list: readonly unknown[]): readonly unknown[] {
-  let wrong = 0;
-  const last = list.findIndex((item) => typeof item !== 'string' && ++wrong === MAX_PROBLEMS);
-  return last < 0 ? list : list.slice(0, last + 1);
+export function truncateAtMaxProblems(list: readonly unknown[]): readonly unknown[] {
+  let wrongCount = 0;
+  const lastIndex = list.findIndex((item) => typeof item !== 'string' && ++wrongCount === MAX_FIELD_PROBLEMS);
+  return lastIndex < 0 ? list : list.slice(0, lastIndex + 1);
 }
 
-function fromString(name: string, value: string): unknown {
-  const type = TYPES.get(name);
-  const word = value.trim().toLowerCase();
+function parseStringValue(name: string, value: string): unknown {
+  const type = FIELD_TYPES.get(name);
+  const lowerCased = value.trim().toLowerCase();
   switch (type?.type) {
     case 'number':
-      return /^-?\d+$/.test(word) ? Number(word) : value;
+      return /^-?\d+$/.test(lowerCased) ? Number(lowerCased) : value;
     case 'boolean':
-      return word === 'true' || word === 'false' ? word === 'true' : value;
+      return lowerCased === 'true' || lowerCased === 'false' ? lowerCased === 'true' : value;
     case 'enum':
-      return type.options.find((option) => option.toLowerCase() === word) ?? value;
+      return type.options.find((option) => option.toLowerCase() === lowerCased) ?? value;
     case 'array':
-      if (name === 'seed') return word === '' ? [] : [value.trim()];
+      if (name === 'seed') return lowerCased === '' ? [] : [value.trim()];
       return value.split(/\r?\n/).filter((line) => line.trim() !== '');
     case 'string':
       return value.trim();
@@ -121,8 +121,8 @@ function fromString(name: string, value: string): unknown {
   }
 }
 
-export const suggest = (what: Text, word: string | undefined): Text =>
-  word === undefined ? what : text('{0} Did you mean “{1}”?', what, word);
+export const withSuggestion = (what: Text, suggestion: string | undefined): Text =>
+  suggestion === undefined ? what : text('{0} Did you mean “{1}”?', what, suggestion);
 
 /** Never quotes a value: it may be a password in the wrong field. */
 function describeIssue(
@@ -132,22 +132,27 @@ function describeIssue(
 ): FieldProblem[] {
   if (issue.code === 'unrecognized_keys')
     return issue.keys
-      .slice(0, MAX_PROBLEMS)
-      .map((name) => ({ path: [name], inName: true, what: unknownField(name, shape) }));
+      .slice(0, MAX_FIELD_PROBLEMS)
+      .map((name) => ({ path: [name], isInName: true, what: describeUnknownField(name, shape) }));
   const path = issue.path.filter((step) => typeof step !== 'symbol');
   const name = String(path[0]);
-  const what = text('“{0}” must be {1}.', name, expectation(issue, name));
+  const what = text('“{0}” must be {1}.', name, describeExpectedValue(issue, name));
   const value = fields[name];
-  const isWord = issue.code === 'invalid_value' && typeof value === 'string';
-  return [{ path, what: isWord ? suggest(what, closestWord(value, issue.values.map(String))) : what }];
+  const isMisspelledOption = issue.code === 'invalid_value' && typeof value === 'string';
+  return [
+    {
+      path,
+      what: isMisspelledOption ? withSuggestion(what, closestWord(value, issue.values.map(String))) : what,
+    },
+  ];
 }
 
-function expectation(issue: z.core.$ZodIssue, name: string): Text {
+function describeExpectedValue(issue: z.core.$ZodIssue, name: string): Text {
   if (issue.code === 'invalid_value') return text('one of {0}', issue.values.join(', '));
   if (issue.code === 'too_small') return text('a whole number from {0} up', Number(issue.minimum));
   if (issue.code === 'too_big') return text('a whole number up to {0}', Number(issue.maximum));
   if (name === 'seed') return text('a path or a list of paths');
-  const type = TYPES.get(name)?.type;
+  const type = FIELD_TYPES.get(name)?.type;
   if (type === 'number') return text('a whole number');
   if (type === 'boolean') return text('true or false');
   return type === 'array' ? text('a list of strings') : text('a string');
@@ -166,19 +171,20 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['rdb', 'seed'],
 ]);
 
-function unknownField(name: string, shape: Shape | undefined): Text {
-  if (shape && TYPES.has(name)) return text('“{0}” is not supported when “shape” is “{1}”.', name, shape);
+function describeUnknownField(name: string, shape: Shape | undefined): Text {
+  if (shape && FIELD_TYPES.has(name))
+    return text('“{0}” is not supported when “shape” is “{1}”.', name, shape);
   if (isSecretName(name))
     return text(
       '“{0}” is not supported: it would be stored in plain text. Set “auth” to “password”, and provide the password when you create the topology.',
       name.slice(0, 60),
     );
-  const known = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
-  const meant = closestWord(SYNONYMS.get(name) ?? name, known);
-  return suggest(text('“{0}” is not supported.', name.slice(0, 60)), meant);
+  const knownNames = Object.keys((shape ? SHAPE_SCHEMAS[shape] : topologySchema).shape);
+  const suggestion = closestWord(SYNONYMS.get(name) ?? name, knownNames);
+  return withSuggestion(text('“{0}” is not supported.', name.slice(0, 60)), suggestion);
 }
 
-function seedProblems(paths: readonly string[]): FieldProblem[] {
+function findSeedProblems(paths: readonly string[]): FieldProblem[] {
   // In JSON, the single backslash of "test\fixtures" is valid, and makes a control character of the next letter.
   const what = text(
     '“seed” must be a path on this machine, with forward slashes, such as {0}.',
@@ -189,14 +195,14 @@ function seedProblems(paths: readonly string[]): FieldProblem[] {
   );
 }
 
-function ruleProblems(spec: Spec): FieldProblem[] {
-  const badLines = spec.extraConfig.flatMap((line, index) => (extraConfigProblem(line) ? [index] : []));
+function findSpecRuleProblems(spec: Spec): FieldProblem[] {
+  const badLineIndexes = spec.extraConfig.flatMap((line, index) => (extraConfigProblem(line) ? [index] : []));
   return specProblems(spec, [])
     .filter(({ severity }) => severity === 'error')
-    .slice(0, MAX_PROBLEMS)
+    .slice(0, MAX_FIELD_PROBLEMS)
     .map(({ field, what }) => ({
-      path: [field, ...(field === 'extraConfig' ? badLines.splice(0, 1) : [])],
-      what: suggest(
+      path: [field, ...(field === 'extraConfig' ? badLineIndexes.splice(0, 1) : [])],
+      what: withSuggestion(
         text('“{0}”: {1}', field, what),
         // A name made from an address would show its password.
         field === 'name' && spec.name && maskArgument(spec.name) === spec.name

@@ -10,39 +10,41 @@ import type { Failure } from '../../core/model/failure';
 import { defaultSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import {
-  checkFields,
+  checkTopologyFields,
   type FieldProblem,
-  invalidTopology,
-  MAX_PROBLEMS,
+  invalidTopologyFailure,
+  MAX_FIELD_PROBLEMS,
   type TopologyFields,
 } from './topology-fields';
-import { baseName, nameFromFile } from './topology-file-name';
+import { fileNameOf, topologyNameFromPath } from './topology-file-name';
 import { SHAPE_SCHEMAS, SIZE_FIELDS } from './topology-schema';
 
-export const LARGEST_FILE_BYTES = 2 ** 20;
+export const MAX_JSON_FILE_BYTES = 2 ** 20;
 
 /** A kind of JSON file that users write. */
-export interface FileFormat<Read extends object> {
+export interface JsonFileFormat<Parsed extends object> {
   /** The shortest file, for one that holds something else. */
   readonly example: string;
-  check(value: object, path: string): Read | { readonly problems: readonly FieldProblem[] };
-  invalid(file: string, problems: readonly Text[]): Failure;
+  check(value: object, path: string): Parsed | { readonly problems: readonly FieldProblem[] };
+  createFailure(file: string, problems: readonly Text[]): Failure;
 }
 
-export const TOPOLOGY_FORMAT: FileFormat<ParsedFile> = {
+export const TOPOLOGY_FORMAT: JsonFileFormat<ParsedTopologyFile> = {
   example: '{ "shape": "cluster" }',
-  check: (value, path) => checkFields(value, nameFromFile(path)),
-  invalid: invalidTopology,
+  check: (value, path) => checkTopologyFields(value, topologyNameFromPath(path)),
+  createFailure: invalidTopologyFailure,
 };
 
 /** To be called before a file is read. @throws Failure if it is too large to be of this format */
-export function checkFileSize({ invalid }: FileFormat<object>, bytes: number, path: string): void {
-  if (bytes > LARGEST_FILE_BYTES)
-    throw invalid(baseName(path), [text('The file is larger than 1 MB. Check that it is the right one.')]);
+export function checkFileSize({ createFailure }: JsonFileFormat<object>, bytes: number, path: string): void {
+  if (bytes > MAX_JSON_FILE_BYTES)
+    throw createFailure(fileNameOf(path), [
+      text('The file is larger than 1 MB. Check that it is the right one.'),
+    ]);
 }
 
 /** What a topology file says. */
-export interface ParsedFile {
+export interface ParsedTopologyFile {
   /** Missing fields have the wizard's defaults. */
   readonly spec: Spec;
   /** Only those that the file has, in their standard form. */
@@ -53,33 +55,38 @@ export interface ParsedFile {
  * Reads a file, which may have comments and trailing commas.
  * @throws Failure that says what is wrong, with line and column
  */
-export function parseFile<Read extends object>(
-  format: FileFormat<Read>,
+export function parseJsonFile<Parsed extends object>(
+  format: JsonFileFormat<Parsed>,
   content: string,
   path: string,
-): Read {
+): Parsed {
   checkFileSize(format, content.length, path);
-  const file = baseName(path);
-  const { root, value, problem, at } = parseJson(content, file);
-  if (problem) throw format.invalid(file, [problem]);
+  const file = fileNameOf(path);
+  const { root, value, problem, withPosition } = parseJsonWithComments(content, file);
+  if (problem) throw format.createFailure(file, [problem]);
   if (root?.type !== 'object' || !value)
-    throw format.invalid(file, [
-      at(root?.offset ?? 0, text('The file must contain one JSON object, such as {0}.', format.example)),
+    throw format.createFailure(file, [
+      withPosition(
+        root?.offset ?? 0,
+        text('The file must contain one JSON object, such as {0}.', format.example),
+      ),
     ]);
   const checked = format.check(value, path);
   if (!('problems' in checked)) return checked;
-  throw format.invalid(
+  throw format.createFailure(
     file,
-    checked.problems.slice(0, MAX_PROBLEMS).map((one) => at(placeOf(one, root).offset, one.what)),
+    checked.problems
+      .slice(0, MAX_FIELD_PROBLEMS)
+      .map((one) => withPosition(findProblemRange(one, root).offset, one.what)),
   );
 }
 
 /** @param path absolute; provides the topology's name if the file does not @throws Failure */
-export const parseTopologyFile = (content: string, path: string): ParsedFile =>
-  parseFile(TOPOLOGY_FORMAT, content, path);
+export const parseTopologyFile = (content: string, path: string): ParsedTopologyFile =>
+  parseJsonFile(TOPOLOGY_FORMAT, content, path);
 
 /** The spec of {@link parseTopologyFile}. */
-export const readTopologyFile = (content: string, path: string): Spec =>
+export const parseSpecFromFile = (content: string, path: string): Spec =>
   parseTopologyFile(content, path).spec;
 
 export interface ParsedJson {
@@ -89,13 +96,13 @@ export interface ParsedJson {
   /** Why it is not valid JSON. */
   readonly problem?: Text | undefined;
   /** Puts the file, line and column before a text. */
-  at(offset: number, what: Text): Text;
+  withPosition(offset: number, what: Text): Text;
 }
 
 /** Parses JSON as people write it, with comments and trailing commas. */
-export function parseJson(content: string, file: string): ParsedJson {
+export function parseJsonWithComments(content: string, file: string): ParsedJson {
   const source = content.replace(/^\uFEFF/, '');
-  const at = (offset: number, what: Text): Text => {
+  const withPosition = (offset: number, what: Text): Text => {
     const lines = source.slice(0, offset).split(/\r\n?|\n/);
     return text('{0}: {1}', `${file}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`, what);
   };
@@ -107,33 +114,37 @@ export function parseJson(content: string, file: string): ParsedJson {
     });
     const [error] = errors;
     const problem =
-      error && at(error.offset, text('The file is not valid JSON: {0}', syntaxAdvice(error, source)));
-    return { root, value: root && getNodeValue(root), problem, at };
+      error &&
+      withPosition(error.offset, text('The file is not valid JSON: {0}', describeSyntaxError(error, source)));
+    return { root, value: root && getNodeValue(root), problem, withPosition };
   } catch (error) {
     // The parser is recursive, and thousands of nested brackets overflow the stack.
-    if (error instanceof RangeError) return { root: { type: 'null', offset: 0, length: 0 }, at };
+    if (error instanceof RangeError) return { root: { type: 'null', offset: 0, length: 0 }, withPosition };
     throw error;
   }
 }
 
 /** Spaces that JSON does not allow, and invisible characters. They come with text from web pages, chats and input methods. */
-const ODD_SPACE = /[^\S \t\r\n]|[\u200b-\u200f\u2060]/g;
+const NON_JSON_SPACE = /[^\S \t\r\n]|[\u200b-\u200f\u2060]/g;
 
 /** Replaces odd spaces outside strings and comments with plain ones, which keeps all offsets. */
 export function withPlainSpaces(source: string): string {
-  if (source.search(ODD_SPACE) < 0) return source;
+  if (source.search(NON_JSON_SPACE) < 0) return source;
   const scanner = createScanner(source);
   const tokens: string[] = [];
   while (scanner.getPosition() < source.length) {
     scanner.scan();
     const token = source.slice(scanner.getTokenOffset(), scanner.getPosition());
-    tokens.push(/^["/]/.test(token) ? token : token.replace(ODD_SPACE, ' '));
+    tokens.push(/^["/]/.test(token) ? token : token.replace(NON_JSON_SPACE, ' '));
   }
   return tokens.join('');
 }
 
 /** The text that a problem is about. For a missing field, and for a whole object or list, that is the opening bracket. */
-export function placeOf({ path, inName }: FieldProblem, root: Node): Pick<Node, 'offset' | 'length'> {
+export function findProblemRange(
+  { path, isInName }: FieldProblem,
+  root: Node,
+): Pick<Node, 'offset' | 'length'> {
   let node = root;
   for (const [depth, step] of path.entries()) {
     if (typeof step === 'number') {
@@ -145,13 +156,13 @@ export function placeOf({ path, inName }: FieldProblem, root: Node): Pick<Node, 
     const [name, value] =
       node.children?.findLast(({ children }) => children?.[0]?.value === step)?.children ?? [];
     if (!name || !value) break;
-    node = inName && depth === path.length - 1 ? name : value;
+    node = isInName && depth === path.length - 1 ? name : value;
   }
   return { offset: node.offset, length: node.type === 'object' || node.children?.length ? 1 : node.length };
 }
 
 /** By the parser's name for the error. */
-const MISSING: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, string>>> = {
+const MISSING_TOKENS: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, string>>> = {
   CommaExpected: ',',
   ColonExpected: ':',
   CloseBraceExpected: '}',
@@ -160,10 +171,10 @@ const MISSING: Readonly<Partial<Record<ReturnType<typeof printParseErrorCode>, s
   UnexpectedEndOfString: '"',
 };
 
-function syntaxAdvice({ error, offset }: ParseError, source: string): Text {
+function describeSyntaxError({ error, offset }: ParseError, source: string): Text {
   if (source.startsWith('```', offset)) return text('remove the lines with {0}, which are Markdown.', '```');
   const code = printParseErrorCode(error);
-  if (MISSING[code]) return text('“{0}” is missing.', MISSING[code]);
+  if (MISSING_TOKENS[code]) return text('“{0}” is missing.', MISSING_TOKENS[code]);
   switch (code) {
     case 'ValueExpected':
       return text('a value is missing.');
@@ -178,16 +189,16 @@ function syntaxAdvice({ error, offset }: ParseError, source: string): Text {
 }
 
 /** Writes a spec as a topology file, without defaults and without fields that do not apply to its shape. */
-export function topologyFile(spec: Spec): string {
-  const usual = Object.entries(defaultSpec(spec.shape, spec.name, spec.image));
-  const asUsual = new Map(usual.map(([key, value]) => [key, JSON.stringify(value)]));
-  const always = ['name', 'image', ...SIZE_FIELDS];
-  const kept = Object.entries(spec).filter(
+export function formatTopologyFile(spec: Spec): string {
+  const defaults = Object.entries(defaultSpec(spec.shape, spec.name, spec.image));
+  const defaultJsonByKey = new Map(defaults.map(([key, value]) => [key, JSON.stringify(value)]));
+  const alwaysWrittenKeys = ['name', 'image', ...SIZE_FIELDS];
+  const writtenEntries = Object.entries(spec).filter(
     ([key, value]) =>
       key in SHAPE_SCHEMAS[spec.shape].shape &&
-      (always.includes(key) || asUsual.get(key) !== JSON.stringify(value)),
+      (alwaysWrittenKeys.includes(key) || defaultJsonByKey.get(key) !== JSON.stringify(value)),
   );
-  return `${JSON.stringify(Object.fromEntries(kept), null, 2)}\n`;
+  return `${JSON.stringify(Object.fromEntries(writtenEntries), null, 2)}\n`;
 }
 
 export interface FileProblem {
@@ -197,15 +208,17 @@ export interface FileProblem {
 }
 
 /** The wrong fields of a file, each with the text to underline. Syntax errors are left to the editor. */
-export function problemsInFile(
+export function findProblemsInFile(
   content: string,
   file: string,
-  format: FileFormat<object> = TOPOLOGY_FORMAT,
+  format: JsonFileFormat<object> = TOPOLOGY_FORMAT,
 ): FileProblem[] {
-  if (content.length > LARGEST_FILE_BYTES) return [];
-  const { root, value, problem } = parseJson(content, file);
+  if (content.length > MAX_JSON_FILE_BYTES) return [];
+  const { root, value, problem } = parseJsonWithComments(content, file);
   if (problem || root?.type !== 'object' || !value) return [];
   const checked = format.check(value, file);
   const problems = 'problems' in checked ? checked.problems : [];
-  return problems.slice(0, MAX_PROBLEMS).map((one) => ({ ...placeOf(one, root), what: one.what }));
+  return problems
+    .slice(0, MAX_FIELD_PROBLEMS)
+    .map((one) => ({ ...findProblemRange(one, root), what: one.what }));
 }

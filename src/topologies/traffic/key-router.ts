@@ -5,34 +5,34 @@ import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { rightfulMaster, votingMasters } from '../../core/model/topology';
+import { authoritativeMaster, votingMasters } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
-import { Connections, type NodeConnection } from '../../core/redis/connection';
+import { ConnectionPool, type NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
-import { NoReply, NotRedis, type Reply, ServerError } from '../../core/redis/reply';
+import { NoReply, NotRedis, type RedisReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { KeyCommand } from './sample-data';
 
 /** A command's reply, or why there is none. */
-export type Outcome = Reply | Error;
+export type ReplyOrError = RedisReply | Error;
 
 /** MOVED and then ASK, and one more if the migration ends in between. */
 const MAX_REDIRECTS = 3;
 
 /** A node that stands still gets no more batches than this, so that commands do not pile up in its memory. */
-const MAX_PENDING = 10;
+const MAX_PENDING_BATCHES = 10;
 
-interface Request {
+interface RoutedCommand {
   readonly command: KeyCommand;
   node: NodeSnapshot | undefined;
-  isAsking: boolean;
-  outcome: Outcome;
+  needsAsking: boolean;
+  outcome: ReplyOrError;
 }
 
 /** Returns an error that is to be expected while nodes fail, and throws any other. */
-export function nodeError(error: unknown): Error {
-  for (const kind of [NoRoute, NoReply, NotRedis, ServerError, Failure])
-    if (error instanceof kind) return error;
+export function expectNodeError(error: unknown): Error {
+  for (const errorClass of [NoRoute, NoReply, NotRedis, ServerError, Failure])
+    if (error instanceof errorClass) return error;
   throw error;
 }
 
@@ -41,8 +41,8 @@ export function nodeError(error: unknown): Error {
  * addresses that nodes announce, which a client library would use, may not be reachable from here.
  */
 export class KeyRouter {
-  readonly #connections = new Connections();
-  readonly #pending = new Map<string, number>();
+  readonly #connections = new ConnectionPool();
+  readonly #pendingBatchCounts = new Map<string, number>();
   #isClosed = false;
 
   constructor(
@@ -58,28 +58,28 @@ export class KeyRouter {
   get masters(): readonly NodeSnapshot[] {
     const { topology } = this;
     if (topology?.shape === 'cluster') return votingMasters(topology);
-    const master = topology && rightfulMaster(topology);
+    const master = topology && authoritativeMaster(topology);
     return master ? [master] : [];
   }
 
   /** @throws Failure if the node is gone */
-  to({ id, name }: NodeSnapshot): NodeConnection {
+  connectionTo({ id, name }: NodeSnapshot): NodeConnection {
     const target = this.monitor.targetTo(id);
     if (!target || this.#isClosed) throw new Failure(text('Node {0} no longer exists.', name));
     return this.#connections.to(id, { ...target, clientName: this.clientName });
   }
 
   /** Follows redirections, but repeats nothing that has failed. */
-  async send(commands: readonly KeyCommand[]): Promise<Outcome[]> {
+  async send(commands: readonly KeyCommand[]): Promise<ReplyOrError[]> {
     const { masters, topology } = this;
     const ownerOf = (slot: number) => masters.find((master) => includesSlot(ownSlots(master), slot));
-    const unserved = new NoReply('no master is serving the key');
+    const noMasterError = new NoReply('no master is serving the key');
     const requests = commands.map(
-      (command): Request => ({
+      (command): RoutedCommand => ({
         command,
         node: topology?.shape === 'cluster' ? ownerOf(keySlot(command[1])) : masters[0],
-        isAsking: false,
-        outcome: unserved,
+        needsAsking: false,
+        outcome: noMasterError,
       }),
     );
     await this.#dispatch(requests, MAX_REDIRECTS);
@@ -91,31 +91,32 @@ export class KeyRouter {
     this.#connections.closeAll();
   }
 
-  async #dispatch(requests: readonly Request[], redirects: number): Promise<void> {
+  async #dispatch(requests: readonly RoutedCommand[], redirectsLeft: number): Promise<void> {
     await Promise.all(
-      [...Map.groupBy(requests, ({ node }) => node)].map(async ([node, own]) => {
-        const redirected = node ? await this.#sendTo(node, own) : [];
-        if (redirects > 0 && redirected.length > 0) await this.#dispatch(redirected, redirects - 1);
+      [...Map.groupBy(requests, ({ node }) => node)].map(async ([node, nodeRequests]) => {
+        const redirected = node ? await this.#sendTo(node, nodeRequests) : [];
+        if (redirectsLeft > 0 && redirected.length > 0) await this.#dispatch(redirected, redirectsLeft - 1);
       }),
     );
   }
 
   /** Sets the outcome of each request. @returns those that belong to another node */
-  async #sendTo(node: NodeSnapshot, requests: readonly Request[]): Promise<Request[]> {
-    const pending = this.#pending.get(node.id) ?? 0;
-    this.#pending.set(node.id, pending + 1);
+  async #sendTo(node: NodeSnapshot, requests: readonly RoutedCommand[]): Promise<RoutedCommand[]> {
+    const pendingBatches = this.#pendingBatchCounts.get(node.id) ?? 0;
+    this.#pendingBatchCounts.set(node.id, pendingBatches + 1);
     try {
-      if (pending >= MAX_PENDING) throw new NoReply(`${node.name} has not replied to earlier commands`);
-      const connection = this.to(node);
-      const commands = requests.flatMap(({ command: [name, ...args], isAsking }) => [
-        ...(isAsking ? [['ASKING']] : []),
+      if (pendingBatches >= MAX_PENDING_BATCHES)
+        throw new NoReply(`${node.name} has not replied to earlier commands`);
+      const connection = this.connectionTo(node);
+      const commands = requests.flatMap(({ command: [name, ...args], needsAsking }) => [
+        ...(needsAsking ? [['ASKING']] : []),
         [...name.split(' '), ...args],
       ]);
       const replies = await connection.batch(commands, timeLimits.reply);
-      let next = 0;
+      let replyIndex = 0;
       for (const request of requests) {
-        if (request.isAsking) next++;
-        request.outcome = replies[next++] ?? null;
+        if (request.needsAsking) replyIndex++;
+        request.outcome = replies[replyIndex++] ?? null;
       }
       const redirected = requests.filter(
         ({ outcome }) => outcome instanceof ServerError && ['MOVED', 'ASK'].includes(outcome.code),
@@ -125,19 +126,19 @@ export class KeyRouter {
       for (const request of redirected) this.#redirect(request, view);
       return redirected;
     } catch (error) {
-      for (const request of requests) request.outcome = nodeError(error);
+      for (const request of requests) request.outcome = expectNodeError(error);
       return [];
     } finally {
-      this.#pending.set(node.id, (this.#pending.get(node.id) ?? 1) - 1);
+      this.#pendingBatchCounts.set(node.id, (this.#pendingBatchCounts.get(node.id) ?? 1) - 1);
     }
   }
 
   /** Goes by node id: the address in a redirection may be any host name or published port. */
-  #redirect(request: Request, { open, peers }: Pick<ClusterView, 'peers' | 'open'>): void {
+  #redirect(request: RoutedCommand, { open, peers }: Pick<ClusterView, 'peers' | 'open'>): void {
     const slot = keySlot(request.command[1]);
     const migration = open.find((one) => one.slot === slot && one.kind === 'migrating');
     const id = migration?.peerId ?? peers.find(({ slots }) => includesSlot(slots, slot))?.id;
     request.node = this.topology?.nodes.find((node) => id !== undefined && selfPeer(node)?.id === id);
-    request.isAsking = migration !== undefined;
+    request.needsAsking = migration !== undefined;
   }
 }

@@ -2,30 +2,34 @@ import { Failure } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import { parseClientList } from '../../core/model/parse/client-list';
 import {
-  RESTORE_CLIENT,
-  SAMPLE_CLIENT,
+  RESTORE_CLIENT_PREFIX,
+  SAMPLE_CLIENT_PREFIX,
   SENDER_KEY,
-  STOPPED_BY_RESTORE,
+  SENDER_STOPPED_BY_RESTORE,
 } from '../../core/model/sample-traffic';
 import { text } from '../../core/model/text';
 import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
-import { rest } from '../../core/wait';
+import { cancelableDelay } from '../../core/wait';
 import type { KeyRouter } from './key-router';
 
 /** A sender notices within a second that it should stop, unless its process stands still. ms */
-const STOP_MS = 5000;
+const SENDER_STOP_TIMEOUT_MS = 5000;
 
 /** False if the server does not list its clients. */
-async function hasClient(connection: NodeConnection, prefix: string): Promise<boolean> {
-  const [list] = await connection.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.slowReply);
-  return typeof list === 'string' && parseClientList(list).some(({ name }) => name.startsWith(prefix));
+async function hasClientNamed(connection: NodeConnection, prefix: string): Promise<boolean> {
+  const [clientList] = await connection.batch([['CLIENT', 'LIST', 'TYPE', 'normal']], timeLimits.slowReply);
+  return (
+    typeof clientList === 'string' && parseClientList(clientList).some(({ name }) => name.startsWith(prefix))
+  );
 }
 
 /** A restore would take added or deleted sample keys for its own failure. @throws Failure, NoRoute, NoReply */
 export async function refuseDuringRestore(router: KeyRouter): Promise<void> {
-  const found = await Promise.all(router.masters.map((node) => hasClient(router.to(node), RESTORE_CLIENT)));
-  if (found.includes(true))
+  const hasRestoreClient = await Promise.all(
+    router.masters.map((node) => hasClientNamed(router.connectionTo(node), RESTORE_CLIENT_PREFIX)),
+  );
+  if (hasRestoreClient.includes(true))
     throw new Failure(text('Sample data cannot be changed during a restore'), {
       next: text('Try again when the restore has finished.'),
       remedies: ['retry'],
@@ -42,10 +46,10 @@ export async function stopTrafficForRestore(
   connection: NodeConnection,
   operation: OperationContext,
 ): Promise<void> {
-  const end = performance.now() + STOP_MS;
-  while (performance.now() < end && (await hasClient(connection, SAMPLE_CLIENT))) {
+  const deadline = performance.now() + SENDER_STOP_TIMEOUT_MS;
+  while (performance.now() < deadline && (await hasClientNamed(connection, SAMPLE_CLIENT_PREFIX))) {
     operation.step(text('Stopping the sample traffic'));
-    await connection.batch([['SET', SENDER_KEY, STOPPED_BY_RESTORE, 'XX']], timeLimits.slowReply);
-    await rest(250, operation.signal);
+    await connection.batch([['SET', SENDER_KEY, SENDER_STOPPED_BY_RESTORE, 'XX']], timeLimits.slowReply);
+    await cancelableDelay(250, operation.signal);
   }
 }

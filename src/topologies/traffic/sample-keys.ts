@@ -1,54 +1,56 @@
 import { errorMessage, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
-import { SAMPLE_CLIENT, SENDER_KEY, STOPPED } from '../../core/model/sample-traffic';
+import { SAMPLE_CLIENT_PREFIX, SENDER_KEY, SENDER_STOPPED } from '../../core/model/sample-traffic';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import type { ServerAccess } from '../../core/monitor/roles';
-import type { Reply } from '../../core/redis/reply';
+import type { RedisReply } from '../../core/redis/reply';
 import { readMemory } from '../nodes/node-state';
-import { KeyRouter, nodeError } from './key-router';
+import { expectNodeError, KeyRouter } from './key-router';
 import { refuseDuringRestore } from './restore-exclusion';
-import { type KeyCommand, sampleData } from './sample-data';
+import { type KeyCommand, sampleDataCommands } from './sample-data';
 
 /** Generous for the keys, the connection's buffers and the statistics of commands that are new to a server. In bytes. */
 const SAMPLE_BYTES = 2 ** 20;
 
 /** The share of maxmemory that stays free, so that the sample is gone before growing data reaches the limit. */
-const RESERVE = 0.1;
+const RESERVED_MEMORY_SHARE = 0.1;
 
 /**
  * Says that a master is too full for sample traffic, which in time fills the whole replication backlog.
- * @param incoming bytes that are about to be written
+ * @param incomingBytes bytes that are about to be written
  * @throws NoRoute, NoReply, ServerError, Failure
  */
-export async function lackOfRoom(
+export async function checkFreeMemory(
   router: KeyRouter,
   master: NodeSnapshot,
-  incoming = 0,
+  incomingBytes = 0,
 ): Promise<Text | undefined> {
-  const { used, limit, backlogGrowth = 0 } = await readMemory(router.to(master));
-  const needed = Math.ceil(incoming + backlogGrowth + Math.max(SAMPLE_BYTES, limit * RESERVE));
-  if (limit === 0 || used + needed <= limit) return undefined;
+  const { used, limit, backlogGrowth = 0 } = await readMemory(router.connectionTo(master));
+  const neededBytes = Math.ceil(
+    incomingBytes + backlogGrowth + Math.max(SAMPLE_BYTES, limit * RESERVED_MEMORY_SHARE),
+  );
+  if (limit === 0 || used + neededBytes <= limit) return undefined;
   return text(
     '{0} uses {1} of its maxmemory of {2}. Sample traffic needs {3} of free memory, so that there is still room for your keys',
     master.name,
-    ...[used, limit, needed].map(formatBytes),
+    ...[used, limit, neededBytes].map(formatBytes),
   );
 }
 
 /** @throws the first error */
-async function sendAll(router: KeyRouter, commands: readonly KeyCommand[]): Promise<Reply[]> {
+async function sendAll(router: KeyRouter, commands: readonly KeyCommand[]): Promise<RedisReply[]> {
   return (await router.send(commands)).map((outcome) => {
     if (outcome instanceof Error) throw outcome;
     return outcome;
   });
 }
 
-const dataKeys = (): string[] => sampleData().map(([, key]) => key);
+const dataKeys = (): string[] => sampleDataCommands().map(([, key]) => key);
 
 /** Whether each key exists. EXISTS would put a spike into the chart, and add to the server's cache misses. */
-async function exist(router: KeyRouter, keys: readonly string[]): Promise<boolean[]> {
+async function keysExist(router: KeyRouter, keys: readonly string[]): Promise<boolean[]> {
   const commands = keys.map((key): KeyCommand => ['MEMORY USAGE', key]);
   return (await sendAll(router, commands)).map((bytes) => bytes !== null);
 }
@@ -60,61 +62,70 @@ async function deleteKeys(router: KeyRouter, keys: readonly string[]): Promise<n
 }
 
 /** Writes the sample data, and takes it over from any other sender. @throws Failure, Cancelled */
-export async function writeSampleData(router: KeyRouter, sender: string, signal: AbortSignal): Promise<void> {
+export async function writeSampleData(
+  router: KeyRouter,
+  senderId: string,
+  signal: AbortSignal,
+): Promise<void> {
   let next = text('All masters have to accept writes. Check them with {0}.', userAction('showStatus'));
   try {
     await refuseDuringRestore(router);
     for (const master of router.masters) {
-      const lack = await lackOfRoom(router, master, SAMPLE_BYTES);
-      if (lack) throw new Failure(lack, { next: text('Raise the memory limit.') });
+      const memoryShortage = await checkFreeMemory(router, master, SAMPLE_BYTES);
+      if (memoryShortage) throw new Failure(memoryShortage, { next: text('Raise the memory limit.') });
     }
     // Fails before anything is written if a shard is down.
-    const present = await exist(router, dataKeys());
-    const missing = sampleData().filter((_, i) => !present[i]);
+    const isPresent = await keysExist(router, dataKeys());
+    const missingKeyCommands = sampleDataCommands().filter((_, i) => !isPresent[i]);
     throwIfCancelled(signal);
-    await sendAll(router, [['SET', SENDER_KEY, sender]]);
+    await sendAll(router, [['SET', SENDER_KEY, senderId]]);
     next = text('Some sample keys were written. Try again, or remove the sample data.');
-    await sendAll(router, missing);
+    await sendAll(router, missingKeyCommands);
   } catch (error) {
-    throw failure(text('Sample traffic could not be started'), error, next);
+    throw toFailure(text('Sample traffic could not be started'), error, next);
   }
 }
 
 /**
  * Stops the sender, wherever it runs, deletes the sample keys, and checks that they are gone.
- * @param sender if given, data that another sender has taken over is left alone
+ * @param senderId if given, data that another sender has taken over is left alone
  * @returns the number of deleted keys
  * @throws Failure
  */
 export async function deleteSampleData(
   monitor: ServerAccess,
   topologyId: string,
-  sender?: string,
+  senderId?: string,
 ): Promise<number> {
-  const router = new KeyRouter(monitor, topologyId, SAMPLE_CLIENT);
+  const router = new KeyRouter(monitor, topologyId, SAMPLE_CLIENT_PREFIX);
   try {
-    await monitor.askAll(topologyId);
+    await monitor.queryNodes(topologyId);
     await refuseDuringRestore(router);
-    if (sender !== undefined && (await sendAll(router, [['GET', SENDER_KEY]]))[0] !== sender) return 0;
+    if (senderId !== undefined && (await sendAll(router, [['GET', SENDER_KEY]]))[0] !== senderId) return 0;
     // Stops the sender even if another shard fails below. A full server refuses this, but still deletes the key.
-    await router.send([['SET', SENDER_KEY, STOPPED, 'XX']]);
+    await router.send([['SET', SENDER_KEY, SENDER_STOPPED, 'XX']]);
     const keys = dataKeys();
-    const deleted = (await deleteKeys(router, keys)) + (await deleteKeys(router, [SENDER_KEY]));
-    const left = (await exist(router, [...keys, SENDER_KEY])).filter(Boolean).length;
-    if (left === 0) return deleted;
-    throw new Failure(text('Sample keys that still exist after they were deleted: {0}', left), {
+    const deletedCount = (await deleteKeys(router, keys)) + (await deleteKeys(router, [SENDER_KEY]));
+    const remainingCount = (await keysExist(router, [...keys, SENDER_KEY])).filter(Boolean).length;
+    if (remainingCount === 0) return deletedCount;
+    throw new Failure(text('Sample keys that still exist after they were deleted: {0}', remainingCount), {
       next: text('Sample traffic may just have been started elsewhere. Try again.'),
       remedies: ['retry'],
     });
   } catch (error) {
     const next = text('Try removing the sample data again when all masters accept writes.');
-    throw failure(text('The sample data could not be removed'), error, next);
+    throw toFailure(text('The sample data could not be removed'), error, next);
   } finally {
     router.close();
   }
 }
 
-const failure = (what: Text, error: unknown, next: Text): Failure =>
+const toFailure = (what: Text, error: unknown, next: Text): Failure =>
   error instanceof Failure
     ? error
-    : new Failure(what, { why: errorMessage(nodeError(error)), next, remedies: ['retry'], cause: error });
+    : new Failure(what, {
+        why: errorMessage(expectNodeError(error)),
+        next,
+        remedies: ['retry'],
+        cause: error,
+      });

@@ -1,23 +1,29 @@
 import { randomUUID } from 'node:crypto';
 import type { Application } from '../../core/application';
-import { assertPossible } from '../../core/model/conditions';
+import { assertActionPossible } from '../../core/model/conditions';
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { OperationContext } from '../../core/model/operation-context';
-import { isRate, MAX_RATE, SAMPLE_PREFIX, senderName, type Traffic } from '../../core/model/sample-traffic';
+import {
+  isValidTrafficRate,
+  MAX_TRAFFIC_RATE,
+  SAMPLE_KEY_PREFIX,
+  type SampleTrafficOptions,
+  senderClientName,
+} from '../../core/model/sample-traffic';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { queryTopology } from '../find-topologies';
 import type { Proposal } from '../proposal';
-import { keepTopology } from '../temporary/keep-topology';
+import { makeTopologyPermanent } from '../temporary/keep-topology';
 import { KeyRouter } from './key-router';
-import { senders } from './running-traffic';
-import { HOT_KEY, SAMPLE_KEYS } from './sample-data';
+import { trafficSenders } from './running-traffic';
+import { HOT_KEY, SAMPLE_KEY_COUNT } from './sample-data';
 import { deleteSampleData, writeSampleData } from './sample-keys';
-import { type Ending, type PlainReason, sendTraffic, type TrafficCounts } from './send-traffic';
+import { type SimpleEndReason, sendTraffic, type TrafficCounts, type TrafficEnd } from './send-traffic';
 
 export interface TrafficResult extends Readonly<TrafficCounts> {
-  readonly reason: Ending['reason'];
+  readonly reason: TrafficEnd['reason'];
   readonly removedKeys: number;
   readonly summary: Text;
 }
@@ -30,16 +36,18 @@ export interface RunningTraffic {
 }
 
 /** Why a number is no rate; undefined if it is one. */
-export const rateProblem = (rate: number): Text | undefined =>
-  isRate(rate) ? undefined : text('The rate must be a whole number from 1 to {0}.', MAX_RATE);
+export const validateRate = (rate: number): Text | undefined =>
+  isValidTrafficRate(rate)
+    ? undefined
+    : text('The rate must be a whole number from 1 to {0}.', MAX_TRAFFIC_RATE);
 
 /** Plans sample traffic, which replaces any that is running. It does not lock the topology. @throws Failure */
 export function proposeTraffic(
   app: Application,
   topology: TopologySnapshot,
-  traffic: Traffic,
+  traffic: SampleTrafficOptions,
 ): Proposal<RunningTraffic> {
-  const problem = rateProblem(traffic.rate);
+  const problem = validateRate(traffic.rate);
   if (problem) throw new Failure(problem);
   return {
     title: text('Write sample data to {0}?', topology.name),
@@ -53,14 +61,14 @@ export function proposeTraffic(
           ]
         : [],
     lines: [
-      text('Create {0} keys under {1} in database 0', formatCount(SAMPLE_KEYS), `${SAMPLE_PREFIX}*`),
+      text('Create {0} keys under {1} in database 0', formatCount(SAMPLE_KEY_COUNT), `${SAMPLE_KEY_PREFIX}*`),
       text('Read and write them: {0}', describeTraffic(traffic)),
     ],
     run: (operation) => startTraffic(app, topology.id, traffic, operation),
   };
 }
 
-export const describeTraffic = ({ rate, hotKey }: Traffic): Text =>
+export const describeTraffic = ({ rate, hotKey }: SampleTrafficOptions): Text =>
   hotKey
     ? text('{0} commands/s, half of them on key {1}', formatCount(rate), HOT_KEY)
     : text('{0} commands/s, spread evenly', formatCount(rate));
@@ -68,83 +76,93 @@ export const describeTraffic = ({ rate, hotKey }: Traffic): Text =>
 async function startTraffic(
   app: Application,
   id: string,
-  traffic: Traffic,
+  traffic: SampleTrafficOptions,
   operation: OperationContext,
 ): Promise<RunningTraffic> {
-  const sender = randomUUID();
-  const router = new KeyRouter(app.monitor, id, senderName(traffic));
+  const senderId = randomUUID();
+  const router = new KeyRouter(app.monitor, id, senderClientName(traffic));
   try {
     operation.step(text('Writing sample data'));
     const topology = await queryTopology(app, id);
-    assertPossible(topology, 'sendTraffic');
-    await keepTopology(app, topology, operation);
-    await writeSampleData(router, sender, operation.signal);
+    assertActionPossible(topology, 'sendTraffic');
+    await makeTopologyPermanent(app, topology, operation);
+    await writeSampleData(router, senderId, operation.signal);
   } catch (error) {
     router.close();
     throw error;
   }
-  await senders.get(id)?.stop('keep');
-  note(app, id, text('Sample traffic started: {0}', describeTraffic(traffic)));
+  await trafficSenders.get(id)?.stop('keep');
+  logActivity(app, id, text('Sample traffic started: {0}', describeTraffic(traffic)));
 
-  const stopping = new AbortController();
+  const stopController = new AbortController();
   const counts: TrafficCounts = { succeeded: 0, failed: 0 };
   // An engine that is no longer shown keeps its last snapshots, so the sender itself would not notice.
   const unsubscribe = app.sessions.subscribe(() => {
-    if (!app.sessions.all.some(({ monitor }) => monitor === app.monitor)) stopping.abort('keep');
+    if (!app.sessions.all.some(({ monitor }) => monitor === app.monitor)) stopController.abort('keep');
   });
-  const ended = sendTraffic(router, sender, traffic, counts, stopping.signal)
+  const ended = sendTraffic(router, senderId, traffic, counts, stopController.signal)
     // A copy, because closing the connections fails the commands that are under way.
-    .then((ending) => ({ ending, sent: { ...counts } }))
+    .then((ending) => ({ ending, finalCounts: { ...counts } }))
     .finally(() => {
       unsubscribe();
       router.close();
-      if (senders.get(id) === running) senders.delete(id);
+      if (trafficSenders.get(id) === runningTraffic) trafficSenders.delete(id);
     })
-    .then(async ({ ending, sent }): Promise<TrafficResult> => {
+    .then(async ({ ending, finalCounts }): Promise<TrafficResult> => {
       const { reason } = ending;
       const summary =
-        reason === 'memory' ? text('Sample traffic stopped: {0}', ending.lack) : ENDINGS[reason];
-      if (['memory', 'restore', 'topologyStopped', 'keysRemoved'].includes(reason)) note(app, id, summary);
-      const removes = reason === 'memory' || stopping.signal.reason === 'remove';
-      return { ...sent, reason, summary, removedKeys: removes ? await removeKeys(app, id, sender) : 0 };
+        reason === 'memory'
+          ? text('Sample traffic stopped: {0}', ending.memoryShortage)
+          : END_MESSAGES[reason];
+      if (['memory', 'restore', 'topologyStopped', 'keysRemoved'].includes(reason))
+        logActivity(app, id, summary);
+      const shouldRemoveKeys = reason === 'memory' || stopController.signal.reason === 'remove';
+      return {
+        ...finalCounts,
+        reason,
+        summary,
+        removedKeys: shouldRemoveKeys ? await removeKeys(app, id, senderId) : 0,
+      };
     });
-  const running: RunningTraffic = {
+  const runningTraffic: RunningTraffic = {
     counts,
     ended,
     async stop(data) {
-      stopping.abort(data);
+      stopController.abort(data);
       await Promise.allSettled([ended]);
     },
   };
-  senders.set(id, running);
-  return running;
+  trafficSenders.set(id, runningTraffic);
+  return runningTraffic;
 }
 
 /** Stops the sample traffic of any window or process, and deletes its keys. @returns their number @throws Failure */
 export async function removeTraffic(app: Application, { id }: TopologySnapshot): Promise<number> {
-  await senders.get(id)?.stop('keep');
+  await trafficSenders.get(id)?.stop('keep');
   return removeKeys(app, id);
 }
 
-async function removeKeys(app: Application, id: string, sender?: string): Promise<number> {
-  const removed = await deleteSampleData(app.monitor, id, sender);
-  if (removed > 0) note(app, id, describeRemoval(removed));
-  return removed;
+async function removeKeys(app: Application, id: string, senderId?: string): Promise<number> {
+  const removedCount = await deleteSampleData(app.monitor, id, senderId);
+  if (removedCount > 0) logActivity(app, id, describeSampleRemoval(removedCount));
+  return removedCount;
 }
 
-export const describeRemoval = (keys: number): Text =>
-  keys === 0 ? text('There is no sample data') : text('Sample data removed: {0} keys', formatCount(keys));
+export const describeSampleRemoval = (keyCount: number): Text =>
+  keyCount === 0
+    ? text('There is no sample data')
+    : text('Sample data removed: {0} keys', formatCount(keyCount));
 
-const note = ({ timeline }: Application, id: string, what: Text): void =>
-  timeline.note(id, { severity: 'info', what, nodes: [] });
+const logActivity = ({ activity }: Application, id: string, what: Text): void =>
+  activity.addEvent(id, { severity: 'info', what, nodes: [] });
 
-const NOT_RUNNING = text('Sample traffic stopped because no node is running');
+const NOT_RUNNING_MESSAGE = text('Sample traffic stopped because no node is running');
 
-const ENDINGS: Readonly<Record<PlainReason, Text>> = {
+const END_MESSAGES: Readonly<Record<SimpleEndReason, Text>> = {
   stopped: text('Sample traffic stopped'),
   keysRemoved: text('Sample traffic stopped because its data is gone'),
   replaced: text('Sample traffic was taken over by another window or command'),
   restore: text('Sample traffic stopped because data is being restored'),
-  topologyStopped: NOT_RUNNING,
-  topologyGone: NOT_RUNNING,
+  topologyStopped: NOT_RUNNING_MESSAGE,
+  topologyGone: NOT_RUNNING_MESSAGE,
 };

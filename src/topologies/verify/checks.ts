@@ -1,17 +1,17 @@
 import { randomUUID } from 'node:crypto';
-import { isFailing } from '../../core/model/answers/peer-reports';
-import type { Check, Exchange } from '../../core/model/checks';
+import { isPeerFailing } from '../../core/model/answers/peer-reports';
+import type { CommandExchange, ReadinessCheck } from '../../core/model/checks';
 import { errorMessage, throwIfCancelled } from '../../core/model/failure';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import { parseInfo } from '../../core/model/parse/info';
-import { fieldsOf, records } from '../../core/model/parse/sentinel';
+import { flatRepliesToMaps, flatReplyToMap } from '../../core/model/parse/sentinel';
 import { countSlots, type SlotRange } from '../../core/model/slot-ranges';
-import { keyInSlots } from '../../core/model/slots/key-slot';
+import { findKeyInSlots } from '../../core/model/slots/key-slot';
 import type { ClusterView } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { type Reply, ServerError } from '../../core/redis/reply';
-import { type Pace, poll } from '../../core/wait';
-import { addressForPeers, isAt, type NodeHandle, viewIn } from '../nodes/node-handle';
+import { type RedisReply, ServerError } from '../../core/redis/reply';
+import { type PollOptions, poll } from '../../core/wait';
+import { addressForPeers, isHandleAt, type NodeHandle, parseClusterViewReplies } from '../nodes/node-handle';
 
 /** The result of a check: its evidence, and whether it passed. */
 interface CheckResult {
@@ -20,80 +20,82 @@ interface CheckResult {
 }
 
 /** How long a check that fails is repeated. */
-export type Patience = Required<Pick<Pace, 'timeoutMs' | 'signal'>>;
+export type RetryOptions = Required<Pick<PollOptions, 'timeoutMs' | 'signal'>>;
 
 /**
  * Repeats a check until it passes or time runs out, and returns the last result. An error counts as a failed check.
  * @throws Cancelled
  */
-export async function checkUntil(
+export async function checkUntilPassed(
   what: Text,
-  { timeoutMs, signal }: Patience,
-  find: (transcript: Transcript) => Promise<CheckResult>,
-): Promise<Check> {
-  const look = async () => {
+  { timeoutMs, signal }: RetryOptions,
+  runCheck: (transcript: CheckTranscript) => Promise<CheckResult>,
+): Promise<ReadinessCheck> {
+  const attempt = async () => {
     throwIfCancelled(signal);
-    const transcript = new Transcript();
-    const found = await find(transcript).catch(
+    const transcript = new CheckTranscript();
+    const result = await runCheck(transcript).catch(
       (error: unknown): CheckResult => ({ passed: false, evidence: [errorMessage(error)] }),
     );
-    return { ...found, exchanges: transcript.exchanges };
+    return { ...result, exchanges: transcript.exchanges };
   };
-  const pace = { timeoutMs, everyMs: 25 };
-  const { passed, evidence, exchanges } = await poll(look, (found) => found.passed, pace);
+  const pollOptions = { timeoutMs, everyMs: 25 };
+  const { passed, evidence, exchanges } = await poll(attempt, (result) => result.passed, pollOptions);
   return { what, outcome: passed ? 'passed' : 'failed', evidence, exchanges };
 }
 
 type NodeTest<Node = NodeHandle> = (
   node: Node,
-  transcript: Transcript,
+  transcript: CheckTranscript,
 ) => Promise<{ ok: boolean; line: string }>;
 
-/** {@link checkUntil} for a test that all nodes have to pass, with a line of evidence for each. */
-export function checkEach<Node extends NodeHandle>(
+/** {@link checkUntilPassed} for a test that all nodes have to pass, with a line of evidence for each. */
+export function checkEachNode<Node extends NodeHandle>(
   what: Text,
   nodes: readonly Node[],
-  patience: Patience,
+  retry: RetryOptions,
   test: NodeTest<Node>,
-): Promise<Check> {
-  return checkUntil(what, patience, async (transcript) => {
-    const found = await Promise.all(nodes.map(async (node) => ({ node, ...(await test(node, transcript)) })));
-    return { passed: found.every((f) => f.ok), evidence: found.map((f) => `${f.node.name}: ${f.line}`) };
+): Promise<ReadinessCheck> {
+  return checkUntilPassed(what, retry, async (transcript) => {
+    const results = await Promise.all(
+      nodes.map(async (node) => ({ node, ...(await test(node, transcript)) })),
+    );
+    return { passed: results.every((f) => f.ok), evidence: results.map((f) => `${f.node.name}: ${f.line}`) };
   });
 }
 
 /** Checks that all nodes report a working cluster, agree, and cover all slots, and that writes reach the replicas. */
-export async function proveCluster(
+export async function verifyCluster(
   nodes: readonly NodeHandle[],
-  patience: Patience,
-  writes = true,
-): Promise<Check[]> {
+  retry: RetryOptions,
+  allowWrites = true,
+): Promise<ReadinessCheck[]> {
   // Equal config epochs are worth a wait before slots move again, but no fault: the masters settle that at their next ping.
-  const tiesPassAt = performance.now() + patience.timeoutMs * 0.9;
-  const whole = await Promise.all([
-    checkEach(text('Every node reports cluster_state:ok'), nodes, patience, async (node, transcript) => {
+  const epochTieDeadline = performance.now() + retry.timeoutMs * 0.9;
+  const clusterChecks = await Promise.all([
+    checkEachNode(text('Every node reports cluster_state:ok'), nodes, retry, async (node, transcript) => {
       const { state } = await readView(node, transcript, CLUSTER_INFO);
       return { ok: state === 'ok', line: state };
     }),
-    checkUntil(text('All nodes agree about slot ownership'), patience, async (transcript) => {
-      const all = await readViews(nodes, transcript);
-      const signatures = new Set(all.map((v) => configSignature(v.view)));
+    checkUntilPassed(text('All nodes agree about slot ownership'), retry, async (transcript) => {
+      const nodeViews = await readViews(nodes, transcript);
+      const signatures = new Set(nodeViews.map((v) => configSignature(v.view)));
       return {
         passed: signatures.size === 1,
         evidence: [
           signatures.size === 1
-            ? `${all.length} of ${all.length} nodes agree`
-            : `${all.length} nodes, ${signatures.size} opinions`,
+            ? `${nodeViews.length} of ${nodeViews.length} nodes agree`
+            : `${nodeViews.length} nodes, ${signatures.size} opinions`,
         ],
       };
     }),
-    checkUntil(text('All 16384 slots are covered'), patience, async (transcript) => {
+    checkUntilPassed(text('All 16384 slots are covered'), retry, async (transcript) => {
       const [first] = await readViews(nodes.slice(0, 1), transcript);
       const owners = (first?.view.peers ?? []).filter((p) => p.slots.length > 0);
-      const failing = owners.filter(isFailing);
+      const failing = owners.filter(isPeerFailing);
       const slots = owners.reduce((sum, p) => sum + countSlots(p.slots), 0);
       const epochs = owners.map((p) => p.configEpoch);
-      const isSettled = new Set(epochs).size === epochs.length || performance.now() >= tiesPassAt;
+      const isSettled = new Set(epochs).size === epochs.length || performance.now() >= epochTieDeadline;
       return {
         passed: slots === 16384 && failing.length === 0 && isSettled,
         evidence: [
@@ -103,62 +105,80 @@ export async function proveCluster(
       };
     }),
   ]);
-  let views: readonly Viewed[] = [];
-  const once = { ...patience, timeoutMs: 0 };
-  const asked = await checkUntil(text('All running nodes respond'), once, async (transcript) => {
-    views = await readViews(nodes, transcript);
-    return { passed: true, evidence: [] };
-  });
-  if (asked.outcome === 'failed') return [...whole, asked];
-  return [...whole, ...(await proveShards(views, patience, writes))];
+  let views: readonly NodeClusterView[] = [];
+  const noRetry = { ...retry, timeoutMs: 0 };
+  const respondCheck = await checkUntilPassed(
+    text('All running nodes respond'),
+    noRetry,
+    async (transcript) => {
+      views = await readViews(nodes, transcript);
+      return { passed: true, evidence: [] };
+    },
+  );
+  if (respondCheck.outcome === 'failed') return [...clusterChecks, respondCheck];
+  return [...clusterChecks, ...(await verifyShards(views, retry, allowWrites))];
 }
 
-type Viewed = { readonly m: NodeHandle; readonly view: ClusterView };
+type NodeClusterView = { readonly node: NodeHandle; readonly view: ClusterView };
 
 const CLUSTER_NODES = ['CLUSTER', 'NODES'];
 
 const CLUSTER_INFO = ['CLUSTER', 'INFO'];
 
-async function readView(node: NodeHandle, transcript: Transcript, quoted: string[]): Promise<ClusterView> {
-  return viewIn(node, await transcript.batch(node, [CLUSTER_NODES, CLUSTER_INFO], [quoted]));
+async function readView(
+  node: NodeHandle,
+  transcript: CheckTranscript,
+  quotedCommand: string[],
+): Promise<ClusterView> {
+  return parseClusterViewReplies(
+    node,
+    await transcript.batch(node, [CLUSTER_NODES, CLUSTER_INFO], [quotedCommand]),
+  );
 }
 
-const readViews = (nodes: readonly NodeHandle[], transcript: Transcript): Promise<Viewed[]> =>
-  Promise.all(nodes.map(async (m) => ({ m, view: await readView(m, transcript, CLUSTER_NODES) })));
+const readViews = (nodes: readonly NodeHandle[], transcript: CheckTranscript): Promise<NodeClusterView[]> =>
+  Promise.all(nodes.map(async (node) => ({ node, view: await readView(node, transcript, CLUSTER_NODES) })));
 
-async function proveShards(views: readonly Viewed[], patience: Patience, writes: boolean): Promise<Check[]> {
-  const byClusterId = new Map(views.map((v) => [v.view.myId, v.m]));
+async function verifyShards(
+  views: readonly NodeClusterView[],
+  retry: RetryOptions,
+  allowWrites: boolean,
+): Promise<ReadinessCheck[]> {
+  const byClusterId = new Map(views.map((v) => [v.view.myId, v.node]));
   const peers = views[0]?.view.peers ?? [];
-  const shards = peers.flatMap((p) => {
-    const master = byClusterId.get(p.id);
-    const [slots] = p.slots;
-    const replicas = peers.flatMap((r) => (r.masterId === p.id ? (byClusterId.get(r.id) ?? []) : []));
+  const shards = peers.flatMap((peer) => {
+    const master = byClusterId.get(peer.id);
+    const [slots] = peer.slots;
+    const replicas = peers.flatMap((r) => (r.masterId === peer.id ? (byClusterId.get(r.id) ?? []) : []));
     return master && slots ? [{ master, slots, replicas }] : [];
   });
   const checks = await Promise.all(
     shards.map(async ({ master, slots, replicas }) => [
-      ...(replicas.length > 0 ? [await proveLinks(master, replicas, patience)] : []),
-      ...(writes ? [await proveWrite(master, replicas, slots, patience)] : []),
+      ...(replicas.length > 0 ? [await verifyReplicationLinks(master, replicas, retry)] : []),
+      ...(allowWrites ? [await verifyWriteReplicates(master, replicas, slots, retry)] : []),
     ]),
   );
   return checks.flat();
 }
 
 /** Expiry of the test key in seconds, in case it is not deleted. */
-const PROBE_LIVES_S = 60;
+const PROBE_KEY_TTL_SECONDS = 60;
 
 /** Checks that every replica follows this master and that its link is up. */
-export function proveLinks(
+export function verifyReplicationLinks(
   master: NodeHandle,
   replicas: readonly NodeHandle[],
-  patience: Patience,
-): Promise<Check> {
+  retry: RetryOptions,
+): Promise<ReadinessCheck> {
   const what = text('Every replica is connected to {0}', master.name);
-  return checkEach(what, replicas, patience, async (replica, transcript) => {
+  return checkEachNode(what, replicas, retry, async (replica, transcript) => {
     const info = parseInfo(String(await transcript.run(replica, ['INFO', 'replication'])));
-    const of = `${info.get('master_host')}:${info.get('master_port')}`;
+    const masterAddress = `${info.get('master_host')}:${info.get('master_port')}`;
     const link = info.get('master_link_status') ?? '-';
-    return { ok: link === 'up' && isAt(master, of), line: `${info.get('role')} of ${of}, link ${link}` };
+    return {
+      ok: link === 'up' && isHandleAt(master, masterAddress),
+      line: `${info.get('role')} of ${masterAddress}, link ${link}`,
+    };
   });
 }
 
@@ -166,35 +186,41 @@ export function proveLinks(
  * Checks that a write on the master can be read on every replica: writes a test key (in the given slots of a cluster),
  * reads it everywhere, and deletes it.
  */
-export async function proveWrite(
+export async function verifyWriteReplicates(
   master: NodeHandle,
   replicas: readonly NodeHandle[],
   slots: SlotRange | undefined,
-  patience: Patience,
-): Promise<Check> {
+  retry: RetryOptions,
+): Promise<ReadinessCheck> {
   const value = randomUUID();
-  const name = `redis-topology-lab:probe:${value}:`;
-  const key = slots ? keyInSlots(name, slots) : name;
-  let written: Exchange | undefined;
-  const check = await checkUntil(readWhere(master, replicas.length), patience, async (transcript) => {
-    if (!written) {
-      const command = ['SET', key, value, 'EX', String(PROBE_LIVES_S)];
-      written = { node: master.name, command, reply: await master.connection.run(command) };
-    }
-    const found = await Promise.all(
-      replicas.map(async (r) => ({
-        name: r.name,
-        got: await readOn(transcript, r, key, slots !== undefined),
-      })),
-    );
-    const lines = found.map((f) => `GET on ${f.name}: ${f.got === value ? 'the value written' : f.got}`);
-    return {
-      passed: found.every((f) => f.got === value),
-      evidence: [`SET on ${master.name}: OK`, ...lines],
-    };
-  });
-  if (!written) return check;
-  const exchanges = [written, ...(check.exchanges ?? [])];
+  const keyPrefix = `redis-topology-lab:probe:${value}:`;
+  const key = slots ? findKeyInSlots(keyPrefix, slots) : keyPrefix;
+  let setExchange: CommandExchange | undefined;
+  const check = await checkUntilPassed(
+    describeWriteCheck(master, replicas.length),
+    retry,
+    async (transcript) => {
+      if (!setExchange) {
+        const command = ['SET', key, value, 'EX', String(PROBE_KEY_TTL_SECONDS)];
+        setExchange = { node: master.name, command, reply: await master.connection.run(command) };
+      }
+      const reads = await Promise.all(
+        replicas.map(async (replica) => ({
+          name: replica.name,
+          readValue: await readKeyOnReplica(transcript, replica, key, slots !== undefined),
+        })),
+      );
+      const lines = reads.map(
+        (f) => `GET on ${f.name}: ${f.readValue === value ? 'the value written' : f.readValue}`,
+      );
+      return {
+        passed: reads.every((f) => f.readValue === value),
+        evidence: [`SET on ${master.name}: OK`, ...lines],
+      };
+    },
+  );
+  if (!setExchange) return check;
+  const exchanges = [setExchange, ...(check.exchanges ?? [])];
   return master.connection.run(['DEL', key]).then(
     () => ({ ...check, exchanges }),
     (error: unknown) => {
@@ -204,26 +230,26 @@ export async function proveWrite(
   );
 }
 
-function readWhere({ name }: NodeHandle, replicas: number): Text {
-  if (replicas === 0) return text('A key can be written on {0}', name);
-  return replicas === 1
+function describeWriteCheck({ name }: NodeHandle, replicaCount: number): Text {
+  if (replicaCount === 0) return text('A key can be written on {0}', name);
+  return replicaCount === 1
     ? text('A key written on {0} can be read on its replica', name)
-    : text('A key written on {0} can be read on each of its {1} replicas', name, replicas);
+    : text('A key written on {0} can be read on each of its {1} replicas', name, replicaCount);
 }
 
-async function readOn(
-  transcript: Transcript,
+async function readKeyOnReplica(
+  transcript: CheckTranscript,
   replica: NodeHandle,
   key: string,
-  cluster: boolean,
+  isCluster: boolean,
 ): Promise<string> {
-  const commands = cluster ? [['READONLY'], ['GET', key], ['READWRITE']] : [['GET', key]];
-  const reply = (await transcript.batch(replica, commands))[cluster ? 1 : 0];
+  const commands = isCluster ? [['READONLY'], ['GET', key], ['READWRITE']] : [['GET', key]];
+  const reply = (await transcript.batch(replica, commands))[isCluster ? 1 : 0];
   return reply instanceof ServerError ? reply.message : String(reply ?? '(nil)');
 }
 
 /** What the sentinels should know. */
-interface Watched {
+interface ExpectedSentinelState {
   readonly name: string;
   /** Undefined when the master is unclear; the sentinels are then not asked for it. */
   readonly master: NodeHandle | undefined;
@@ -231,64 +257,80 @@ interface Watched {
   readonly replicas: number;
   readonly sentinels: number;
   /** Whether it is a fault that they still list nodes which were removed. */
-  readonly isExact: boolean;
+  readonly rejectsRemovedNodes: boolean;
 }
 
 /**
  * Checks that the sentinels monitor the right master, know all nodes, can reach a quorum, and can save their
  * configuration.
  */
-export function proveSentinels(
-  { name, master, replicas, sentinels: count, isExact }: Watched,
+export function verifySentinels(
+  { name, master, replicas, sentinels: count, rejectsRemovedNodes }: ExpectedSentinelState,
   sentinels: readonly NodeHandle[],
-  patience: Patience,
-  writes = true,
-): Promise<Check[]> {
-  const onEach = (what: Text, test: NodeTest): Promise<Check> =>
+  retry: RetryOptions,
+  allowWrites = true,
+): Promise<ReadinessCheck[]> {
+  const checkEachSentinel = (what: Text, test: NodeTest): Promise<ReadinessCheck> =>
     sentinels.length > 0
-      ? checkEach(what, sentinels, patience, test)
+      ? checkEachNode(what, sentinels, retry, test)
       : // Without any sentinels the check fails.
-        checkUntil(what, patience, async () => ({ passed: false, evidence: [] }));
-  const others = count - 1;
-  const monitors = (expected: NodeHandle): Promise<Check> =>
-    onEach(
+        checkUntilPassed(what, retry, async () => ({ passed: false, evidence: [] }));
+  const otherSentinelCount = count - 1;
+  const checkMonitoredMaster = (expected: NodeHandle): Promise<ReadinessCheck> =>
+    checkEachSentinel(
       text('Every sentinel monitors “{0}” at {1}', name, addressForPeers(expected)),
-      async (s, transcript) => {
-        const at = await transcript.run(s, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
-        const line = Array.isArray(at) ? at.join(':') : String(at);
+      async (sentinel, transcript) => {
+        const addressReply = await transcript.run(sentinel, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name]);
+        const line = Array.isArray(addressReply) ? addressReply.join(':') : String(addressReply);
         // With a wrong password, a sentinel knows the master's address but considers it down.
-        const flags = fieldsOf(await s.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
+        const flags =
+          flatReplyToMap(await sentinel.connection.run(['SENTINEL', 'MASTER', name]))?.get('flags') ?? '';
         const isDown = /\b[so]_down\b/.test(flags);
-        return { ok: isAt(expected, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
+        return { ok: isHandleAt(expected, line) && !isDown, line: isDown ? `${line} (${flags})` : line };
       },
     );
-  const knowsAll: NodeTest = async (s, transcript) => {
-    const f = fieldsOf(await transcript.run(s, ['SENTINEL', 'MASTER', name]));
-    const r = Number(f?.get('num-slaves'));
-    const o = Number(f?.get('num-other-sentinels'));
-    const knows = async (listed: number, expected: number, list: string): Promise<boolean> =>
+  const testKnowsAllNodes: NodeTest = async (sentinel, transcript) => {
+    const masterFields = flatReplyToMap(await transcript.run(sentinel, ['SENTINEL', 'MASTER', name]));
+    const listedReplicas = Number(masterFields?.get('num-slaves'));
+    const listedSentinels = Number(masterFields?.get('num-other-sentinels'));
+    const listsExpectedCount = async (
+      listed: number,
+      expected: number,
+      subcommand: string,
+    ): Promise<boolean> =>
       listed === expected ||
-      (!isExact &&
+      (!rejectsRemovedNodes &&
         listed > expected &&
-        countReachable(await transcript.run(s, ['SENTINEL', list, name])) === expected);
-    const ok = (await knows(r, replicas, 'REPLICAS')) && (await knows(o, others, 'SENTINELS'));
-    return { ok, line: `${r}, ${o}` };
+        countReachable(await transcript.run(sentinel, ['SENTINEL', subcommand, name])) === expected);
+    const ok =
+      (await listsExpectedCount(listedReplicas, replicas, 'REPLICAS')) &&
+      (await listsExpectedCount(listedSentinels, otherSentinelCount, 'SENTINELS'));
+    return { ok, line: `${listedReplicas}, ${listedSentinels}` };
   };
-  const saves = repliesOk(['SENTINEL', 'FLUSHCONFIG']);
+  const testSavesConfig = testRepliesOk(['SENTINEL', 'FLUSHCONFIG']);
   return Promise.all([
-    ...(master ? [monitors(master)] : []),
-    onEach(text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, others), knowsAll),
-    onEach(text('Every sentinel can reach a quorum'), repliesOk(['SENTINEL', 'CKQUORUM', name])),
-    ...(writes ? [onEach(text('Every sentinel can save its configuration'), saves)] : []),
+    ...(master ? [checkMonitoredMaster(master)] : []),
+    checkEachSentinel(
+      text('Every sentinel knows {0} replicas and {1} other sentinels', replicas, otherSentinelCount),
+      testKnowsAllNodes,
+    ),
+    checkEachSentinel(
+      text('Every sentinel can reach a quorum'),
+      testRepliesOk(['SENTINEL', 'CKQUORUM', name]),
+    ),
+    ...(allowWrites
+      ? [checkEachSentinel(text('Every sentinel can save its configuration'), testSavesConfig)]
+      : []),
   ]);
 }
 
 /** Sentinels never forget a node by themselves: one that was removed stays in their lists as down. */
 const countReachable = (list: unknown): number =>
-  records(list).filter((entry) => !/\b(s_down|disconnected)\b/.test(entry.get('flags') ?? '')).length;
+  flatRepliesToMaps(list).filter((entry) => !/\b(s_down|disconnected)\b/.test(entry.get('flags') ?? ''))
+    .length;
 
 /** The test of a command whose reply starts with OK on success. */
-const repliesOk =
+const testRepliesOk =
   (command: readonly string[]): NodeTest =>
   async (node, transcript) => {
     const [reply] = await transcript.batch(node, [command]);
@@ -297,31 +339,31 @@ const repliesOk =
   };
 
 /** Sends the commands of a check and keeps the replies, so that a report can quote what the verdict rests on. */
-export class Transcript {
-  readonly #batches: Exchange[][] = [];
+export class CheckTranscript {
+  readonly #batches: CommandExchange[][] = [];
 
   /** In the order in which the commands were sent. */
-  get exchanges(): Exchange[] {
+  get exchanges(): CommandExchange[] {
     return this.#batches.flat();
   }
 
   /** @throws NoRoute, NoReply, ServerError */
-  async run(node: NodeHandle, command: readonly string[]): Promise<Reply> {
+  async run(node: NodeHandle, command: readonly string[]): Promise<RedisReply> {
     const [reply] = await this.batch(node, [command]);
     if (reply instanceof ServerError) throw reply;
     return reply ?? null;
   }
 
-  /** @param quoted those of the commands whose replies matter to the check @throws NoRoute, NoReply */
+  /** @param quotedCommands those of the commands whose replies matter to the check @throws NoRoute, NoReply */
   async batch(
     { name, connection }: NodeHandle,
     commands: readonly (readonly string[])[],
-    quoted = commands,
-  ): Promise<(Reply | ServerError)[]> {
-    const exchanges: Exchange[] = [];
+    quotedCommands = commands,
+  ): Promise<(RedisReply | ServerError)[]> {
+    const exchanges: CommandExchange[] = [];
     this.#batches.push(exchanges);
     const replies = await connection.batch(commands);
-    for (const command of quoted) {
+    for (const command of quotedCommands) {
       const reply = replies[commands.indexOf(command)] ?? null;
       exchanges.push({
         node: name,

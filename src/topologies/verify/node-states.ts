@@ -1,19 +1,19 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
-import { exitReport, WAS_KILLED } from '../../core/docker/containers/logs';
+import { KILLED_REPORT, readExitReport } from '../../core/docker/containers/logs';
 import { ignoreNotFound } from '../../core/docker/engine-errors';
 import { errorMessage, Failure } from '../../core/model/failure';
-import { untestedNote } from '../../core/model/images/official-images';
+import { untestedVersionRemark } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { isLoading, ServerError } from '../../core/redis/reply';
-import { isUntrusted } from '../../core/redis/tls';
+import { isTlsTrustError } from '../../core/redis/tls';
 import { poll } from '../../core/wait';
 import type { Remark } from '../nodes/node-handle';
-import { forEachLimit, NotYet, reportingWait, waitUntil } from '../nodes/wait';
-import { serverVersionOf } from '../servers/inspect-image';
+import { forEachLimit, NotYet, waitUntil, waitWithProgress } from '../nodes/wait';
+import { readServerVersion } from '../servers/inspect-image';
 import { runningImage } from '../servers/running-image';
 
 /**
@@ -22,129 +22,139 @@ import { runningImage } from '../servers/running-image';
  * @returns what the user should know beyond success
  * @throws Failure if a node is not in the promised state; Cancelled
  */
-export type Confirmation = (
+export type NodeStateCheck = (
   monitor: NodeControl,
   nodeIds: readonly string[],
   operation: OperationContext,
 ) => Promise<Remark[]>;
 
 /** How long nodes may take to reach a state, ms. */
-const WITHIN_MS = 15_000;
+const NODE_STATE_TIMEOUT_MS = 15_000;
 
-const AT_A_TIME = 6;
+const MAX_CONCURRENT_CHECKS = 6;
 
-const onEach =
+const confirmEachNode =
   (
     check: (
       monitor: NodeControl,
       node: NodeSnapshot,
       operation: OperationContext,
     ) => Promise<Text | undefined>,
-  ): Confirmation =>
+  ): NodeStateCheck =>
   async (monitor, nodeIds, operation) => {
     const remarks: Remark[] = [];
-    await forEachLimit(nodeIds, AT_A_TIME, async (id) => {
+    await forEachLimit(nodeIds, MAX_CONCURRENT_CHECKS, async (id) => {
       const node = monitor.store.findNode(id)?.node;
       if (!node?.container) return;
-      const what = await check(monitor, node, operation);
-      if (what) remarks.push({ node: id, what });
+      const message = await check(monitor, node, operation);
+      if (message) remarks.push({ node: id, what: message });
     });
     return remarks;
   };
 
 /** The servers reply. One that runs but is still loading or silent gets a remark. */
-export const confirmStarted: Confirmation = onEach((monitor, node, { signal, step }) =>
-  reportingWait(step, text('Waiting for {0} to respond', node.name), (because) =>
-    awaitReply(monitor, node, signal, because),
+export const confirmStarted: NodeStateCheck = confirmEachNode((monitor, node, { signal, step }) =>
+  waitWithProgress(step, text('Waiting for {0} to respond', node.name), (reportCause) =>
+    waitForReply(monitor, node, signal, reportCause),
   ),
 );
 
-async function awaitReply(
+async function waitForReply(
   monitor: NodeControl,
   node: NodeSnapshot,
   signal: AbortSignal,
-  because: (cause: string) => void,
+  reportCause: (cause: string) => void,
 ): Promise<Text | undefined> {
   const engine = await monitor.connect();
-  const look = async (): Promise<Text | undefined> => {
-    const silence = await whySilent(monitor, node);
-    if (silence === undefined) return undefined;
-    because(silence);
-    const why = await exitReport(engine, containerOf(node).id, signal);
+  const checkReply = async (): Promise<Text | undefined> => {
+    const noReplyReason = await findNoReplyReason(monitor, node);
+    if (noReplyReason === undefined) return undefined;
+    reportCause(noReplyReason);
+    const why = await readExitReport(engine, requireContainer(node).id, signal);
     if (why !== undefined) {
       const what = text('{0} exited right after it was started', node.name);
-      if (why === WAS_KILLED) throw new Failure(what, { why });
+      if (why === KILLED_REPORT) throw new Failure(what, { why });
       const next = text('Fix the problem shown in the node’s log, then start the node again.');
-      const untested = await versionNote(monitor, node, signal);
+      const versionWarning = await describeUntestedVersion(monitor, node, signal);
       throw new Failure(what, {
         why,
-        next: untested ? text('{0} {1}', next, untested) : next,
+        next: versionWarning ? text('{0} {1}', next, versionWarning) : next,
       });
     }
-    return text('The container of {0} runs, but its server is not ready: {1}', node.name, silence);
+    return text('The container of {0} runs, but its server is not ready: {1}', node.name, noReplyReason);
   };
-  return poll(look, (remark) => remark === undefined, { timeoutMs: WITHIN_MS, everyMs: 100, signal });
+  return poll(checkReply, (remark) => remark === undefined, {
+    timeoutMs: NODE_STATE_TIMEOUT_MS,
+    everyMs: 100,
+    signal,
+  });
 }
 
 /** A rebuilt node runs what its tag means now. Other people's images are not started just to learn their version. */
-async function versionNote(
+async function describeUntestedVersion(
   monitor: NodeControl,
   node: NodeSnapshot,
   signal: AbortSignal,
 ): Promise<Text | undefined> {
   if (monitor.store.findNode(node.id)?.topology.origin !== 'created') return undefined;
   const engine = await monitor.connect();
-  const image = await runningImage(engine, containerOf(node).id, signal);
-  return untestedNote(await serverVersionOf(engine, image, signal));
+  const image = await runningImage(engine, requireContainer(node).id, signal);
+  return untestedVersionRemark(await readServerVersion(engine, image, signal));
 }
 
-async function whySilent(monitor: ServerAccess, { id }: NodeSnapshot): Promise<string | undefined> {
+async function findNoReplyReason(monitor: ServerAccess, { id }: NodeSnapshot): Promise<string | undefined> {
   try {
     await (await monitor.connectionTo(id)).run(['PING']);
     return undefined;
   } catch (error) {
     // A server that rejects our login or certificate is up. One that is loading may yet find its files damaged.
-    const isUp = (error instanceof ServerError && !isLoading(error)) || isUntrusted(error);
+    const isUp = (error instanceof ServerError && !isLoading(error)) || isTlsTrustError(error);
     return isUp ? undefined : errorMessage(error);
   }
 }
 
-type State = Awaited<ReturnType<typeof inspectContainer>>['State'];
+type InspectedState = Awaited<ReturnType<typeof inspectContainer>>['State'];
 
 /** A container that is gone passes: one that was started with `--rm` is deleted when it stops. */
-const reaches = (
-  what: (node: string) => Text,
-  isReached: (state: State) => boolean,
-  remarkOn?: (node: NodeSnapshot, state: State) => Text | undefined,
-): Confirmation =>
-  onEach(async (monitor, node, { signal }) => {
+const confirmContainerState = (
+  describeAction: (node: string) => Text,
+  isReached: (state: InspectedState) => boolean,
+  remarkFor?: (node: NodeSnapshot, state: InspectedState) => Text | undefined,
+): NodeStateCheck =>
+  confirmEachNode(async (monitor, node, { signal }) => {
     const engine = await monitor.connect();
-    const look = async (): Promise<State | NotYet | undefined> => {
-      const found = await inspectContainer(engine, containerOf(node).id, signal).catch(ignoreNotFound);
-      const state = found?.State;
+    const checkState = async (): Promise<InspectedState | NotYet | undefined> => {
+      const inspection = await inspectContainer(engine, requireContainer(node).id, signal).catch(
+        ignoreNotFound,
+      );
+      const state = inspection?.State;
       return !state || isReached(state) ? state : new NotYet(`its container is ${state.Status}`);
     };
-    const reached = await waitUntil(what(node.name), look, { signal, timeoutMs: WITHIN_MS, everyMs: 200 });
-    return reached && remarkOn?.(node, reached);
+    const finalState = await waitUntil(describeAction(node.name), checkState, {
+      signal,
+      timeoutMs: NODE_STATE_TIMEOUT_MS,
+      everyMs: 200,
+    });
+    return finalState && remarkFor?.(node, finalState);
   });
 
-export const confirmPaused = reaches(
+export const confirmPaused = confirmContainerState(
   (node) => text('Pausing {0}', node),
   ({ Paused }) => Paused,
 );
 
-export const confirmUnpaused = reaches(
+export const confirmUnpaused = confirmContainerState(
   (node) => text('Unpausing {0}', node),
   ({ Running, Paused }) => Running && !Paused,
 );
 
-export const confirmKilled = reaches(
+export const confirmKilled = confirmContainerState(
   (node) => text('Killing {0}', node),
   ({ Running }) => !Running,
 );
 
 /** The containers have exited. A data node that did not exit cleanly gets a remark. */
-export const confirmStopped = reaches(
+export const confirmStopped = confirmContainerState(
   (node) => text('Stopping {0}', node),
   ({ Running }) => !Running,
   ({ name, intended }, { ExitCode }) =>

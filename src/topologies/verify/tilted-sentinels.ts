@@ -10,24 +10,27 @@ import { settleAll } from '../nodes/wait';
  * Names the sentinels that cannot act yet in the topologies of nodes that have just come back. Nothing else shows that the
  * next failover would be late, and waiting it out would cost every caller 30 seconds.
  */
-export async function tiltRemarks(monitor: NodeControl, returned: readonly NodeSnapshot[]): Promise<Text[]> {
+export async function describeTiltedSentinels(
+  monitor: NodeControl,
+  resumedNodes: readonly NodeSnapshot[],
+): Promise<Text[]> {
   const sentinels = monitor.store.topologies
-    .filter(({ nodes }) => nodes.some(({ id }) => returned.some((node) => node.id === id)))
+    .filter(({ nodes }) => nodes.some(({ id }) => resumedNodes.some((node) => node.id === id)))
     .flatMap(({ nodes }) => nodes)
     .filter(({ intended, container }) => intended === 'sentinel' && container?.state === 'running');
-  const states = await settleAll(sentinels.map((node) => stateOf(monitor, node)));
-  const about = (state: State, say: (names: Text) => Text): Text[] => {
+  const states = await settleAll(sentinels.map((node) => readTiltState(monitor, node)));
+  const describeInState = (state: TiltState, formatMessage: (names: Text) => Text): Text[] => {
     const names = sentinels.filter((_, i) => states[i] === state).map(({ name }) => name);
-    return names.length > 0 ? [say(nameList(names))] : [];
+    return names.length > 0 ? [formatMessage(nameList(names))] : [];
   };
   return [
-    ...about('tilt', (names) =>
+    ...describeInState('tilt', (names) =>
       text(
         'TILT mode on {0}: a sentinel that was paused or blocked starts no failover for 30 seconds.',
         names,
       ),
     ),
-    ...about('silent', (names) =>
+    ...describeInState('silent', (names) =>
       text(
         'No reply from {0}: a sentinel that is blocked enters TILT mode, and then starts no failover for 30 seconds.',
         names,
@@ -36,9 +39,9 @@ export async function tiltRemarks(monitor: NodeControl, returned: readonly NodeS
   ];
 }
 
-type State = 'tilt' | 'silent' | undefined;
+type TiltState = 'tilt' | 'silent' | undefined;
 
-async function stateOf(monitor: NodeControl, node: NodeSnapshot): Promise<State> {
+async function readTiltState(monitor: NodeControl, node: NodeSnapshot): Promise<TiltState> {
   try {
     return (await readInfo(monitor, node, 'sentinel')).get('sentinel_tilt') === '1' ? 'tilt' : undefined;
   } catch (error) {

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { losesKeys } from '../../compose/lint/cautions';
+import { isKeyLossCaution } from '../../compose/lint/cautions';
 import { ProjectLint } from '../../compose/lint/lint-project';
 import type { FixAttempt, FixScope, LintFix, LintProblem } from '../../compose/lint/lint-result';
 import type { ProjectChoice } from '../../compose/lint/project-choice';
@@ -11,10 +11,10 @@ import type { Log } from '../../core/model/log';
 import type { NextStart, PatchedFile, StartProblem } from '../../core/model/observed/next-start';
 import type { Finding } from '../../core/model/rules/rule';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { getOrCreate, oncePer } from '../../core/model/util/collections';
-import { fileKey, unsavedAmong } from './documents';
-import { filesOfStart, type KnownStart, type NextStarts } from './next-starts';
-import { isPartOf } from './text-changes';
+import { getOrCreate, memoizeByObject } from '../../core/model/util/collections';
+import { fileKey, findUnsavedDocuments } from './documents';
+import { type CheckedNextStart, inputFilesOf, type NextStarts } from './next-starts';
+import { isChangeContainedIn } from './text-changes';
 
 /** One check of the project that a Compose file belongs to, with the text that is unsaved at this moment. */
 export class CheckedProject {
@@ -24,32 +24,32 @@ export class CheckedProject {
   /** Why the project cannot be read. */
   readonly failure: Failure | undefined;
   /** Whether it has a topology, or seems to have one if it cannot be read. */
-  readonly matters: boolean;
+  readonly isRelevant: boolean;
   /** What the check depends on, also files that do not exist. */
   readonly inputs: readonly string[];
-  readonly #keys: ReadonlySet<string>;
+  readonly #inputKeys: ReadonlySet<string>;
   /** By file; undefined for one that is saved. */
-  readonly #unsaved = new Map<string, string | undefined>();
-  readonly #fixes = new Map<FixScope, FixAttempt>();
-  readonly #comments = new Map<LintProblem, readonly PatchedFile[] | undefined>();
+  readonly #unsavedTexts = new Map<string, string | undefined>();
+  readonly #fixAttempts = new Map<FixScope, FixAttempt>();
+  readonly #ignoreEdits = new Map<LintProblem, readonly PatchedFile[] | undefined>();
 
   constructor(
     readonly file: string,
     log: Log,
   ) {
-    const machine = new ProjectFiles([], log, this.#unsavedText);
+    const projectFiles = new ProjectFiles([], log, this.#readUnsavedText);
     try {
-      this.choice = projectOfFile(file, machine);
-      this.lint = this.choice && new ProjectLint(this.choice, { unsaved: this.#unsavedText, log });
+      this.choice = projectOfFile(file, projectFiles);
+      this.lint = this.choice && new ProjectLint(this.choice, { readUnsaved: this.#readUnsavedText, log });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       this.failure = error;
     }
-    this.matters = this.failure
-      ? (this.choice?.files ?? [file]).some((one) => seemsToHaveTopology(machine.read(one) ?? ''))
+    this.isRelevant = this.failure
+      ? (this.choice?.files ?? [file]).some((one) => seemsToHaveTopology(projectFiles.read(one) ?? ''))
       : (this.lint?.result.services.length ?? 0) > 0 || this.problems.length > 0;
-    this.inputs = [...new Set([file, ...this.#unsaved.keys(), ...(this.lint?.inputs ?? [])])];
-    this.#keys = new Set(this.inputs.map(fileKey));
+    this.inputs = [...new Set([file, ...this.#unsavedTexts.keys(), ...(this.lint?.inputFiles ?? [])])];
+    this.#inputKeys = new Set(this.inputs.map(fileKey));
   }
 
   get problems(): readonly LintProblem[] {
@@ -57,105 +57,106 @@ export class CheckedProject {
   }
 
   /** @param key a {@link fileKey} */
-  reads(key: string): boolean {
-    return this.#keys.has(key);
+  dependsOn(key: string): boolean {
+    return this.#inputKeys.has(key);
   }
 
   /** @param key the {@link fileKey} of a folder */
-  readsBelow(key: string): boolean {
-    return [...this.#keys].some((one) => one.startsWith(`${key}/`));
+  dependsOnFolder(key: string): boolean {
+    return [...this.#inputKeys].some((one) => one.startsWith(`${key}/`));
   }
 
   /** It costs several checks, so it is kept. */
-  attempt(scope: FixScope): FixAttempt {
+  attemptFix(scope: FixScope): FixAttempt {
     return getOrCreate(
-      this.#fixes,
+      this.#fixAttempts,
       scope,
-      () => this.lint?.attempt(scope) ?? { fix: undefined, withheld: new Map() },
+      () => this.lint?.planFix(scope) ?? { fix: undefined, withheld: new Map() },
     );
   }
 
   /** Only the attempt shows whether an edit also reaches an application, or another project. */
   hasSafeFix({ id, fixIsSafe }: LintProblem): boolean {
-    return fixIsSafe && this.attempt('safe').fix?.fixed.some((one) => one.id === id) === true;
+    return fixIsSafe && this.attemptFix('safe').fix?.fixed.some((one) => one.id === id) === true;
   }
 
   /** The files with the comments that accept a problem; undefined if there is no place for them. */
-  accepting(problem: LintProblem): readonly PatchedFile[] | undefined {
-    return getOrCreate(this.#comments, problem, () => this.lint?.accepting(problem));
+  filesWithIgnoreComments(problem: LintProblem): readonly PatchedFile[] | undefined {
+    return getOrCreate(this.#ignoreEdits, problem, () => this.lint?.filesIgnoring(problem));
   }
 
   /** A saved file is read from the disk, where the containers get it: an editor hides its encoding, and that it is gone. */
-  readonly #unsavedText = (file: string): string | undefined =>
-    getOrCreate(this.#unsaved, file, () => unsavedAmong([file])[0]?.getText());
+  readonly #readUnsavedText = (file: string): string | undefined =>
+    getOrCreate(this.#unsavedTexts, file, () => findUnsavedDocuments([file])[0]?.getText());
 }
 
 const modifiedAt = (file: string): number | undefined => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
 
-const timesOf = oncePer(
-  ({ next }: KnownStart) => new Map(filesOfStart(next).map((file) => [file, modifiedAt(file)])),
+const modificationTimesOf = memoizeByObject(
+  ({ next }: CheckedNextStart) => new Map(inputFilesOf(next).map((file) => [file, modifiedAt(file)])),
 );
 
 /** What the check of a project's containers has found. It has read the saved files, and knows the servers' roles and keys. */
 export class RunningProject {
-  readonly next: NextStart;
+  readonly nextStart: NextStart;
   readonly findings: readonly Finding[];
-  readonly #times: ReadonlyMap<string, number | undefined>;
+  readonly #modificationTimes: ReadonlyMap<string, number | undefined>;
 
   constructor(
     readonly topologyId: string,
-    known: KnownStart,
+    knownStart: CheckedNextStart,
   ) {
-    this.next = known.next;
-    this.findings = known.findings;
-    this.#times = timesOf(known);
+    this.nextStart = knownStart.next;
+    this.findings = knownStart.findings;
+    this.#modificationTimes = modificationTimesOf(knownStart);
   }
 
-  isOf({ choice }: CheckedProject): boolean {
-    const own = this.next.files.map(fileKey);
-    return choice?.files.some((file) => own.includes(fileKey(file))) ?? false;
+  isSameProjectAs({ choice }: CheckedProject): boolean {
+    const composeFileKeys = this.nextStart.files.map(fileKey);
+    return choice?.files.some((file) => composeFileKeys.includes(fileKey(file))) ?? false;
   }
 
   /** Whether what it says about a file is about the text that the user sees. A sentinel may rewrite another at any time. */
-  isCurrentIn(file: string): boolean {
+  isUpToDateFor(file: string): boolean {
     return (
-      unsavedAmong([...this.#times.keys()]).length === 0 &&
-      [...this.next.files, file].every((one) => modifiedAt(one) === this.#times.get(one))
+      findUnsavedDocuments([...this.#modificationTimes.keys()]).length === 0 &&
+      [...this.nextStart.files, file].every((one) => modifiedAt(one) === this.#modificationTimes.get(one))
     );
   }
 
   /** The problem of a rule that it leaves to the user, for example because a replica would lose its own keys. */
-  refusalOf(rule: LintRule): StartProblem | undefined {
-    const { obstacle, problems } = this.next;
+  findRefusedProblem(rule: LintRule): StartProblem | undefined {
+    const { obstacle, problems } = this.nextStart;
     // With an obstacle, it has tried no patch at all.
     return problems.find((one) => one.rule === rule && (obstacle ? one.isForUser : !one.isPatched));
   }
 
   /** Whether a fix from the files alone does nothing that this check has refused, or would do in another way. */
-  allows({ fixed, files }: LintFix): boolean {
-    const { patch, problems } = this.next;
-    if (fixed.some(({ rule }) => this.refusalOf(rule))) return false;
+  allowsFix({ fixed, files }: LintFix): boolean {
+    const { patch, problems } = this.nextStart;
+    if (fixed.some(({ rule }) => this.findRefusedProblem(rule))) return false;
     // The files' master may not be the one that has the data.
     const isPatchedToo = problems.some((one) => one.losesData || fixed.some(({ rule }) => rule === one.rule));
     if (!patch || !isPatchedToo) return true;
     // Where the patch gives the present master a fixed address, that master's name leads to the same roles.
     const isHarmless =
-      !problems.some(({ losesData }) => losesData) && !fixed.some(({ risk }) => risk && losesKeys(risk));
-    const [master, ...others] = patch.dataKeeping.filter(({ isMaster }) => isMaster);
-    const byName =
-      isHarmless && master && others.length === 0
+      !problems.some(({ losesData }) => losesData) &&
+      !fixed.some(({ risk }) => risk && isKeyLossCaution(risk));
+    const [master, ...otherMasters] = patch.dataKeeping.filter(({ isMaster }) => isMaster);
+    const hostnameWords =
+      isHarmless && master && otherMasters.length === 0
         ? [master.service, 'sentinel', 'resolve-hostnames', 'yes']
         : [];
     return files.every((file) => {
       const patched = patch.files.find(({ path }) => fileKey(path) === fileKey(file.path));
-      return isPartOf(file, patched, byName);
+      return isChangeContainedIn(file, patched, hostnameWords);
     });
   }
 
   /** Why it does not allow a fix. */
   objectionTo(fix: LintFix): Text | undefined {
-    if (this.allows(fix)) return undefined;
-    const [refusal] = fix.fixed.flatMap(({ rule }) => this.refusalOf(rule) ?? []);
+    if (this.allowsFix(fix)) return undefined;
+    const [refusal] = fix.fixed.flatMap(({ rule }) => this.findRefusedProblem(rule) ?? []);
     return refusal
       ? text(
           'This is not fixed, because of the project’s containers: {0}',

@@ -6,108 +6,112 @@ import type { CommandId } from '../command-ids';
 import { t } from '../core/localize';
 import { type CheckedProject, runningProjects } from './checked-project';
 import { fileKey } from './documents';
-import { diagnosticOf, marksOf } from './marks';
-import { filesOfStart, type NextStarts } from './next-starts';
+import { collectProblemMarkers, toDiagnostic } from './marks';
+import { inputFilesOf, type NextStarts } from './next-starts';
 import { OpenProjects } from './open-projects';
-import { codeActions, FIX_ALL, type Question } from './quick-fixes';
-import { saveTogether } from './save-together';
+import { type CodeActionRequest, FIX_ALL_KIND, provideComposeCodeActions } from './quick-fixes';
+import { saveFixedFilesTogether } from './save-together';
 
 /** The pause in typing after which the files are checked, ms. */
-const PAUSE_MS = 200;
+const TYPING_DELAY_MS = 200;
 
-const COMMAND: CommandId = 'redisTopologyLab.checkCompose';
+const CHECK_COMMAND: CommandId = 'redisTopologyLab.checkCompose';
 
 /** Keeps Problems up to date for the Compose projects that are open or known to run, and offers their fixes. */
 export class ComposeProblems implements Disposable {
-  readonly #collection = languages.createDiagnosticCollection('redisTopologyLab.compose');
-  readonly #status = languages.createLanguageStatusItem('redisTopologyLab.lint', []);
+  readonly #diagnostics = languages.createDiagnosticCollection('redisTopologyLab.compose');
+  readonly #statusItem = languages.createLanguageStatusItem('redisTopologyLab.lint', []);
   readonly #projects: OpenProjects;
-  readonly #parts: Disposable;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #disposables: Disposable;
+  #refreshTimer: NodeJS.Timeout | undefined;
   /** By file: the marks that it has, so that they are not set again. That would close an open hover. */
-  #shown = new Map<string, string>();
+  #publishedByFile = new Map<string, string>();
 
-  /** @param manual the web address of the page that explains the rules, if it has one */
+  /** @param manualUrl the web address of the page that explains the rules, if it has one */
   constructor(
-    private readonly starts: NextStarts,
+    private readonly nextStarts: NextStarts,
     private readonly log: Log,
-    private readonly manual: string | undefined,
+    private readonly manualUrl: string | undefined,
   ) {
-    this.#projects = new OpenProjects(log, (isEdit) => this.#showAfter(isEdit ? PAUSE_MS : 0));
-    this.#parts = Disposable.from(
-      this.#collection,
-      this.#status,
+    this.#projects = new OpenProjects(log, (isEdit) => this.#scheduleRefresh(isEdit ? TYPING_DELAY_MS : 0));
+    this.#disposables = Disposable.from(
+      this.#diagnostics,
+      this.#statusItem,
       this.#projects,
-      saveTogether(log, () => this.#showAfter(0)),
-      new Disposable(() => clearTimeout(this.#timer)),
-      new Disposable(starts.onChange(() => this.#show())),
-      window.onDidChangeActiveTextEditor(() => this.#showAfter(0)),
-      workspace.onDidChangeTextDocument(({ document }) => this.#edited(document.uri.toString())),
+      saveFixedFilesTogether(log, () => this.#scheduleRefresh(0)),
+      new Disposable(() => clearTimeout(this.#refreshTimer)),
+      new Disposable(nextStarts.onChange(() => this.#refresh())),
+      window.onDidChangeActiveTextEditor(() => this.#scheduleRefresh(0)),
+      workspace.onDidChangeTextDocument(({ document }) => this.#onDocumentEdited(document.uri.toString())),
       languages.registerCodeActionsProvider(
         { scheme: 'file' },
-        { provideCodeActions: ({ uri }, range, context) => this.#actions({ uri, range, context }) },
-        { providedCodeActionKinds: [CodeActionKind.QuickFix, FIX_ALL] },
+        {
+          provideCodeActions: ({ uri }, range, context) => this.#provideCodeActions({ uri, range, context }),
+        },
+        { providedCodeActionKinds: [CodeActionKind.QuickFix, FIX_ALL_KIND] },
       ),
     );
-    this.#show();
+    this.#refresh();
   }
 
   dispose(): void {
-    this.#parts.dispose();
+    this.#disposables.dispose();
   }
 
-  #edited(key: string): void {
+  #onDocumentEdited(key: string): void {
     // The editor has moved the marks with the text, maybe away from where they belong.
-    if (this.#shown.has(key)) this.#shown.set(key, '');
-    const ofRunning = [...this.starts.all.values()].flatMap(({ next }) => filesOfStart(next));
-    if (ofRunning.some((file) => fileKey(file) === key)) this.#showAfter(PAUSE_MS);
+    if (this.#publishedByFile.has(key)) this.#publishedByFile.set(key, '');
+    const runningProjectFiles = [...this.nextStarts.all.values()].flatMap(({ next }) => inputFilesOf(next));
+    if (runningProjectFiles.some((file) => fileKey(file) === key)) this.#scheduleRefresh(TYPING_DELAY_MS);
   }
 
   /** VS Code asks at each move of the cursor, in every file. */
-  #actions(question: Question): CodeAction[] {
-    const { uri, context } = question;
-    if (!this.#shown.has(uri.toString()) && !context.only) return [];
-    return codeActions(question, this.#projects.current(), runningProjects(this.starts));
+  #provideCodeActions(request: CodeActionRequest): CodeAction[] {
+    const { uri, context } = request;
+    if (!this.#publishedByFile.has(uri.toString()) && !context.only) return [];
+    return provideComposeCodeActions(request, this.#projects.current(), runningProjects(this.nextStarts));
   }
 
-  #showAfter(ms: number): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#show(), ms);
+  #scheduleRefresh(delayMs: number): void {
+    clearTimeout(this.#refreshTimer);
+    this.#refreshTimer = setTimeout(() => this.#refresh(), delayMs);
   }
 
-  #show(): void {
-    const before = this.#shown;
-    this.#shown = new Map();
+  #refresh(): void {
+    const previouslyPublished = this.#publishedByFile;
+    this.#publishedByFile = new Map();
     try {
       const projects = this.#projects.current();
-      const marks = marksOf(projects, runningProjects(this.starts));
-      for (const same of groupBy(marks, ({ place }) => fileKey(place.file))) {
-        const uri = Uri.file(same[0].place.file);
-        const content = JSON.stringify(same);
-        this.#shown.set(uri.toString(), content);
-        if (before.get(uri.toString()) === content) continue;
-        const diagnostics = same.map((mark) => diagnosticOf(mark, this.manual));
-        this.#collection.set(uri, diagnostics);
+      const problemMarkers = collectProblemMarkers(projects, runningProjects(this.nextStarts));
+      for (const fileMarkers of groupBy(problemMarkers, ({ place }) => fileKey(place.file))) {
+        const uri = Uri.file(fileMarkers[0].place.file);
+        const content = JSON.stringify(fileMarkers);
+        this.#publishedByFile.set(uri.toString(), content);
+        if (previouslyPublished.get(uri.toString()) === content) continue;
+        const diagnostics = fileMarkers.map((mark) => toDiagnostic(mark, this.manualUrl));
+        this.#diagnostics.set(uri, diagnostics);
       }
-      this.#showStatus(projects);
+      this.#updateStatusItem(projects);
     } catch (error) {
       this.log.error(`Compose files: ${error instanceof Error ? error.stack : errorMessage(error)}`);
     }
-    for (const key of before.keys()) if (!this.#shown.has(key)) this.#collection.delete(Uri.parse(key));
+    for (const key of previouslyPublished.keys())
+      if (!this.#publishedByFile.has(key)) this.#diagnostics.delete(Uri.parse(key));
   }
 
   /** Says in the language status of a project's files what was checked, and leads to what was not. */
-  #showStatus(projects: readonly CheckedProject[]): void {
+  #updateStatusItem(projects: readonly CheckedProject[]): void {
     const document = window.activeTextEditor?.document;
-    const project = document && projects.find((one) => one.matters && one.reads(document.uri.toString()));
+    const project =
+      document && projects.find((one) => one.isRelevant && one.dependsOn(document.uri.toString()));
     const result = project?.lint?.result;
-    this.#status.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
+    this.#statusItem.selector = document && result ? { scheme: 'file', language: document.languageId } : [];
     if (!project || !result) return;
-    this.#status.name = t('Redis Topologies');
-    this.#status.text = result.notChecked.length > 0 ? t('Redis: partly checked') : t('Redis: checked');
-    this.#status.command = {
+    this.#statusItem.name = t('Redis Topologies');
+    this.#statusItem.text = result.notChecked.length > 0 ? t('Redis: partly checked') : t('Redis: checked');
+    this.#statusItem.command = {
       title: t('Show Details'),
-      command: COMMAND,
+      command: CHECK_COMMAND,
       arguments: [Uri.file(project.file)],
     };
   }

@@ -5,19 +5,19 @@ import { TabInputText, TabInputTextDiff, type TextDocument, Uri, window, workspa
 export const fileKey = (file: string): string => Uri.file(file).toString();
 
 /** Includes documents that are loaded, but in no tab. */
-export function documentOf(file: string): TextDocument | undefined {
+export function findOpenDocument(file: string): TextDocument | undefined {
   const key = fileKey(file);
   return workspace.textDocuments.find(({ uri }) => uri.toString() === key);
 }
 
-export const unsavedAmong = (files: readonly string[]): TextDocument[] =>
-  [...new Set(files.flatMap((file) => documentOf(file) ?? []))].filter(({ isDirty }) => isDirty);
+export const findUnsavedDocuments = (files: readonly string[]): TextDocument[] =>
+  [...new Set(files.flatMap((file) => findOpenDocument(file) ?? []))].filter(({ isDirty }) => isDirty);
 
-export const namesOf = (documents: readonly TextDocument[]): string =>
+export const joinDocumentNames = (documents: readonly TextDocument[]): string =>
   documents.map(({ uri }) => workspace.asRelativePath(uri)).join(', ');
 
 /** Each as its {@link fileKey}. VS Code keeps a document loaded for minutes after its tab was closed. */
-export function filesInTabs(): ReadonlySet<string> {
+export function fileKeysInTabs(): ReadonlySet<string> {
   const uris = window.tabGroups.all
     .flatMap(({ tabs }) => tabs)
     .flatMap(({ input }) => {

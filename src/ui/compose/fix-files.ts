@@ -1,74 +1,91 @@
 import { commands, Uri, window, workspace } from 'vscode';
-import { afterPatch, fileNames, patchCaveat, startCaveat, startObstacle } from '../../compose/describe-start';
+import {
+  describePatchCaveat,
+  describeStartCaveat,
+  describeStartObstacle,
+  describeStepsAfterPatch,
+  patchedFileNames,
+} from '../../compose/describe-start';
 import { briefPatchCost } from '../../compose/lint/cautions';
 import {
-  engineOf,
+  projectEngineOf,
   StopRefused,
-  type WriteOptions,
+  type WriteAfterBackupsOptions,
   writeAfterBackups,
 } from '../../compose/projects/keep-data';
-import { assertUnchanged, writePatch } from '../../compose/projects/write-patch';
+import { assertFilesUnchanged, writePatch } from '../../compose/projects/write-patch';
 import { Failure } from '../../core/model/failure';
-import type { NextStart, Patch, ServerAtStake } from '../../core/model/observed/next-start';
+import type { ComposePatch, NextStart, ServerToBackUp } from '../../core/model/observed/next-start';
 import { repairableFindings } from '../../core/model/rules/rule';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { isRecord } from '../../core/model/util/json';
-import { SHOW_PROBLEMS } from '../command-ids';
-import type { Command, CommandContext } from '../core/command-context';
+import { SHOW_PROBLEMS_COMMAND } from '../command-ids';
+import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog, runWithProgress } from '../core/dialogs/confirm';
 import { inform, type Offer, offerCommand } from '../core/dialogs/inform';
 import { pickShownTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { joinNames, localize, t } from '../core/localize';
 import { runCommand } from '../core/run-command';
-import { unsavedAmong } from './documents';
+import { findUnsavedDocuments } from './documents';
 import { rangeOf } from './marks';
-import { filesOfStart } from './next-starts';
-import { closePreview, showPreview } from './patch-preview';
+import { inputFilesOf } from './next-starts';
+import { closePatchPreview, showPatchPreview } from './patch-preview';
 
-const ID = 'redisTopologyLab.fixFiles';
+const FIX_FILES_COMMAND = 'redisTopologyLab.fixFiles';
 
 /**
  * Shows the patch for a Compose project, and offers to apply it. A Quick Fix passes the patch that it has named, which is
  * applied at once if it is still the current one.
  */
-export const fixFilesCommand: Command = async (from, args) => {
-  const topology = await pickShownTopology(from, args, text('Select a Compose project'));
-  const context = from.at(topology.id);
-  const read = () => withViewProgress(context.log, () => context.nextStarts.refresh(topology.id));
-  let next = await read();
-  if (next && (await askToSave(filesOfStart(next)))) next = await read();
-  if (!next?.patch) return explainNoPatch(context, topology, next);
-  const { patch } = next;
-  if (isRecord(args[1]) && args[1].agreed === patch.diff) return apply(context, topology.id, next, patch);
-  await preview(context, topology.id, next, patch);
+export const fixFilesCommand: CommandHandler = async (baseContext, args) => {
+  const topology = await pickShownTopology(baseContext, args, text('Select a Compose project'));
+  const context = baseContext.forId(topology.id);
+  const refreshNextStart = () => withViewProgress(context.log, () => context.nextStarts.refresh(topology.id));
+  let nextStart = await refreshNextStart();
+  if (nextStart && (await askToSave(inputFilesOf(nextStart)))) nextStart = await refreshNextStart();
+  if (!nextStart?.patch) return explainNoPatch(context, topology, nextStart);
+  const { patch } = nextStart;
+  if (isRecord(args[1]) && args[1].agreed === patch.diff)
+    return applyPatch(context, topology.id, nextStart, patch);
+  await previewPatch(context, topology.id, nextStart, patch);
 };
 
 /** For a user who has asked for a repair, and has yet to learn why there is a patch. */
 export async function offerPatch(
   context: CommandContext,
   topologyId: string,
-  next: NextStart,
-  patch: Patch,
+  nextStart: NextStart,
+  patch: ComposePatch,
 ): Promise<void> {
-  await preview(context, topologyId, next, patch);
-  const caveat = startCaveat(next);
-  const question = text('Apply this patch to {0}?', fileNames(patch));
-  const run = () => runCommand(context, ID, [topologyId], () => apply(context, topologyId, next, patch));
+  await previewPatch(context, topologyId, nextStart, patch);
+  const caveat = describeStartCaveat(nextStart);
+  const question = text('Apply this patch to {0}?', patchedFileNames(patch));
+  const applyAsCommand = () =>
+    runCommand(context, FIX_FILES_COMMAND, [topologyId], () =>
+      applyPatch(context, topologyId, nextStart, patch),
+    );
   context.notify(caveat ? text('The servers have changed, but {0}. {1}', caveat, question) : question, {
-    offers: [{ title: t('Apply'), run }],
+    offers: [{ title: t('Apply'), run: applyAsCommand }],
   });
 }
 
-const preview = (context: CommandContext, topologyId: string, next: NextStart, patch: Patch): Promise<void> =>
-  showPreview({
+const previewPatch = (
+  context: CommandContext,
+  topologyId: string,
+  nextStart: NextStart,
+  patch: ComposePatch,
+): Promise<void> =>
+  showPatchPreview({
     files: patch.files,
-    reasons: next.problems
+    reasons: nextStart.problems
       .filter(({ isPatched }) => isPatched)
       .map(({ rule, what, places: [place], edits = [] }) => ({ rule, what, place, cure: edits })),
-    cautions: [briefPatchCost(patch) ? afterPatch(patch) : (patchCaveat(patch) ?? [])].flat(),
-    apply: () => apply(context, topologyId, next, patch),
+    cautions: [
+      briefPatchCost(patch) ? describeStepsAfterPatch(patch) : (describePatchCaveat(patch) ?? []),
+    ].flat(),
+    apply: () => applyPatch(context, topologyId, nextStart, patch),
   });
 
 /**
@@ -77,18 +94,18 @@ const preview = (context: CommandContext, topologyId: string, next: NextStart, p
  * @throws Cancelled, Failure
  */
 async function askToSave(files: readonly string[]): Promise<boolean> {
-  const names = unsavedAmong(files).map(({ uri }) => workspace.asRelativePath(uri));
+  const names = findUnsavedDocuments(files).map(({ uri }) => workspace.asRelativePath(uri));
   if (names.length === 0) return false;
   const question = t('Save {0} first?', joinNames(names));
   const detail = t('The patch for a running project is made from its saved files.');
   await askInDialog(question, detail, t('Save and Continue'));
-  await save(files);
+  await saveFiles(files);
   return true;
 }
 
 /** @throws Failure */
-async function save(files: readonly string[]): Promise<void> {
-  for (const document of unsavedAmong(files))
+async function saveFiles(files: readonly string[]): Promise<void> {
+  for (const document of findUnsavedDocuments(files))
     if (!(await document.save())) throw new Failure(text('{0} could not be written', document.fileName));
 }
 
@@ -97,73 +114,77 @@ async function save(files: readonly string[]): Promise<void> {
  * @param files are saved first, because a repair goes on to check them
  */
 export function repairOffers(context: CommandContext, topologyId: string, files: readonly string[]): Offer[] {
-  const { monitor, diagnostics } = context.at(topologyId);
-  const runs = monitor.store.get(topologyId)?.nodes.some(({ container }) => container?.state === 'running');
-  if (!runs || repairableFindings(diagnostics.of(topologyId)).length === 0) return [];
+  const { monitor, diagnostics } = context.forId(topologyId);
+  const hasRunningNode = monitor.store
+    .get(topologyId)
+    ?.nodes.some(({ container }) => container?.state === 'running');
+  if (!hasRunningNode || repairableFindings(diagnostics.findingsOf(topologyId)).length === 0) return [];
   const repair = async (): Promise<void> => {
-    await save(files);
+    await saveFiles(files);
     await commands.executeCommand('redisTopologyLab.fix', topologyId);
   };
-  const title = unsavedAmong(files).length > 0 ? t('Save and Repair…') : t('Repair…');
-  return [{ title, run: () => runCommand(context, ID, [topologyId], repair) }];
+  const title = findUnsavedDocuments(files).length > 0 ? t('Save and Repair…') : t('Repair…');
+  return [{ title, run: () => runCommand(context, FIX_FILES_COMMAND, [topologyId], repair) }];
 }
 
 function explainNoPatch(
   { log }: CommandContext,
   { name }: TopologySnapshot,
-  next: NextStart | undefined,
+  nextStart: NextStart | undefined,
 ): void {
-  const obstacle = next && startObstacle(next);
-  const problems = offerCommand(t('Show Problems'), SHOW_PROBLEMS);
-  if (!next) inform(log, t('The containers of {0} name no Compose file.', name));
-  else if (obstacle) inform(log, localize(obstacle), ...(next.problems.length > 0 ? [problems] : []));
-  else if (next.problems.length > 0)
-    inform(log, t('What is wrong in the files of {0} needs your action.', name), problems);
+  const obstacle = nextStart && describeStartObstacle(nextStart);
+  const showProblemsOffer = offerCommand(t('Show Problems'), SHOW_PROBLEMS_COMMAND);
+  if (!nextStart) inform(log, t('The containers of {0} name no Compose file.', name));
+  else if (obstacle)
+    inform(log, localize(obstacle), ...(nextStart.problems.length > 0 ? [showProblemsOffer] : []));
+  else if (nextStart.problems.length > 0)
+    inform(log, t('What is wrong in the files of {0} needs your action.', name), showProblemsOffer);
   else inform(log, t('No problem was found in the files of {0}.', name));
 }
 
-async function apply(
+async function applyPatch(
   context: CommandContext,
   topologyId: string,
-  next: NextStart,
-  patch: Patch,
+  nextStart: NextStart,
+  patch: ComposePatch,
 ): Promise<void> {
-  if (await askToSave(filesOfStart(next)))
+  if (await askToSave(inputFilesOf(nextStart)))
     return fixFilesCommand(context, [topologyId, { agreed: patch.diff }]);
   const backups = await backUpAndWrite(
     context,
     patch.atStake ?? [],
     () => writePatch(patch),
-    () => assertUnchanged(patch),
+    () => assertFilesUnchanged(patch),
   );
-  await showWritten(context, topologyId);
+  await refreshAfterWrite(context, topologyId);
   inform(
     context.log,
-    t('Changed {0}. {1}', fileNames(patch), afterPatch({ ...patch, backups })),
-    ...repairOffers(context, topologyId, filesOfStart(next)),
+    t('Changed {0}. {1}', patchedFileNames(patch), describeStepsAfterPatch({ ...patch, backups })),
+    ...repairOffers(context, topologyId, inputFilesOf(nextStart)),
     {
       title: t('Undo'),
-      run: () => runCommand(context, ID, [topologyId], () => undo(context, topologyId, patch)),
+      run: () =>
+        runCommand(context, FIX_FILES_COMMAND, [topologyId], () => undoPatch(context, topologyId, patch)),
     },
   );
 }
 
-async function undo(context: CommandContext, topologyId: string, patch: Patch): Promise<void> {
-  const [edited] = unsavedAmong(patch.files.map(({ path }) => path));
-  if (edited) {
-    const name = workspace.asRelativePath(edited.uri);
+async function undoPatch(context: CommandContext, topologyId: string, patch: ComposePatch): Promise<void> {
+  const [unsavedDocument] = findUnsavedDocuments(patch.files.map(({ path }) => path));
+  if (unsavedDocument) {
+    const name = workspace.asRelativePath(unsavedDocument.uri);
     throw new Failure(text('{0} has unsaved changes, so no file was changed', name), {
       next: text('Use Undo in its editor.'),
     });
   }
   const files = patch.files.map((file) => ({ ...file, before: file.after, after: file.before }));
   await writePatch({ files });
-  await showWritten(context, topologyId);
+  await refreshAfterWrite(context, topologyId);
 }
 
 /** A patch is written on disk, where encodings and line ends stay as they are. An open editor follows, and can undo that. */
-async function showWritten({ nextStarts }: CommandContext, topologyId: string): Promise<void> {
-  await closePreview();
+async function refreshAfterWrite({ nextStarts }: CommandContext, topologyId: string): Promise<void> {
+  await closePatchPreview();
   await nextStarts.refresh(topologyId);
 }
 
@@ -171,32 +192,34 @@ async function showWritten({ nextStarts }: CommandContext, topologyId: string): 
 export function warnOfNextStart(
   context: CommandContext,
   topologyId: string,
-  next: NextStart | undefined,
+  nextStart: NextStart | undefined,
 ): void {
-  const caveat = startCaveat(next);
-  const obstacle = next && startObstacle(next);
-  const first = next?.problems.find(({ losesData }) => losesData) ?? next?.problems[0];
-  if (!next || !caveat || !first) {
+  const caveat = describeStartCaveat(nextStart);
+  const obstacle = nextStart && describeStartObstacle(nextStart);
+  const worstProblem = nextStart?.problems.find(({ losesData }) => losesData) ?? nextStart?.problems[0];
+  if (!nextStart || !caveat || !worstProblem) {
     if (obstacle) context.notify(obstacle);
     return;
   }
-  const offer = next.patch
-    ? offerCommand(t('Show Patch'), ID, topologyId)
-    : offerCommand(t('Show Problems'), SHOW_PROBLEMS);
-  context.notify(text('The servers have changed, but {0}: {1}', caveat, first.what), { offers: [offer] });
+  const offer = nextStart.patch
+    ? offerCommand(t('Show Patch'), FIX_FILES_COMMAND, topologyId)
+    : offerCommand(t('Show Problems'), SHOW_PROBLEMS_COMMAND);
+  context.notify(text('The servers have changed, but {0}: {1}', caveat, worstProblem.what), {
+    offers: [offer],
+  });
 }
 
 /** Opens a line that causes a problem. A page can name no other file. @throws Failure */
-export async function showCause(
+export async function revealProblemCause(
   { nextStarts }: CommandContext,
   topologyId: string,
   file: string,
   line: number,
 ): Promise<void> {
-  const places = nextStarts.of(topologyId)?.problems.flatMap((problem) => problem.places);
-  const place = places?.find((one) => one.file === file && one.line === line);
-  if (!place) throw new Failure(text('This problem no longer exists.'));
-  await window.showTextDocument(Uri.file(place.file), { selection: rangeOf(place) });
+  const locations = nextStarts.of(topologyId)?.problems.flatMap((problem) => problem.places);
+  const location = locations?.find((one) => one.file === file && one.line === line);
+  if (!location) throw new Failure(text('This problem no longer exists.'));
+  await window.showTextDocument(Uri.file(location.file), { selection: rangeOf(location) });
 }
 
 /**
@@ -205,17 +228,17 @@ export async function showCause(
  */
 export async function backUpAndWrite(
   context: CommandContext,
-  atStake: readonly ServerAtStake[],
+  atStake: readonly ServerToBackUp[],
   write: () => Promise<void>,
-  check: NonNullable<WriteOptions['check']>,
+  check: NonNullable<WriteAfterBackupsOptions['check']>,
 ): Promise<Text[]> {
   if (atStake.length === 0) return write().then(() => []);
-  const run = (stopsServers: boolean): Promise<Text[]> =>
+  const writeWithProgress = (stopsServers: boolean): Promise<Text[]> =>
     runWithProgress(context, t('Applying the fix'), (operation) =>
-      writeAfterBackups(engineOf(context), atStake, operation, write, { stopsServers, check }),
+      writeAfterBackups(projectEngineOf(context), atStake, operation, write, { stopsServers, check }),
     );
   try {
-    return await run(false);
+    return await writeWithProgress(false);
   } catch (error) {
     if (!(error instanceof StopRefused)) throw error;
     await askInDialog(
@@ -225,6 +248,6 @@ export async function backUpAndWrite(
       ),
       t('Back Up, Stop and Apply'),
     );
-    return run(true);
+    return writeWithProgress(true);
   }
 }

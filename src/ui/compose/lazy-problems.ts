@@ -8,30 +8,34 @@ import type { NextStarts } from './next-starts';
 /**
  * Shows the problems of Compose projects. The code for that is loaded once a Compose file is open, or the files of a
  * running project have been read.
- * @param manual the web address of the page that explains the rules, if it has one
+ * @param manualUrl the web address of the page that explains the rules, if it has one
  */
-export function reportComposeProblems(starts: NextStarts, log: Log, manual: string | undefined): Disposable {
-  let loaded: Disposable | undefined;
+export function reportComposeProblems(
+  nextStarts: NextStarts,
+  log: Log,
+  manualUrl: string | undefined,
+): Disposable {
+  let composeProblems: Disposable | undefined;
   let isDisposed = false;
   const load = (): void => {
     import('./compose-problems')
       .then(({ ComposeProblems }) => {
-        if (!isDisposed) loaded ??= new ComposeProblems(starts, log, manual);
+        if (!isDisposed) composeProblems ??= new ComposeProblems(nextStarts, log, manualUrl);
       })
       .catch((error: unknown) => log.error(`Compose files: ${errorMessage(error)}`));
   };
-  const look = (documents = workspace.textDocuments): void => {
-    if (!loaded && settings.lints() && documents.some(isComposeDocument)) load();
+  const loadIfComposeIsOpen = (documents = workspace.textDocuments): void => {
+    if (!composeProblems && settings.isLintEnabled() && documents.some(isComposeDocument)) load();
   };
-  look();
+  loadIfComposeIsOpen();
   return Disposable.from(
-    workspace.onDidOpenTextDocument((document) => look([document])),
-    workspace.onDidSaveTextDocument((document) => look([document])),
-    settings.onLintChange(look),
-    new Disposable(starts.onChange(load)),
+    workspace.onDidOpenTextDocument((document) => loadIfComposeIsOpen([document])),
+    workspace.onDidSaveTextDocument((document) => loadIfComposeIsOpen([document])),
+    settings.onLintChange(loadIfComposeIsOpen),
+    new Disposable(nextStarts.onChange(load)),
     new Disposable(() => {
       isDisposed = true;
-      loaded?.dispose();
+      composeProblems?.dispose();
     }),
   );
 }

@@ -4,22 +4,22 @@ import { Disposable, RelativePattern, Uri, window, workspace } from 'vscode';
 import type { Log } from '../../core/model/log';
 import { settings } from '../core/settings';
 import { CheckedProject } from './checked-project';
-import { filesInTabs, isComposeDocument } from './documents';
+import { fileKeysInTabs, isComposeDocument } from './documents';
 
 /** The projects whose Compose file has been opened, for as long as any of their files is in a tab. */
 export class OpenProjects implements Disposable {
   /** By the Compose file that was opened. */
-  readonly #checked = new Map<string, CheckedProject>();
+  readonly #projectsByFile = new Map<string, CheckedProject>();
   readonly #outdated = new WeakSet<CheckedProject>();
-  readonly #watcher = new InputWatcher((uri) => this.#changed(uri));
-  readonly #parts: Disposable;
+  readonly #watcher = new InputWatcher((uri) => this.#onFileChanged(uri));
+  readonly #disposables: Disposable;
 
   /** @param onChange is told that {@link current} may give another result, and whether more changes are likely to follow */
   constructor(
     private readonly log: Log,
     private readonly onChange: (isEdit: boolean) => void,
   ) {
-    this.#parts = Disposable.from(
+    this.#disposables = Disposable.from(
       this.#watcher,
       window.tabGroups.onDidChangeTabs(({ opened, closed }) => {
         if (opened.length + closed.length > 0) onChange(false);
@@ -27,38 +27,40 @@ export class OpenProjects implements Disposable {
       // The tab of a restored window gets its document only when it is shown.
       workspace.onDidOpenTextDocument((document) => isComposeDocument(document) && onChange(false)),
       workspace.onDidSaveTextDocument((document) => isComposeDocument(document) && onChange(false)),
-      workspace.onDidChangeTextDocument(({ document }) => this.#changed(document.uri)),
+      workspace.onDidChangeTextDocument(({ document }) => this.#onFileChanged(document.uri)),
       // Its unsaved text may have been discarded.
-      workspace.onDidCloseTextDocument(({ uri }) => this.#changed(uri)),
+      workspace.onDidCloseTextDocument(({ uri }) => this.#onFileChanged(uri)),
       settings.onLintChange(() => onChange(false)),
     );
   }
 
   /** Checks those again whose files have changed. */
   current(): CheckedProject[] {
-    const inTabs = settings.lints() ? filesInTabs() : new Set<string>();
-    for (const [file, project] of this.#checked)
-      if (![...inTabs].some((key) => project.reads(key))) this.#checked.delete(file);
-    const opened = workspace.textDocuments
-      .filter(({ uri }) => inTabs.has(uri.toString()) && !this.#checked.has(uri.fsPath))
+    const inTabs = settings.isLintEnabled() ? fileKeysInTabs() : new Set<string>();
+    for (const [file, project] of this.#projectsByFile)
+      if (![...inTabs].some((key) => project.dependsOn(key))) this.#projectsByFile.delete(file);
+    const newlyOpenedFiles = workspace.textDocuments
+      .filter(({ uri }) => inTabs.has(uri.toString()) && !this.#projectsByFile.has(uri.fsPath))
       .filter(isComposeDocument)
       .map(({ uri }) => uri.fsPath);
-    const outdated = [...this.#checked.values()].filter((one) => this.#outdated.has(one));
-    for (const file of [...opened, ...outdated.map((one) => one.file)])
-      this.#checked.set(file, new CheckedProject(file, this.log));
-    const all = [...this.#checked.values()];
-    this.#watcher.watch(all.flatMap(({ inputs }) => inputs));
-    return all;
+    const outdated = [...this.#projectsByFile.values()].filter((one) => this.#outdated.has(one));
+    for (const file of [...newlyOpenedFiles, ...outdated.map((one) => one.file)])
+      this.#projectsByFile.set(file, new CheckedProject(file, this.log));
+    const projects = [...this.#projectsByFile.values()];
+    this.#watcher.watch(projects.flatMap(({ inputs }) => inputs));
+    return projects;
   }
 
   dispose(): void {
-    this.#parts.dispose();
+    this.#disposables.dispose();
   }
 
-  #changed(uri: Uri): void {
+  #onFileChanged(uri: Uri): void {
     if (uri.scheme !== 'file') return;
     const key = uri.toString();
-    const affected = [...this.#checked.values()].filter((one) => one.reads(key) || one.readsBelow(key));
+    const affected = [...this.#projectsByFile.values()].filter(
+      (one) => one.dependsOn(key) || one.dependsOnFolder(key),
+    );
     for (const project of affected) this.#outdated.add(project);
     if (affected.length > 0) this.onChange(true);
   }
@@ -66,23 +68,23 @@ export class OpenProjects implements Disposable {
 
 /** Tells when files change, appear or vanish on disk, also outside the workspace. */
 class InputWatcher implements Disposable {
-  readonly #byFolder = new Map<string, Disposable>();
+  readonly #watchersByFolder = new Map<string, Disposable>();
 
-  /** @param tell is also called for the files' neighbors, and for folders above them */
-  constructor(private readonly tell: (uri: Uri) => void) {}
+  /** @param onChange is also called for the files' neighbors, and for folders above them */
+  constructor(private readonly onChange: (uri: Uri) => void) {}
 
   /** Replaces the files that are watched. */
   watch(files: readonly string[]): void {
-    const folders = new Set([...new Set(files.map((file) => dirname(file)))].map(nearestExisting));
-    for (const [folder, watcher] of this.#byFolder) {
+    const folders = new Set([...new Set(files.map((file) => dirname(file)))].map(nearestExistingFolder));
+    for (const [folder, watcher] of this.#watchersByFolder) {
       if (folders.delete(folder)) continue;
       watcher.dispose();
-      this.#byFolder.delete(folder);
+      this.#watchersByFolder.delete(folder);
     }
     for (const folder of folders) {
       const watcher = workspace.createFileSystemWatcher(new RelativePattern(Uri.file(folder), '*'));
       const events = [watcher.onDidChange, watcher.onDidCreate, watcher.onDidDelete];
-      this.#byFolder.set(folder, Disposable.from(watcher, ...events.map((on) => on(this.tell))));
+      this.#watchersByFolder.set(folder, Disposable.from(watcher, ...events.map((on) => on(this.onChange))));
     }
   }
 
@@ -91,5 +93,5 @@ class InputWatcher implements Disposable {
   }
 }
 
-const nearestExisting = (folder: string): string =>
-  existsSync(folder) || dirname(folder) === folder ? folder : nearestExisting(dirname(folder));
+const nearestExistingFolder = (folder: string): string =>
+  existsSync(folder) || dirname(folder) === folder ? folder : nearestExistingFolder(dirname(folder));

@@ -16,107 +16,121 @@ import {
 import { Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';
-import { groupBy, only } from '../../core/model/util/collections';
-import type { Place } from '../../core/startup/traced';
+import { groupBy, onlyItem } from '../../core/model/util/collections';
+import type { FilePosition } from '../../core/startup/traced';
 import { setContextKey } from '../core/context-keys';
 import { joinNames, localize, t } from '../core/localize';
 import { escapeMarkdown } from '../core/tree/topology-rows';
-import { asEdited, changedLineNear } from './text-changes';
+import { changedLineNear, toEditorText } from './text-changes';
 
 const SCHEME = 'redis-topology-patch';
 
 /** A problem that a patch cures. */
-export interface Reason {
+export interface PatchReason {
   readonly rule: string;
   readonly what: Text;
-  readonly place: Place | undefined;
+  readonly place: FilePosition | undefined;
   /** Each of its edits in words. */
   readonly cure: readonly Text[];
 }
 
-export interface Preview {
+export interface PatchPreview {
   readonly files: readonly PatchedFile[];
-  readonly reasons: readonly Reason[];
+  readonly reasons: readonly PatchReason[];
   readonly cautions: readonly Text[];
   /** @throws Failure, Cancelled */
   readonly apply: () => Promise<void>;
 }
 
-let shown: { readonly preview: Preview; readonly parts: Disposable } | undefined;
+let openPreview: { readonly preview: PatchPreview; readonly disposables: Disposable } | undefined;
 
 /** The editor's API does not tell the files of a diff of several. */
-const isPreview = ({ label }: Tab): boolean => label.startsWith(t('Patch for {0}', ''));
+const isPreviewTab = ({ label }: Tab): boolean => label.startsWith(t('Patch for {0}', ''));
 
-const previewTabs = (): Tab[] => window.tabGroups.all.flatMap(({ tabs }) => tabs).filter(isPreview);
+const previewTabs = (): Tab[] => window.tabGroups.all.flatMap(({ tabs }) => tabs).filter(isPreviewTab);
 
-export async function showPreview(preview: Preview): Promise<void> {
-  await closeTabs();
+export async function showPatchPreview(preview: PatchPreview): Promise<void> {
+  await closePreviewTabs();
   // The diff would take the tab of a file that was opened with a single click.
   await commands.executeCommand('workbench.action.keepEditor');
   const { files } = preview;
   const query = String(Date.now());
-  const patched = ({ path }: PatchedFile): Uri => Uri.file(path).with({ scheme: SCHEME, query });
+  const patchedUriOf = ({ path }: PatchedFile): Uri => Uri.file(path).with({ scheme: SCHEME, query });
   let isOpen = false;
-  const followTabs = (): void => {
+  const onTabsChanged = (): void => {
     const { activeTab } = window.tabGroups.activeTabGroup;
-    setContextKey('previewsPatch', activeTab !== undefined && isPreview(activeTab));
+    setContextKey('previewsPatch', activeTab !== undefined && isPreviewTab(activeTab));
     const wasOpen = isOpen;
     isOpen = previewTabs().length > 0;
     if (isOpen || !wasOpen) return;
-    forget();
-    void backToProblems();
+    disposePreview();
+    void restoreProblemsView();
   };
-  const parts = Disposable.from(
+  const disposables = Disposable.from(
     workspace.registerTextDocumentContentProvider(SCHEME, {
       provideTextDocumentContent: ({ path }) =>
-        asEdited(files.find((one) => patched(one).path === path)?.after ?? ''),
+        toEditorText(files.find((one) => patchedUriOf(one).path === path)?.after ?? ''),
     }),
-    showReasons(preview, patched),
-    window.tabGroups.onDidChangeTabs(followTabs),
-    window.tabGroups.onDidChangeTabGroups(followTabs),
+    showReasons(preview, patchedUriOf),
+    window.tabGroups.onDidChangeTabs(onTabsChanged),
+    window.tabGroups.onDidChangeTabGroups(onTabsChanged),
   );
-  shown = { preview, parts };
+  openPreview = { preview, disposables };
   const title = t('Patch for {0}', joinNames(files.map(({ name }) => name)));
-  const file = only(files);
-  const sides = files.map((one) => [Uri.file(one.path), Uri.file(one.path), patched(one)]);
-  if (file) await commands.executeCommand('vscode.diff', Uri.file(file.path), patched(file), title);
-  else await commands.executeCommand('vscode.changes', title, sides);
+  const file = onlyItem(files);
+  const diffEntries = files.map((one) => [Uri.file(one.path), Uri.file(one.path), patchedUriOf(one)]);
+  if (file) await commands.executeCommand('vscode.diff', Uri.file(file.path), patchedUriOf(file), title);
+  else await commands.executeCommand('vscode.changes', title, diffEntries);
 }
 
 /** Each stands below the edit that is nearest to its problem, and the cautions below the first. */
-function showReasons({ files, reasons, cautions }: Preview, patched: (file: PatchedFile) => Uri): Disposable {
+function showReasons(
+  { files, reasons, cautions }: PatchPreview,
+  patchedUriOf: (file: PatchedFile) => Uri,
+): Disposable {
   const controller = comments.createCommentController('redisTopologyLab.patch', t('Redis Topologies'));
-  const spotOf = (place: Place | undefined): { readonly uri: Uri; readonly line: number } | undefined => {
-    const own = files.find(({ path }) => path === place?.file);
-    const file = own ?? files[0];
-    return file && { uri: patched(file), line: changedLineNear(file, own && place ? place.line - 1 : 0) };
+  const commentPositionOf = (
+    location: FilePosition | undefined,
+  ): { readonly uri: Uri; readonly line: number } | undefined => {
+    const problemFile = files.find(({ path }) => path === location?.file);
+    const file = problemFile ?? files[0];
+    return (
+      file && {
+        uri: patchedUriOf(file),
+        line: changedLineNear(file, problemFile && location ? location.line - 1 : 0),
+      }
+    );
   };
-  const add = (
-    place: Place | undefined,
+  const addThread = (
+    location: FilePosition | undefined,
     label: string,
-    name: string,
+    authorName: string,
     paragraphs: readonly string[],
   ): void => {
-    const spot = spotOf(place);
-    if (!spot || paragraphs.length === 0) return;
+    const position = commentPositionOf(location);
+    if (!position || paragraphs.length === 0) return;
     // A second comment would be listed as a reply.
     const comment = {
-      author: { name },
+      author: { name: authorName },
       body: new MarkdownString(paragraphs.join('\n\n')),
       mode: CommentMode.Preview,
     };
-    const thread = controller.createCommentThread(spot.uri, new Range(spot.line, 0, spot.line, 0), [comment]);
+    const thread = controller.createCommentThread(
+      position.uri,
+      new Range(position.line, 0, position.line, 0),
+      [comment],
+    );
     thread.label = label;
     thread.canReply = false;
     thread.collapsibleState = CommentThreadCollapsibleState.Expanded;
   };
-  add(undefined, t('Caution'), t('Before you apply it'), cautions.map(markdownOf));
-  for (const same of groupBy(reasons, ({ place }) => JSON.stringify(spotOf(place))))
-    add(
-      same[0].place,
+  addThread(undefined, t('Caution'), t('Before you apply it'), cautions.map(markdownOf));
+  for (const reasonGroup of groupBy(reasons, ({ place }) => JSON.stringify(commentPositionOf(place))))
+    addThread(
+      reasonGroup[0].place,
       t('Why'),
-      [...new Set(same.map(({ rule }) => rule))].join(', '),
-      same.map(({ what, cure }) => [what, ...cure].map(markdownOf).join('\n- ')),
+      [...new Set(reasonGroup.map(({ rule }) => rule))].join(', '),
+      reasonGroup.map(({ what, cure }) => [what, ...cure].map(markdownOf).join('\n- ')),
     );
   return controller;
 }
@@ -124,31 +138,31 @@ function showReasons({ files, reasons, cautions }: Preview, patched: (file: Patc
 const markdownOf = (line: Text): string => escapeMarkdown(localize(line));
 
 /** @throws Failure, Cancelled */
-export async function applyPreview(): Promise<void> {
-  if (!shown)
+export async function applyPreviewedPatch(): Promise<void> {
+  if (!openPreview)
     throw new Failure(text('This preview is no longer available'), { next: text('Choose the fix again.') });
-  await shown.preview.apply();
+  await openPreview.preview.apply();
 }
 
-export async function closePreview(): Promise<void> {
-  const wasShown = shown !== undefined;
-  await closeTabs();
-  if (wasShown) await backToProblems();
+export async function closePatchPreview(): Promise<void> {
+  const wasOpen = openPreview !== undefined;
+  await closePreviewTabs();
+  if (wasOpen) await restoreProblemsView();
 }
 
-async function closeTabs(): Promise<void> {
-  forget();
+async function closePreviewTabs(): Promise<void> {
+  disposePreview();
   await window.tabGroups.close(previewTabs());
 }
 
 /** VS Code has listed the reasons in its Comments view, which is empty now and hides Problems. */
-async function backToProblems(): Promise<void> {
+async function restoreProblemsView(): Promise<void> {
   await commands.executeCommand('workbench.action.problems.focus');
   await commands.executeCommand('workbench.action.focusActiveEditorGroup');
 }
 
-function forget(): void {
-  shown?.parts.dispose();
-  shown = undefined;
+function disposePreview(): void {
+  openPreview?.disposables.dispose();
+  openPreview = undefined;
   setContextKey('previewsPatch', false);
 }

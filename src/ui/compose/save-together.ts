@@ -7,28 +7,28 @@ import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { inform, type Offer } from '../core/dialogs/inform';
 import { t } from '../core/localize';
-import { fileKey, namesOf } from './documents';
+import { fileKey, joinDocumentNames } from './documents';
 
 interface FixedFile {
   /** The {@link fileKey} of each file of its project. */
-  readonly project: ReadonlySet<string>;
+  readonly projectFileKeys: ReadonlySet<string>;
   /** Its versions that have no unsaved edit of the user's: after the fix, and after Undo. */
-  readonly texts: readonly string[];
+  readonly textsWithoutUserEdits: readonly string[];
   state?: 'saving' | 'leftBehind' | undefined;
 }
 
 const fixedFiles = new Map<TextDocument, FixedFile>();
 
 /** Whether saving it would save more than a fix. */
-export const hasOwnEdits = (document: TextDocument): boolean =>
-  document.isDirty && !fixedFiles.get(document)?.texts.includes(document.getText());
+export const hasUserEdits = (document: TextDocument): boolean =>
+  document.isDirty && !fixedFiles.get(document)?.textsWithoutUserEdits.includes(document.getText());
 
 /** Such a save must not start a fix of its own, which would bring back one that was undone. */
-export const isSavedAlong = (key: string): boolean =>
+export const isBeingSavedWithProject = (key: string): boolean =>
   [...fixedFiles].some(([{ uri }, { state }]) => state === 'saving' && uri.toString() === key);
 
 /** The fixed files that are unsaved, although another file of their project has been saved. */
-export const leftBehind = (): TextDocument[] =>
+export const unsavedFixedDocuments = (): TextDocument[] =>
   [...fixedFiles].flatMap(([one, { state }]) => (one.isDirty && state === 'leftBehind' ? [one] : []));
 
 /** Makes an edit, and has its documents saved with the other files of their project. */
@@ -37,14 +37,19 @@ export async function trackEdit(
   inputs: readonly string[],
   edit: () => Promise<void>,
 ): Promise<void> {
-  const before = new Map(documents.filter((one) => !hasOwnEdits(one)).map((one) => [one, one.getText()]));
+  const textsBefore = new Map(
+    documents.filter((one) => !hasUserEdits(one)).map((one) => [one, one.getText()]),
+  );
   await edit();
-  const project = new Set(inputs.map(fileKey));
+  const projectFileKeys = new Set(inputs.map(fileKey));
   for (const document of documents) {
-    const old = before.get(document);
-    const earlier = fixedFiles.get(document);
-    const texts = old === undefined ? [] : [...(earlier?.texts ?? []), old, document.getText()];
-    fixedFiles.set(document, { project, texts, state: earlier?.state });
+    const oldText = textsBefore.get(document);
+    const previousEntry = fixedFiles.get(document);
+    const texts =
+      oldText === undefined
+        ? []
+        : [...(previousEntry?.textsWithoutUserEdits ?? []), oldText, document.getText()];
+    fixedFiles.set(document, { projectFileKeys, textsWithoutUserEdits: texts, state: previousEntry?.state });
   }
 }
 
@@ -56,39 +61,48 @@ export const saveOffer = (documents: readonly TextDocument[]): Offer => ({
   },
 });
 
-/** @param onChange is told that {@link leftBehind} may give another result */
-export function saveTogether(log: Log, onChange: () => void): Disposable {
+/** @param onChange is told that {@link unsavedFixedDocuments} may give another result */
+export function saveFixedFilesTogether(log: Log, onChange: () => void): Disposable {
   return Disposable.from(
     // Only after the save: if that fails, none of the files is saved.
-    workspace.onDidSaveTextDocument((saved) =>
-      saveOthers(saved, log).then(onChange, (error: unknown) => log.error(`save: ${errorMessage(error)}`)),
+    workspace.onDidSaveTextDocument((savedDocument) =>
+      saveOtherFixedFiles(savedDocument, log).then(onChange, (error: unknown) =>
+        log.error(`save: ${errorMessage(error)}`),
+      ),
     ),
     workspace.onDidCloseTextDocument((document) => fixedFiles.delete(document)),
   );
 }
 
-async function saveOthers(saved: TextDocument, log: Log): Promise<void> {
-  const own = fixedFiles.get(saved);
-  if (own?.state === 'saving') return;
-  if (own?.texts.includes(saved.getText())) own.state = undefined;
-  else fixedFiles.delete(saved);
-  const others = [...fixedFiles].filter(
-    ([one, { project, state }]) =>
-      one !== saved && one.isDirty && state !== 'saving' && project.has(saved.uri.toString()),
+async function saveOtherFixedFiles(savedDocument: TextDocument, log: Log): Promise<void> {
+  const savedEntry = fixedFiles.get(savedDocument);
+  if (savedEntry?.state === 'saving') return;
+  if (savedEntry?.textsWithoutUserEdits.includes(savedDocument.getText())) savedEntry.state = undefined;
+  else fixedFiles.delete(savedDocument);
+  const otherFiles = [...fixedFiles].filter(
+    ([document, { projectFileKeys, state }]) =>
+      document !== savedDocument &&
+      document.isDirty &&
+      state !== 'saving' &&
+      projectFileKeys.has(savedDocument.uri.toString()),
   );
-  const isNews = others.some(([, { state }]) => state !== 'leftBehind');
-  for (const [, file] of others) file.state = 'saving';
+  const hasUnreportedFiles = otherFiles.some(([, { state }]) => state !== 'leftBehind');
+  for (const [, file] of otherFiles) file.state = 'saving';
   try {
-    for (const [one] of others) if (!hasOwnEdits(one)) await one.save();
+    for (const [document] of otherFiles) if (!hasUserEdits(document)) await document.save();
   } finally {
-    for (const [one, file] of others) file.state = one.isDirty ? 'leftBehind' : undefined;
+    for (const [document, file] of otherFiles) file.state = document.isDirty ? 'leftBehind' : undefined;
   }
-  const documents = others.map(([one]) => one);
-  const left = documents.filter(({ isDirty }) => isDirty);
-  if (left.length > 0 && isNews) inform(log, notSaved(left), saveOffer(left));
-  if (left.length === 0 && documents.length > 0)
-    inform(log, t('Also saved {0}, which a fix had changed.', namesOf(documents)));
+  const documents = otherFiles.map(([one]) => one);
+  const stillUnsaved = documents.filter(({ isDirty }) => isDirty);
+  if (stillUnsaved.length > 0 && hasUnreportedFiles)
+    inform(log, notSavedMessage(stillUnsaved), saveOffer(stillUnsaved));
+  if (stillUnsaved.length === 0 && documents.length > 0)
+    inform(log, t('Also saved {0}, which a fix had changed.', joinDocumentNames(documents)));
 }
 
-export const notSaved = (documents: readonly TextDocument[]): string =>
-  t('Not saved: {0}. Compose reads only saved files, so a fix may be incomplete.', namesOf(documents));
+export const notSavedMessage = (documents: readonly TextDocument[]): string =>
+  t(
+    'Not saved: {0}. Compose reads only saved files, so a fix may be incomplete.',
+    joinDocumentNames(documents),
+  );

@@ -10,11 +10,11 @@ import {
 import type { AssistantTool } from '../../api/core/tool';
 import type { ToolName } from '../../api/core/tool-inputs';
 import { findSession, findTopology } from '../../core/monitor/lookup';
-import type { ResolveConflict } from '../../diagnosis/repair/plans/repair-plan';
-import type { Question } from '../../topologies/proposal';
+import type { KeyConflictResolver } from '../../diagnosis/repair/plans/repair-plan';
+import type { Confirmation } from '../../topologies/proposal';
 import type { CommandContext } from './command-context';
 import { errorSentence, localize } from './localize';
-import { offerMcpServer } from './mcp-server';
+import { registerMcpServer } from './mcp-server';
 import { escapeMarkdown } from './tree/topology-rows';
 
 /**
@@ -25,81 +25,86 @@ export async function contextForEngine(context: CommandContext, input: unknown):
   const { sessions } = context;
   if (typeof input !== 'object' || input === null) return context;
   if ('engine' in input && typeof input.engine === 'string')
-    return context.at(findSession(sessions, input.engine).id);
-  if (!sessions.several || !('topology' in input) || typeof input.topology !== 'string') return context;
+    return context.forId(findSession(sessions, input.engine).id);
+  if (!sessions.hasSeveral || !('topology' in input) || typeof input.topology !== 'string') return context;
   // If no engine has the topology, the tool itself reports that.
-  const found = await findTopology(sessions, input.topology);
-  return found ? context.at(found.topology.id) : context;
+  const match = await findTopology(sessions, input.topology);
+  return match ? context.forId(match.topology.id) : context;
 }
 
 /**
  * Offers the tools to the assistant of the editor, in the one way that it understands, so that none appears twice. Those
  * that change something ask the user first.
  */
-export const offerTools = (
+export const registerAssistantTools = (
   context: CommandContext,
   { extensionPath, packageJSON }: Extension<unknown>,
 ): Disposable =>
-  offerMcpServer(extensionPath) ?? registerTools(context, packageJSON.contributes.languageModelTools);
+  registerMcpServer(extensionPath) ??
+  registerLanguageModelTools(context, packageJSON.contributes.languageModelTools);
 
-function registerTools(context: CommandContext, declared: readonly { name: string }[]): Disposable {
+function registerLanguageModelTools(
+  context: CommandContext,
+  declaredTools: readonly { name: string }[],
+): Disposable {
   // Editors that are derived from VS Code may lack this part of its API.
   if (typeof lm?.registerTool !== 'function') return new Disposable(() => {});
   const register = ({ name }: { name: string }): Disposable => {
-    const tool = name.replace('redisTopology_', '') as ToolName;
-    const load = async () => (await import('../deferred')).TOOLS[tool];
-    return lm.registerTool(name, whenInvoked(context, load));
+    const toolName = name.replace('redisTopology_', '') as ToolName;
+    const loadTool = async () => (await import('../deferred')).TOOLS[toolName];
+    return lm.registerTool(name, lazyLanguageModelTool(context, loadTool));
   };
-  return Disposable.from(...declared.map(register));
+  return Disposable.from(...declaredTools.map(register));
 }
 
 /** Wraps a tool for VS Code; its code is loaded when an assistant first calls it. */
-export function whenInvoked(
+export function lazyLanguageModelTool(
   context: CommandContext,
-  load: () => Promise<AssistantTool>,
+  loadTool: () => Promise<AssistantTool>,
 ): LanguageModelTool<object> {
   return {
     prepareInvocation: ({ input }) =>
-      inWords(async () => {
-        const tool = await load();
+      withReadableErrors(async () => {
+        const tool = await loadTool();
         const question = tool.confirm && (await tool.confirm(await contextForEngine(context, input), input));
         return {
-          invocationMessage: localize(tool.doing(input)),
+          invocationMessage: localize(tool.progressMessage(input)),
           ...(question && {
-            confirmationMessages: { title: localize(question.title), message: messageOf(question) },
+            confirmationMessages: { title: localize(question.title), message: confirmationMessage(question) },
           }),
         };
       }),
     invoke: ({ input }, token) =>
-      inWords(async () => {
+      withReadableErrors(async () => {
         const abort = new AbortController();
-        const listening = token.onCancellationRequested(() => abort.abort());
+        const cancelSubscription = token.onCancellationRequested(() => abort.abort());
         try {
-          const tool = await load();
-          const meant = await contextForEngine(context, input);
+          const tool = await loadTool();
+          const engineContext = await contextForEngine(context, input);
           const operation = { signal: abort.signal, step: () => {} };
-          const said = await tool.act(meant, input, { operation, decide });
-          return new LanguageModelToolResult([new LanguageModelTextPart(said)]);
+          const reply = await tool.invoke(engineContext, input, { operation, decide });
+          return new LanguageModelToolResult([new LanguageModelTextPart(reply)]);
         } finally {
-          listening.dispose();
+          cancelSubscription.dispose();
         }
       }),
   };
 }
 
 /** The confirmation: what the plan means, followed by what it does. */
-function messageOf({ remarks, lines }: Question): MarkdownString {
+function confirmationMessage({ remarks, lines }: Confirmation): MarkdownString {
   const message = new MarkdownString();
   for (const remark of remarks) message.appendMarkdown(`${escapeMarkdown(localize(remark))}\n\n`);
   return message.appendCodeblock(lines.map(localize).join('\n'));
 }
 
-const decide: ResolveConflict = async (conflict) => (await import('../deferred')).decideConflict(conflict);
+const decide: KeyConflictResolver = async (conflict) =>
+  (await import('../deferred')).decideConflict(conflict);
 
 /** Rethrows errors with the message that a user would see, for the assistant to read. */
-async function inWords<T>(act: () => Promise<T>): Promise<T> {
+async function withReadableErrors<T>(action: () => Promise<T>): Promise<T> {
   try {
-    return await act();
+    return await action();
   } catch (error) {
     throw new Error(errorSentence(error), { cause: error });
   }

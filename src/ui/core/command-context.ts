@@ -1,22 +1,22 @@
 import type { EnvironmentVariableCollection, Memento } from 'vscode';
 import type { Application } from '../../core/application';
-import type { Document } from '../../core/document';
+import type { ReportDocument } from '../../core/document';
 import type { Text } from '../../core/model/text';
 import type { EngineSession, EngineSessions } from '../../core/monitor/engine-sessions';
-import type { WantedView } from '../../protocol';
+import type { RequestedView } from '../../protocol';
 import type { NextStarts } from '../compose/next-starts';
 import type { Notice } from './dialogs/inform';
 
 /** Everything commands need on one engine. */
 export interface CommandContext extends Application {
-  at(id: unknown): CommandContext;
-  openDashboard(topologyId: string, wanted?: WantedView, preserveFocus?: boolean): void;
+  forId(id: unknown): CommandContext;
+  openDashboard(topologyId: string, view?: RequestedView, preserveFocus?: boolean): void;
   isDashboardVisible(topologyId: string): boolean;
   /** Adds to the one notification that a command shows when it ends. */
-  notify(what: Text, more?: Omit<Notice, 'what'>): void;
+  notify(message: Text, options?: Omit<Notice, 'what'>): void;
   followLogs(nodeId: string): void;
   /** Opens a report, which is never updated, under a title. */
-  showReport(title: string, report: Document): Promise<void>;
+  showReport(title: string, report: ReportDocument): Promise<void>;
   /** Selects the row of a topology or node in the tree. */
   reveal(id: string): Promise<void>;
   /** Environment variables for terminals opened from now on. */
@@ -35,24 +35,26 @@ export interface CommandContext extends Application {
  * A command's implementation. `args` are the ones that VS Code's tree passes: the row on which the command was invoked
  * (the id of a topology or node), if any, then all selected rows. Other parts of the extension may pass the same.
  */
-export type Command = (context: CommandContext, args: readonly unknown[]) => Promise<void>;
+export type CommandHandler = (context: CommandContext, args: readonly unknown[]) => Promise<void>;
 
 /** The part of the context that is the same on all engines. */
-type SharedContext = Omit<CommandContext, 'monitor' | 'timeline' | 'diagnostics' | 'at'>;
+type SharedContext = Omit<CommandContext, 'monitor' | 'activity' | 'diagnostics' | 'forId'>;
 
 /** Creates the context for one engine; its `at` leads to the other engines. */
-export function contextOn(session: EngineSession, shared: SharedContext): CommandContext {
-  const { monitor, timeline, diagnostics } = session;
+export function createCommandContext(session: EngineSession, shared: SharedContext): CommandContext {
+  const { monitor, activity, diagnostics } = session;
   const sessions: EngineSessions = shared.sessions;
-  const here: CommandContext = {
+  const context: CommandContext = {
     ...shared,
     monitor,
-    timeline,
+    activity,
     diagnostics,
-    at(id) {
-      const there = sessions.of(id);
-      return there === undefined || there === session ? here : contextOn(there, shared);
+    forId(id) {
+      const targetSession = sessions.sessionOf(id);
+      return targetSession === undefined || targetSession === session
+        ? context
+        : createCommandContext(targetSession, shared);
     },
   };
-  return here;
+  return context;
 }

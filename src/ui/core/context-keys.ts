@@ -3,8 +3,12 @@ import { homedir } from 'node:os';
 import { commands, Disposable, workspace } from 'vscode';
 import type { Application } from '../../core/application';
 import { BuiltInNotStarted, builtInFolder } from '../../core/docker/connection/built-in-engine';
-import { type EngineTrouble, engineTrouble, WindowsContainers } from '../../core/docker/engine-errors';
-import { nodeCapabilities, shownRole, topologyCapabilities } from '../../core/model/capabilities';
+import {
+  connectionProblemOf,
+  type EngineConnectionProblem,
+  WindowsContainersFailure,
+} from '../../core/docker/engine-errors';
+import { displayRoleOf, nodeCapabilities, topologyCapabilities } from '../../core/model/capabilities';
 import { hidesFindings } from '../../core/model/exercise-steps';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
@@ -13,13 +17,13 @@ import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import type { EngineStatus } from '../../core/monitor/store';
 import { addressMonitorOf } from '../../diagnosis/addresses/address-monitor';
-import { FILE_GLOB, isTopologyFile } from '../../topologies/topology-file/topology-file-name';
+import { isTopologyFile, TOPOLOGY_FILE_GLOB } from '../../topologies/topology-file/topology-file-name';
 
 /**
  * Delay after the first of several changes before the context keys are recomputed, ms: nodes may answer many times a
  * second.
  */
-const GATHER_MS = 200;
+const UPDATE_DELAY_MS = 200;
 
 /**
  * Keeps the context keys used in the manifest's when clauses up to date; a key is only set when its value changes.
@@ -27,23 +31,23 @@ const GATHER_MS = 200;
  * word for each action that is possible now, from which the Command Palette selects its commands; the rows of the tree
  * use the same words. Until the topologies are `listed`, the palette offers all that might be possible.
  */
-export function keepContextKeys(
+export function syncContextKeys(
   sessions: EngineSessions,
   migrations: Application['migrations'],
   log: Log,
 ): Disposable {
-  const known = new Map<string, unknown>();
-  const set = (key: string, value: unknown) => {
-    if (known.get(key) === value) return;
-    known.set(key, value);
+  const currentValues = new Map<string, unknown>();
+  const setKey = (key: string, value: unknown) => {
+    if (currentValues.get(key) === value) return;
+    currentValues.set(key, value);
     void commands.executeCommand('setContext', key, value);
   };
   let timer: NodeJS.Timeout | undefined;
   const update = () => {
     clearTimeout(timer);
     timer = undefined;
-    set('redisTopologyLab.engine', engineState(sessions.main.monitor.store.engine));
-    set(
+    setKey('redisTopologyLab.engine', engineState(sessions.main.monitor.store.engine));
+    setKey(
       'redisTopologyLab.empty',
       !addressMonitorOf(sessions)?.surveys.length &&
         sessions.all.every(
@@ -51,61 +55,61 @@ export function keepContextKeys(
             store.engine.kind === 'ready' && store.listed && store.topologies.length === 0,
         ),
     );
-    set(
+    setKey(
       'redisTopologyLab.listed',
       sessions.all.every(({ monitor: { store } }) => store.listed || store.engine.kind === 'unavailable'),
     );
-    set('redisTopologyLab.can', [...possibleNow(sessions, migrations)].sort().join(' '));
+    setKey('redisTopologyLab.can', [...currentCapabilities(sessions, migrations)].sort().join(' '));
   };
-  const soon = () => {
-    timer ??= setTimeout(update, GATHER_MS);
+  const scheduleUpdate = () => {
+    timer ??= setTimeout(update, UPDATE_DELAY_MS);
   };
   // VS Code's own platform keys describe the machine of the window, which may not be the one that runs the extension.
-  set('redisTopologyLab.builtInEngine', process.platform === 'linux');
+  setKey('redisTopologyLab.builtInEngine', process.platform === 'linux');
   update();
   return Disposable.from(
-    { dispose: sessions.subscribe((change) => (change?.kind === 'topology' ? soon() : update())) },
-    { dispose: migrations.onChange(soon) },
+    { dispose: sessions.subscribe((change) => (change?.kind === 'topology' ? scheduleUpdate() : update())) },
+    { dispose: migrations.onChange(scheduleUpdate) },
     { dispose: () => clearTimeout(timer) },
-    watchTopologyFiles((are) => set('redisTopologyLab.file', are), log),
+    watchTopologyFiles((hasFiles) => setKey('redisTopologyLab.file', hasFiles), log),
   );
 }
 
 /** The actions that are possible on at least one topology, node or other item. */
-export function possibleNow(
+export function currentCapabilities(
   sessions: EngineSessions,
   migrations: Application['migrations'],
 ): ReadonlySet<string> {
-  const states = migrations.running.map((id) => migrations.of(id)?.state);
-  const stores = sessions.shown
+  const migrationStates = migrations.runningTopologyIds.map((id) => migrations.progressOf(id)?.state);
+  const stores = sessions.allWithAddresses
     .map(({ monitor }) => monitor.store)
     .filter(({ engine }) => engine.kind === 'ready');
   const topologies = stores.flatMap((store) => store.topologies);
   return new Set([
     ...topologies.flatMap(topologyCapabilities),
     ...topologies.flatMap((topology) =>
-      topology.nodes.flatMap((node) => nodeCapabilities(shownRole(node), node, topology)),
+      topology.nodes.flatMap((node) => nodeCapabilities(displayRoleOf(node), node, topology)),
     ),
     ...topologies.flatMap(({ joining = [] }) =>
       joining.some(({ state }) => state === 'abandoned') ? ['abandoned', 'leavable'] : [],
     ),
     ...(topologies.every(hidesFindings) ? [] : ['diagnosable']),
-    ...(topologies.some(hasLeftoverSample) ? ['leftoverSample'] : []),
-    ...(stores.some(({ saved }) => saved.length > 0) ? ['saved'] : []),
-    ...(stores.some(({ saved, hasUnfinishedBackups }) => saved.length > 0 || hasUnfinishedBackups)
+    ...(topologies.some(hasLeftoverSampleKeys) ? ['leftoverSample'] : []),
+    ...(stores.some(({ backups }) => backups.length > 0) ? ['saved'] : []),
+    ...(stores.some(({ backups, hasUnfinishedBackups }) => backups.length > 0 || hasUnfinishedBackups)
       ? ['deletableBackup']
       : []),
     ...(addressMonitorOf(sessions)?.surveys.length ? ['dismissible'] : []),
-    ...(sessions.several ? ['hideable'] : []),
-    ...(states.length > 0 ? ['migrating'] : []),
-    ...(states.some((state) => state !== 'paused') ? ['pausableMigration'] : []),
-    ...(states.includes('paused') ? ['pausedMigration'] : []),
+    ...(sessions.hasSeveral ? ['hideable'] : []),
+    ...(migrationStates.length > 0 ? ['migrating'] : []),
+    ...(migrationStates.some((state) => state !== 'paused') ? ['pausableMigration'] : []),
+    ...(migrationStates.includes('paused') ? ['pausedMigration'] : []),
     ...(existsSync(builtInFolder(process.env, homedir())) ? ['removableEngine'] : []),
   ]);
 }
 
 /** Whether sample keys have outlived their traffic, as after a restore. Stopping the traffic removes them otherwise. */
-function hasLeftoverSample({ nodes }: TopologySnapshot): boolean {
+function hasLeftoverSampleKeys({ nodes }: TopologySnapshot): boolean {
   const servers = nodes.flatMap(({ answer }) => (answer.kind === 'data' ? answer.server : []));
   return (
     servers.some(({ hasSampleData }) => hasSampleData) && !servers.some(({ sampleTraffic }) => sampleTraffic)
@@ -116,40 +120,44 @@ function hasLeftoverSample({ nodes }: TopologySnapshot): boolean {
  * Reports whether the workspace contains a topology file. If it does, VS Code activates the extension by itself. Its
  * watcher misses files that are created while the window is starting, so opening one counts too.
  */
-function watchTopologyFiles(tell: (are: boolean) => void, log: Log): Disposable {
-  let searches = 0;
-  const look = (): void => {
-    const search = ++searches;
-    workspace.findFiles(FILE_GLOB, '**/node_modules/**', 1).then(
+function watchTopologyFiles(onResult: (hasFiles: boolean) => void, log: Log): Disposable {
+  let searchCount = 0;
+  const searchFiles = (): void => {
+    const searchNumber = ++searchCount;
+    workspace.findFiles(TOPOLOGY_FILE_GLOB, '**/node_modules/**', 1).then(
       // An earlier search may end after a later one.
-      (found) => search === searches && tell(found.length > 0),
+      (files) => searchNumber === searchCount && onResult(files.length > 0),
       (error: unknown) => log.warn(`looking for topology files: ${errorMessage(error)}`),
     );
   };
-  const watcher = workspace.createFileSystemWatcher(FILE_GLOB, false, true, false);
-  look();
+  const watcher = workspace.createFileSystemWatcher(TOPOLOGY_FILE_GLOB, false, true, false);
+  searchFiles();
   return Disposable.from(
     watcher,
-    watcher.onDidCreate(look),
-    watcher.onDidDelete(look),
-    workspace.onDidOpenTextDocument(({ uri }) => isTopologyFile(uri.path) && look()),
+    watcher.onDidCreate(searchFiles),
+    watcher.onDidDelete(searchFiles),
+    workspace.onDidOpenTextDocument(({ uri }) => isTopologyFile(uri.path) && searchFiles()),
   );
 }
 
 /** For what no snapshot tells: new terminals have a topology's address, the active tab previews a patch, a check runs. */
-export function setContextKey(key: 'inTerminals' | 'previewsPatch' | 'checkingCluster', is: boolean): void {
-  void commands.executeCommand('setContext', `redisTopologyLab.${key}`, is);
+export function setContextKey(
+  key: 'inTerminals' | 'previewsPatch' | 'checkingCluster',
+  value: boolean,
+): void {
+  void commands.executeCommand('setContext', `redisTopologyLab.${key}`, value);
 }
 
 /** The values of the context key `redisTopologyLab.engine`, which selects the welcome text. */
-type EngineState = 'idle' | 'connecting' | 'ready' | 'notStarted' | 'windowsContainers' | EngineTrouble;
+type EngineState =
+  'idle' | 'connecting' | 'ready' | 'notStarted' | 'windowsContainers' | EngineConnectionProblem;
 
 /** Classifies an engine's status by what the user has to do about it. */
 function engineState(status: EngineStatus): EngineState {
   if (status.kind !== 'unavailable') return status.kind;
   if (status.failure instanceof BuiltInNotStarted) return 'notStarted';
-  if (status.failure instanceof WindowsContainers) return 'windowsContainers';
-  return engineTrouble(status.failure) ?? 'unreachable';
+  if (status.failure instanceof WindowsContainersFailure) return 'windowsContainers';
+  return connectionProblemOf(status.failure) ?? 'unreachable';
 }
 
 /** The engine's display name; empty before the engine is first needed. */

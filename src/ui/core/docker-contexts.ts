@@ -2,10 +2,10 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { Disposable, RelativePattern, Uri, workspace } from 'vscode';
 import { builtInFolder, startBuiltInEngine } from '../../core/docker/connection/built-in-engine';
-import { dockerConfigFolder, listContexts } from '../../core/docker/connection/contexts';
+import { dockerConfigFolder, listDockerContexts } from '../../core/docker/connection/contexts';
 import {
-  BUILT_IN,
-  type Endpoint,
+  BUILT_IN_SETTING,
+  type EngineEndpoint,
   isSameEndpoint,
   resolveEndpoint,
 } from '../../core/docker/connection/endpoint';
@@ -15,10 +15,10 @@ import type { EngineSession, EngineSessions } from '../../core/monitor/engine-se
 import { settings } from './settings';
 
 /** The docker command writes several files at a time; changes within this interval are handled together, ms. */
-const SETTLE_MS = 200;
+const DEBOUNCE_DELAY_MS = 200;
 
 /** VS Code's file watchers can miss a change, as seen on a busy machine, so contexts are also compared this often. ms */
-const COMPARE_MS = 15_000;
+const CONTEXT_POLL_INTERVAL_MS = 15_000;
 
 /**
  * Follows the user's choice of engines: the settings, and the docker command's own configuration, which `docker context
@@ -27,21 +27,21 @@ const COMPARE_MS = 15_000;
  */
 export function followDockerContext(sessions: EngineSessions): Disposable {
   const folder = Uri.file(dockerConfigFolder(process.env, homedir()));
-  const contexts = Uri.joinPath(folder, 'contexts');
+  const contextsFolder = Uri.joinPath(folder, 'contexts');
   let timer: NodeJS.Timeout | undefined;
-  const soon = () => {
+  const scheduleCheck = () => {
     clearTimeout(timer);
     timer = setTimeout(() => {
-      for (const session of sessions.all) void keepUp(session);
-    }, SETTLE_MS);
+      for (const session of sessions.all) void reconnectIfEndpointChanged(session);
+    }, DEBOUNCE_DELAY_MS);
   };
   return Disposable.from(
-    watched(new RelativePattern(folder, 'config.json'), soon),
-    watched(new RelativePattern(contexts, '**/*.{json,pem}'), soon),
-    compared(soon),
+    watchFiles(new RelativePattern(folder, 'config.json'), scheduleCheck),
+    watchFiles(new RelativePattern(contextsFolder, '**/*.{json,pem}'), scheduleCheck),
+    pollContexts(scheduleCheck),
     settings.onDockerContextChange(() => {
-      sessions.fit(settings.enginesBeside());
-      soon();
+      sessions.setAdditionalEngines(settings.additionalEngines());
+      scheduleCheck();
     }),
     { dispose: () => clearTimeout(timer) },
   );
@@ -51,11 +51,11 @@ export function followDockerContext(sessions: EngineSessions): Disposable {
  * Reconnects only if the endpoint changed: `docker login` writes the same file as `docker context use`, so most changes
  * are irrelevant.
  */
-async function keepUp({ asked, monitor }: EngineSession): Promise<void> {
+async function reconnectIfEndpointChanged({ requestedEngine, monitor }: EngineSession): Promise<void> {
   if (monitor.store.engine.kind === 'idle') return;
   try {
-    const meant = await engineEndpoint(asked);
-    if (monitor.endpoint && isSameEndpoint(monitor.endpoint, meant)) return;
+    const configuredEndpoint = await engineEndpoint(requestedEngine);
+    if (monitor.endpoint && isSameEndpoint(monitor.endpoint, configuredEndpoint)) return;
   } catch (error) {
     // Reconnecting runs into the same error and reports it as the engine's state.
     monitor.log.warn(`docker configuration: ${errorMessage(error)}`);
@@ -64,37 +64,39 @@ async function keepUp({ asked, monitor }: EngineSession): Promise<void> {
 }
 
 /** Calls back when the contexts differ from what they were at the previous comparison. */
-function compared(changed: () => void): Disposable {
-  let before: string | undefined;
+function pollContexts(onChange: () => void): Disposable {
+  let previous: string | undefined;
   const timer = setInterval(async () => {
-    const now = await listContexts(process.env, homedir()).then(JSON.stringify, errorMessage);
-    if (before !== undefined && now !== before) changed();
-    before = now;
-  }, COMPARE_MS);
+    const current = await listDockerContexts(process.env, homedir()).then(JSON.stringify, errorMessage);
+    if (previous !== undefined && current !== previous) onChange();
+    previous = current;
+  }, CONTEXT_POLL_INTERVAL_MS);
   return new Disposable(() => clearInterval(timer));
 }
 
-function watched(pattern: RelativePattern, changed: () => void): Disposable {
+function watchFiles(pattern: RelativePattern, onChange: () => void): Disposable {
   const watcher = workspace.createFileSystemWatcher(pattern);
   const events = [watcher.onDidCreate, watcher.onDidChange, watcher.onDidDelete];
-  return Disposable.from(watcher, ...events.map((on) => on(changed)));
+  return Disposable.from(watcher, ...events.map((on) => on(onChange)));
 }
 
 /**
  * The endpoint of one of this window's engines.
- * @param asked a context's name or an address; undefined for the current engine
+ * @param engineSetting a context's name or an address; undefined for the current engine
  * @throws Failure if it cannot be determined, or if the list already shows the same engine further up
  */
-export async function engineEndpoint(asked: string | undefined): Promise<Endpoint> {
+export async function engineEndpoint(engineSetting: string | undefined): Promise<EngineEndpoint> {
   const current = settings.endpoint();
-  if (asked === undefined) return current;
-  const all = settings.enginesBeside();
-  const before = all.slice(0, Math.max(0, all.indexOf(asked))).map(resolve);
-  const endpoint = await resolve(asked);
-  for (const outcome of await Promise.allSettled([current, ...before])) {
+  if (engineSetting === undefined) return current;
+  const additionalEngines = settings.additionalEngines();
+  const precedingEndpoints = additionalEngines
+    .slice(0, Math.max(0, additionalEngines.indexOf(engineSetting)))
+    .map(resolveSetting);
+  const endpoint = await resolveSetting(engineSetting);
+  for (const outcome of await Promise.allSettled([current, ...precedingEndpoints])) {
     // Endpoints that cannot be determined are reported in their own rows.
     if (outcome.status === 'rejected' || outcome.value.id !== endpoint.id) continue;
-    throw new Failure(text('{0} is the same engine as {1}', asked, outcome.value.name), {
+    throw new Failure(text('{0} is the same engine as {1}', engineSetting, outcome.value.name), {
       next: text('That engine is already shown, so you can hide this duplicate.'),
     });
   }
@@ -102,9 +104,9 @@ export async function engineEndpoint(asked: string | undefined): Promise<Endpoin
 }
 
 /** As {@link engineEndpoint}, for connecting to it: the built-in engine is started if it is not running. */
-export async function endpointToConnect(asked: string | undefined): Promise<Endpoint> {
-  const endpoint = await engineEndpoint(asked);
-  if (endpoint.source === BUILT_IN)
+export async function endpointToConnect(engineSetting: string | undefined): Promise<EngineEndpoint> {
+  const endpoint = await engineEndpoint(engineSetting);
+  if (endpoint.source === BUILT_IN_SETTING)
     await startBuiltInEngine(BUILT_IN_COMMAND, builtInFolder(process.env, homedir()));
   return endpoint;
 }
@@ -112,4 +114,4 @@ export async function endpointToConnect(asked: string | undefined): Promise<Endp
 /** The built-in engine is a separate program, bundled next to this file. */
 export const BUILT_IN_COMMAND = [process.execPath, join(__dirname, 'built-in-engine.js')];
 
-const resolve = (setting: string) => resolveEndpoint({ setting, env: process.env, home: homedir() });
+const resolveSetting = (setting: string) => resolveEndpoint({ setting, env: process.env, home: homedir() });

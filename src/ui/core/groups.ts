@@ -2,21 +2,21 @@ import { commands, extensions } from 'vscode';
 import { Failure } from '../../core/model/failure';
 import { text } from '../../core/model/text';
 import type { CommandId } from '../command-ids';
-import type { Command, CommandContext } from './command-context';
-import { possibleNow } from './context-keys';
+import type { CommandContext, CommandHandler } from './command-context';
+import { currentCapabilities } from './context-keys';
 import { quickPick } from './dialogs/quick-pick';
 import { t } from './localize';
 import { settings } from './settings';
 
-type Name = CommandId extends `redisTopologyLab.${infer Rest}` ? Rest : never;
+type CommandName = CommandId extends `redisTopologyLab.${infer Rest}` ? Rest : never;
 
 /**
  * Commands that one key binding offers together, each with the word that says whether it is possible. The Command Palette
  * lists them one by one instead.
  */
-type Group = Readonly<Partial<Record<Name, string>>>;
+type CommandGroup = Readonly<Partial<Record<CommandName, string>>>;
 
-export const GROUPS = {
+export const COMMAND_GROUPS = {
   nodeCommands: {
     enterPassword: 'locked',
     openConsole: 'reachable',
@@ -84,14 +84,18 @@ export const GROUPS = {
     removeBuiltInEngine: 'removableEngine',
     showIgnored: 'ignoring',
   },
-} as const satisfies Partial<Record<Name, Group>>;
+} as const satisfies Partial<Record<CommandName, CommandGroup>>;
 
 /** The words of the context key `can`, and those that only groups need. */
-const wordsNow = ({ sessions, migrations, terminalEnvironment }: CommandContext): ReadonlySet<string> =>
+const groupCapabilities = ({
+  sessions,
+  migrations,
+  terminalEnvironment,
+}: CommandContext): ReadonlySet<string> =>
   new Set([
     'always',
     process.platform,
-    ...possibleNow(sessions, migrations),
+    ...currentCapabilities(sessions, migrations),
     ...([...terminalEnvironment].length > 0 ? ['inTerminals'] : []),
     ...(settings.discovery().ignore.length > 0 ? ['ignoring'] : []),
   ]);
@@ -103,20 +107,20 @@ interface ContributedCommand {
 }
 
 function titleOf(id: string): string {
-  const all: readonly ContributedCommand[] | undefined = extensions.getExtension(
+  const contributedCommands: readonly ContributedCommand[] | undefined = extensions.getExtension(
     'topology-lab.redis-topology-lab',
   )?.packageJSON.contributes.commands;
-  const title = all?.find(({ command }) => command === id)?.title ?? id;
+  const title = contributedCommands?.find(({ command }) => command === id)?.title ?? id;
   return typeof title === 'string' ? title : title.value;
 }
 
 /** Creates a command that offers those of a group that are possible now. */
 export const groupCommand =
-  (group: Group): Command =>
+  (group: CommandGroup): CommandHandler =>
   async (context) => {
-    const words = wordsNow(context);
+    const capabilities = groupCapabilities(context);
     const items = Object.entries(group)
-      .filter(([, word]) => words.has(word))
+      .filter(([, capability]) => capabilities.has(capability))
       .map(([name]) => `redisTopologyLab.${name}`)
       .map((id) => ({ label: titleOf(id), id }));
     if (items.length === 0) throw new Failure(text('No topology is available for this command.'));

@@ -1,5 +1,5 @@
 import { l10n } from 'vscode';
-import { errorMessage, Failure, failureSentence as sentenceOf } from '../../core/model/failure';
+import { errorMessage, Failure, formatFailure as sentenceOf } from '../../core/model/failure';
 import { withNameLists } from '../../core/model/joined-names';
 import {
   joinTexts,
@@ -15,8 +15,8 @@ import {
 export const translate: Translate = (template, _action, editorKey) => l10n.t(editorKey ?? template);
 
 /** Renders a text in VS Code's display language. */
-export function localize(what: Text): string {
-  return render(withNameLists(what), translate);
+export function localize(message: Text): string {
+  return render(withNameLists(message), translate);
 }
 
 /** Translates an English template and fills in its arguments. */

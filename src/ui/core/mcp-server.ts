@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import { PREFIX_VARIABLE } from '../../core/docker/images/registry-prefix';
+import { REGISTRY_PREFIX_VARIABLE } from '../../core/docker/images/registry-prefix';
 import { settings } from './settings';
 
 /** What Cursor adds to the API for extensions: https://cursor.com/docs/extension-api */
@@ -16,33 +16,33 @@ interface CursorMcp {
   unregisterServer(name: string): void;
 }
 
-const NAME = 'redis-topology-lab';
+const SERVER_NAME = 'redis-topology-lab';
 
 /**
  * Offers the tools for assistants as an MCP server to an editor that wants them like that.
  * @returns undefined if it does not, as VS Code, whose assistant uses the tools that extensions register
  */
-export function offerMcpServer(extensionPath: string): vscode.Disposable | undefined {
+export function registerMcpServer(extensionPath: string): vscode.Disposable | undefined {
   const { cursor } = vscode as typeof vscode & { readonly cursor?: { readonly mcp?: CursorMcp } };
   const mcp = cursor?.mcp;
   if (!mcp) return undefined;
-  const offer = () => {
+  const register = () => {
     const engine = settings.dockerContext();
     const prefix = settings.registryPrefix();
     const options = engine === '' ? [] : ['--engine', engine];
     const args = [join(extensionPath, 'dist', 'command-line.js'), ...options, 'mcp'];
     // The editor's own program, which runs scripts like Node if it is told to.
-    const env = { ELECTRON_RUN_AS_NODE: '1', ...(prefix && { [PREFIX_VARIABLE]: prefix }) };
-    mcp.registerServer({ name: NAME, server: { command: process.execPath, args, env } });
+    const env = { ELECTRON_RUN_AS_NODE: '1', ...(prefix && { [REGISTRY_PREFIX_VARIABLE]: prefix }) };
+    mcp.registerServer({ name: SERVER_NAME, server: { command: process.execPath, args, env } });
   };
-  const offerAgain = () => {
-    mcp.unregisterServer(NAME);
-    offer();
+  const registerAgain = () => {
+    mcp.unregisterServer(SERVER_NAME);
+    register();
   };
-  offer();
+  register();
   return vscode.Disposable.from(
-    settings.onDockerContextChange(offerAgain),
-    settings.onRegistryPrefixChange(offerAgain),
-    new vscode.Disposable(() => mcp.unregisterServer(NAME)),
+    settings.onDockerContextChange(registerAgain),
+    settings.onRegistryPrefixChange(registerAgain),
+    new vscode.Disposable(() => mcp.unregisterServer(SERVER_NAME)),
   );
 }

@@ -5,36 +5,36 @@ import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import { localize, t } from './localize';
 
 /** Only an extension on the local side of a remote window sees this scheme. */
-export const isRemote = ({ scheme }: Uri): boolean => scheme === 'vscode-remote';
+export const isRemoteUri = ({ scheme }: Uri): boolean => scheme === 'vscode-remote';
 
 export const hasRemoteFolder = (): boolean =>
-  workspace.workspaceFolders?.some(({ uri }) => isRemote(uri)) === true;
+  workspace.workspaceFolders?.some(({ uri }) => isRemoteUri(uri)) === true;
 
-export const RUNS_LOCALLY: Text = text(
+export const RUNS_LOCALLY_MESSAGE: Text = text(
   'Topology Lab runs on your own machine, not where this window’s files are. It shows your own machine’s Docker, checks no Compose files here, and finds no programs for drills. To change that, open its page under Extensions, and install it on the remote side too.',
 );
 
-const TOLD = 'toldOfRemoteWindow';
+const NOTICE_SHOWN_KEY = 'toldOfRemoteWindow';
 
 /** Says that once, when a Compose file is opened or an engine is first used. */
 export function explainRemoteWindow(
   { globalState, extension }: ExtensionContext,
   sessions: EngineSessions,
 ): Disposable {
-  let isTold = globalState.get<boolean>(TOLD, false);
-  const tell = async (): Promise<void> => {
-    if (isTold) return;
-    isTold = true;
-    await globalState.update(TOLD, true);
-    if (await window.showInformationMessage(localize(RUNS_LOCALLY), t('Show Extension')))
+  let wasNoticeShown = globalState.get<boolean>(NOTICE_SHOWN_KEY, false);
+  const showNoticeOnce = async (): Promise<void> => {
+    if (wasNoticeShown) return;
+    wasNoticeShown = true;
+    await globalState.update(NOTICE_SHOWN_KEY, true);
+    if (await window.showInformationMessage(localize(RUNS_LOCALLY_MESSAGE), t('Show Extension')))
       await commands.executeCommand('extension.open', extension.id);
   };
-  const look = ({ uri }: { readonly uri: Uri }): void => {
-    if (isRemote(uri) && /compose[^/]*\.ya?ml$/i.test(uri.path)) void tell();
+  const onDocumentOpened = ({ uri }: { readonly uri: Uri }): void => {
+    if (isRemoteUri(uri) && /compose[^/]*\.ya?ml$/i.test(uri.path)) void showNoticeOnce();
   };
-  for (const document of workspace.textDocuments) look(document);
+  for (const document of workspace.textDocuments) onDocumentOpened(document);
   return Disposable.from(
-    workspace.onDidOpenTextDocument(look),
-    new Disposable(sessions.subscribe(() => void (hasRemoteFolder() && tell()))),
+    workspace.onDidOpenTextDocument(onDocumentOpened),
+    new Disposable(sessions.subscribe(() => void (hasRemoteFolder() && showNoticeOnce()))),
   );
 }

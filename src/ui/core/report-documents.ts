@@ -1,11 +1,11 @@
 import * as vscode from 'vscode';
-import { type Document, markdownText } from '../../core/document';
+import { type ReportDocument, renderMarkdown } from '../../core/document';
 import { localize, t } from './localize';
 
 const SCHEME = 'redis-topology';
 
 /** Serves the text of reports, which are read-only and never change. They do not survive a reload of the window. */
-export const registerReports = (): vscode.Disposable =>
+export const registerReportProvider = (): vscode.Disposable =>
   vscode.workspace.registerTextDocumentContentProvider(SCHEME, {
     provideTextDocumentContent: (uri) =>
       reports.get(uri.toString()) ?? `${t('This report is no longer available. Run its command again.')}\n`,
@@ -17,14 +17,14 @@ const MAX_REPORTS = 20;
 const reports = new Map<string, string>();
 
 /** Opens a report, such as the result of a verification, as a read-only document. */
-export async function showReport(title: string, report: Document): Promise<void> {
+export async function showReport(title: string, report: ReportDocument): Promise<void> {
   const uri = vscode.Uri.from({
     scheme: SCHEME,
     authority: 'report',
     path: `/${title}.md`,
     query: String(Date.now()),
   });
-  reports.set(uri.toString(), markdownText(report, localize));
+  reports.set(uri.toString(), renderMarkdown(report, localize));
   const [oldest] = reports.keys();
   if (reports.size > MAX_REPORTS && oldest !== undefined) reports.delete(oldest);
   await showMarkdown(uri);

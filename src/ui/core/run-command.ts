@@ -1,7 +1,7 @@
 import { Cancelled, errorMessage, Failure, type FailureAction } from '../../core/model/failure';
 import { text } from '../../core/model/text';
-import { type CommandId, MANAGE_TRUST } from '../command-ids';
-import type { Command, CommandContext } from './command-context';
+import { type CommandId, MANAGE_TRUST_COMMAND } from '../command-ids';
+import type { CommandContext, CommandHandler } from './command-context';
 import { type Offer, offerCommand, offerDashboard } from './dialogs/inform';
 import { collectNotices } from './dialogs/notices';
 import { failureSentence, t } from './localize';
@@ -23,59 +23,59 @@ export async function runCommand(
   context: CommandContext,
   id: CommandId,
   args: readonly unknown[],
-  command: Command,
+  command: CommandHandler,
 ): Promise<ShownFailure | undefined> {
   const { log } = context;
   log.info(`${id} ${args.filter((arg) => typeof arg === 'string').join(' ')}`);
   const notices = collectNotices(context);
   const showFailure = (message: string, remedies: readonly Offer[]): ShownFailure => {
-    notices.end({ what: text('{0}', message), severity: 'error', offers: remedies });
+    notices.flush({ what: text('{0}', message), severity: 'error', offers: remedies });
     return { message, remedies };
   };
   try {
-    await command(notices.context.at(args[0]), args);
+    await command(notices.context.forId(args[0]), args);
   } catch (error) {
     if (error instanceof Failure) {
       log.error(`${id}: ${error.message}`);
-      const run = (next: Command) => () => runCommand(context, id, args, next);
-      const goOn = (action: FailureAction) => {
-        const next = error instanceof FailedAfterAnswers ? error.goOn[action] : undefined;
-        return next && run(next);
+      const runnerFor = (handler: CommandHandler) => () => runCommand(context, id, args, handler);
+      const continueWith = (action: FailureAction) => {
+        const continuation = error instanceof FailedAfterAnswers ? error.continuations[action] : undefined;
+        return continuation && runnerFor(continuation);
       };
-      const attempt = { on: error.about ?? args[0], again: run(command), goOn };
-      return showFailure(failureSentence(error), remediesOf(context, error.remedies, attempt));
+      const attempt = { on: error.about ?? args[0], retry: runnerFor(command), continueWith };
+      return showFailure(failureSentence(error), remedyOffers(context, error.remedies, attempt));
     }
     if (!(error instanceof Cancelled)) {
       log.error(`${id}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       const message = t('An unexpected error occurred: {0}', errorMessage(error));
-      return showFailure(message, remediesOf(context, ['showLog'], {}));
+      return showFailure(message, remedyOffers(context, ['showLog'], {}));
     }
     log.info(`${id}: cancelled`);
   }
-  notices.end();
+  notices.flush();
   return undefined;
 }
 
-interface Attempt {
+interface FailedAttempt {
   /** What the remedies apply to: the id of a topology or a node, if known. */
   readonly on?: unknown;
   /** Runs the failed command again. Without it, there is no Try Again. */
-  readonly again?: Offer['run'];
+  readonly retry?: Offer['run'];
   /**
    * Replaces a remedy's usual action if the command can continue from the user's answers. Other ports or another image
    * can only be chosen in this way.
    */
-  readonly goOn?: (action: FailureAction) => Offer['run'] | undefined;
+  readonly continueWith?: (action: FailureAction) => Offer['run'] | undefined;
 }
 
-export function remediesOf(
+export function remedyOffers(
   context: CommandContext,
   actions: readonly FailureAction[],
-  { on, again, goOn }: Attempt,
+  { on, retry, continueWith }: FailedAttempt,
 ): Offer[] {
-  const usual: Record<FailureAction, Pick<Offer, 'title'> & Partial<Offer>> = {
+  const defaultOffers: Record<FailureAction, Pick<Offer, 'title'> & Partial<Offer>> = {
     showLog: { title: t('Show Log'), run: () => context.showLog() },
-    retry: { title: t('Try Again'), run: again },
+    retry: { title: t('Try Again'), run: retry },
     acceptLoss: { title: t('Continue Anyway') },
     chooseMaster: { title: t('Choose a Master') },
     chooseContext: offerCommand(t('Use Docker Context…'), 'redisTopologyLab.chooseContext'),
@@ -84,7 +84,7 @@ export function remediesOf(
       title: t('Set Registry Prefix…'),
       async run() {
         const isSet = await askForRegistryPrefix();
-        if (isSet) await (goOn?.('retry') ?? again)?.();
+        if (isSet) await (continueWith?.('retry') ?? retry)?.();
       },
     },
     choosePorts: { title: t('Choose Other Ports') },
@@ -94,11 +94,11 @@ export function remediesOf(
     removeTopology: offerCommand(t('Remove Topology…'), 'redisTopologyLab.removeTopology', on),
     openDashboard: offerDashboard(on),
     enterPassword: offerCommand(t('Enter Password…'), 'redisTopologyLab.enterPassword', on),
-    manageTrust: offerCommand(t('Manage Workspace Trust'), MANAGE_TRUST),
+    manageTrust: offerCommand(t('Manage Workspace Trust'), MANAGE_TRUST_COMMAND),
   };
   return actions.flatMap((action) => {
-    const run = goOn?.(action) ?? usual[action].run;
-    return run ? [{ title: usual[action].title, run }] : [];
+    const run = continueWith?.(action) ?? defaultOffers[action].run;
+    return run ? [{ title: defaultOffers[action].title, run }] : [];
   });
 }
 
@@ -109,7 +109,7 @@ export function remediesOf(
 export class FailedAfterAnswers extends Failure {
   constructor(
     cause: Failure,
-    readonly goOn: Readonly<Partial<Record<FailureAction, Command>>>,
+    readonly continuations: Readonly<Partial<Record<FailureAction, CommandHandler>>>,
   ) {
     const { why, next, remedies, about } = cause;
     super(cause.what, { why, next, remedies, about, cause });

@@ -5,12 +5,12 @@ import type { Login } from '../../core/model/secrets';
 import type { NotAskedReason, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import type { AddressAccess, AddressEntry } from '../../diagnosis/addresses/address-entry';
-import { AccessNeeded, findByAddress, Unreachable } from '../../diagnosis/addresses/watch-address';
-import { Forbidden, listContexts, listNamespaces } from '../../diagnosis/kubernetes/kubectl';
+import { AccessNeeded, AddressUnreachable, findByAddress } from '../../diagnosis/addresses/watch-address';
+import { KubernetesForbidden, listKubeContexts, listNamespaces } from '../../diagnosis/kubernetes/kubectl';
 import type { PodSurvey } from '../../diagnosis/kubernetes/pod-survey';
-import { certificateSecrets, passwordSecrets } from '../../diagnosis/kubernetes/secret-sources';
-import { findPods, noServers, type PodQuery } from '../../diagnosis/kubernetes/watch-pods';
-import type { Command, CommandContext } from '../core/command-context';
+import { passwordSecretNamesOf, tlsSecretNamesOf } from '../../diagnosis/kubernetes/secret-sources';
+import { findPods, noPodServersFailure, type PodQuery } from '../../diagnosis/kubernetes/watch-pods';
+import type { CommandContext, CommandHandler } from '../core/command-context';
 import { askInDialog } from '../core/dialogs/confirm';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
@@ -18,35 +18,39 @@ import { failureSentence, joinNames, localize, t } from '../core/localize';
 import { SavedAddresses } from './saved-addresses';
 
 /** Asks for an address, then only for what the servers turn out to need, and shows their topology. */
-export const addServers: Command = async (context) => {
+export const addServers: CommandHandler = async (context) => {
   let options: InputBoxOptions = {
     prompt: t(
       'The address of a data node or a sentinel. The other servers are discovered through it. The extension only reads from the servers.',
     ),
   };
   for (;;) {
-    const typed = await input({ ...options, placeHolder: 'redis://host:6379', validateInput: urlProblem });
+    const address = await askForText({
+      ...options,
+      placeHolder: 'redis://host:6379',
+      validateInput: urlProblem,
+    });
     try {
-      return await addServersAt(context, typed);
+      return await addServersAt(context, address);
     } catch (error) {
-      if (!(error instanceof Unreachable)) throw error;
-      options = { value: typed, prompt: failureSentence(error) };
+      if (!(error instanceof AddressUnreachable)) throw error;
+      options = { value: address, prompt: failureSentence(error) };
     }
   }
 };
 
 /** @throws Failure, Cancelled */
-async function addServersAt(context: CommandContext, typed: string): Promise<void> {
-  const monitor = addressesOf(context);
-  const { url, password, mayBePassword } = parseServerUrl(typed);
+async function addServersAt(context: CommandContext, address: string): Promise<void> {
+  const monitor = savedAddressesOf(context);
+  const { url, password, mayBePassword } = parseServerUrl(address);
   const { user, ...entry } = url;
   let access: AddressAccess = {
     entry: { ...entry, allowed: [] },
     logins: password ? [{ user, password }] : [],
   };
-  let untried = mayBePassword ? user : undefined;
+  let possiblePassword = mayBePassword ? user : undefined;
   for (;;) {
-    const found = await withNotificationProgress(
+    const result = await withNotificationProgress(
       context.log,
       t('Add Servers by Address'),
       true,
@@ -55,28 +59,28 @@ async function addServersAt(context: CommandContext, typed: string): Promise<voi
       if (error instanceof AccessNeeded) return error;
       throw error;
     });
-    if (found instanceof AccessNeeded) {
-      if (found.need === 'login' && untried !== undefined) {
-        access = { ...access, logins: [{ password: untried }] };
-        untried = undefined;
-      } else access = await supply(found, access, mayBePassword ? undefined : user);
+    if (result instanceof AccessNeeded) {
+      if (result.need === 'login' && possiblePassword !== undefined) {
+        access = { ...access, logins: [{ password: possiblePassword }] };
+        possiblePassword = undefined;
+      } else access = await askForMissingAccess(result, access, mayBePassword ? undefined : user);
       continue;
     }
-    const wider = await reachPeers(found.snapshot(), access).catch((error: unknown) => {
-      found.dispose();
+    const extendedAccess = await askToReachPeers(result.snapshot(), access).catch((error: unknown) => {
+      result.dispose();
       throw error;
     });
-    if (!wider) {
-      await monitor.add(found);
-      return context.openDashboard(found.id);
+    if (!extendedAccess) {
+      await monitor.add(result);
+      return context.openDashboard(result.id);
     }
-    found.dispose();
-    access = wider;
+    result.dispose();
+    access = extendedAccess;
   }
 }
 
-export const removeServers: Command = async (context, [id]) => {
-  const monitor = addressesOf(context);
+export const removeServers: CommandHandler = async (context, [id]) => {
+  const monitor = savedAddressesOf(context);
   const items = monitor.surveys
     .filter((one) => typeof id !== 'string' || one === monitor.surveyOf(id))
     .map((one) => ({ label: one.name, id: one.id }));
@@ -85,15 +89,15 @@ export const removeServers: Command = async (context, [id]) => {
   );
 };
 
-function addressesOf({ sessions }: CommandContext): SavedAddresses {
-  const monitor = sessions.addresses?.monitor;
+function savedAddressesOf({ sessions }: CommandContext): SavedAddresses {
+  const monitor = sessions.addressSession?.monitor;
   if (!(monitor instanceof SavedAddresses)) throw new Error('this window has no list of addresses');
   return monitor;
 }
 
-function urlProblem(typed: string): string | undefined {
+function urlProblem(address: string): string | undefined {
   try {
-    parseServerUrl(typed);
+    parseServerUrl(address);
     return undefined;
   } catch (error) {
     if (error instanceof Failure) return failureSentence(error);
@@ -101,25 +105,27 @@ function urlProblem(typed: string): string | undefined {
   }
 }
 
-const input = (options: InputBoxOptions): Promise<string> =>
+const askForText = (options: InputBoxOptions): Promise<string> =>
   inputBox({ title: t('Add Servers by Address'), ...options });
 
 /** Most servers have only a password, so the user name is asked for only on request. @throws Cancelled */
-async function askLogin(title: string, known: string | undefined, hasFailed = false): Promise<Login> {
-  const again = { label: t('Enter the Password Again') };
-  const asOther = { label: t('Log In as Another User…') };
-  const changesUser = hasFailed && (await quickPick([again, asOther], { title })) === asOther;
+async function askForLogin(title: string, knownUser: string | undefined, hasFailed = false): Promise<Login> {
+  const retryItem = { label: t('Enter the Password Again') };
+  const otherUserItem = { label: t('Log In as Another User…') };
+  const changesUser = hasFailed && (await quickPick([retryItem, otherUserItem], { title })) === otherUserItem;
   const prompt = t('The user name. Leave it empty if there is only a password.');
-  const user = changesUser ? (await input({ title, value: known, prompt })).trim() : (known ?? '');
-  const isNamed = user !== '' && user !== 'default';
-  const password = await input({
+  const user = changesUser
+    ? (await askForText({ title, value: knownUser, prompt })).trim()
+    : (knownUser ?? '');
+  const hasUserName = user !== '' && user !== 'default';
+  const password = await askForText({
     title,
     password: true,
-    prompt: isNamed
+    prompt: hasUserName
       ? t('The password of {0}. It is kept in VS Code’s secret storage.', user)
       : t('The password. It is kept in VS Code’s secret storage.'),
   });
-  return isNamed ? { user, password } : { password };
+  return hasUserName ? { user, password } : { password };
 }
 
 async function chooseFile(title: string): Promise<string> {
@@ -129,38 +135,44 @@ async function chooseFile(title: string): Promise<string> {
 }
 
 /** Asks for what the named server needs. @throws Cancelled */
-async function supply(
+async function askForMissingAccess(
   { need, what, why, choices }: AccessNeeded,
   access: AddressAccess,
   user: string | undefined,
 ): Promise<AddressAccess> {
   const title = localize(what);
-  const changed = (change: Partial<AddressEntry>): AddressAccess => ({
+  const withEntryChange = (change: Partial<AddressEntry>): AddressAccess => ({
     ...access,
     entry: { ...access.entry, ...change },
   });
-  const [tried] = access.logins;
+  const [triedLogin] = access.logins;
   if (need === 'login')
-    return { ...access, logins: [await askLogin(title, tried ? tried.user : user, tried !== undefined)] };
+    return {
+      ...access,
+      logins: [await askForLogin(title, triedLogin ? triedLogin.user : user, triedLogin !== undefined)],
+    };
   if (need === 'masterName') {
     const items = choices.map((label) => ({ label }));
-    return changed({ masterName: (await quickPick(items, { title })).label });
+    return withEntryChange({ masterName: (await quickPick(items, { title })).label });
   }
   const action = need === 'serverName' ? t('Enter the Server’s Name…') : t('Choose a Certificate…');
   await askInDialog(title, why, action);
   if (need === 'serverName')
-    return changed({
-      sni: (await input({ prompt: t('The host name that the server’s certificate must match.') })).trim(),
+    return withEntryChange({
+      sni: (
+        await askForText({ prompt: t('The host name that the server’s certificate must match.') })
+      ).trim(),
     });
-  if (need === 'authority') return changed({ cacert: await chooseFile(t('The CA certificate (PEM)')) });
-  return changed({
+  if (need === 'authority')
+    return withEntryChange({ cacert: await chooseFile(t('The CA certificate (PEM)')) });
+  return withEntryChange({
     cert: await chooseFile(t('Your client certificate (PEM)')),
     key: await chooseFile(t('The private key of your client certificate (PEM)')),
   });
 }
 
 /** Asks before a password goes to servers that the user did not name. Undefined if nothing is to be tried. @throws Cancelled */
-async function reachPeers(
+async function askToReachPeers(
   { nodes }: TopologySnapshot,
   { entry, logins }: AddressAccess,
 ): Promise<AddressAccess | undefined> {
@@ -171,11 +183,11 @@ async function reachPeers(
   const lacksConsent = namesWith('noConsent').length > 0;
   const names = namesWith(lacksConsent ? 'noConsent' : 'noLogin');
   if (names.length === 0) return undefined;
-  const [message, yes] = lacksConsent
+  const [message, confirmLabel] = lacksConsent
     ? [t('Send the password to these servers too?'), t('Send Password')]
     : [t('These servers need different credentials'), t('Enter Password…')];
   const detail = `${joinNames(names)}\n\n${t('These servers were reported by the server whose address you entered. If you skip them, they are not checked.')}`;
-  if ((await askInDialog(message, detail, yes, t('Skip Them'))) !== yes) return undefined;
+  if ((await askInDialog(message, detail, confirmLabel, t('Skip Them'))) !== confirmLabel) return undefined;
   return {
     entry: {
       ...entry,
@@ -183,37 +195,37 @@ async function reachPeers(
     },
     logins: lacksConsent
       ? logins
-      : [...logins.slice(0, 1), await askLogin(message, logins[1]?.user, logins.length > 1)],
+      : [...logins.slice(0, 1), await askForLogin(message, logins[1]?.user, logins.length > 1)],
   };
 }
 
 /** Asks for a context and a namespace, and shows the topologies in its pods from then on. */
-export const addFromKubernetes: Command = async (context) => {
-  const monitor = addressesOf(context);
-  const find = (query: PodQuery): Promise<PodSurvey> =>
+export const addFromKubernetes: CommandHandler = async (context) => {
+  const monitor = savedAddressesOf(context);
+  const surveyPods = (query: PodQuery): Promise<PodSurvey> =>
     withNotificationProgress(context.log, t('Add from Kubernetes'), true, (operation) =>
       findPods(monitor, query, operation),
     );
-  const place = await choosePlace(context);
-  let survey = await find(place);
+  const podQuery = await askForNamespace(context);
+  let survey = await surveyPods(podQuery);
   try {
-    if (survey.topologies().length === 0) throw noServers(survey);
-    if (await mayReadSecrets(survey)) {
+    if (survey.topologies().length === 0) throw noPodServersFailure(survey);
+    if (await askToReadSecrets(survey)) {
       survey.dispose();
-      survey = await find({ ...place, readsSecrets: true });
+      survey = await surveyPods({ ...podQuery, readsSecrets: true });
     }
     await monitor.addNamespace(survey);
   } catch (error) {
     survey.dispose();
     throw error;
   }
-  const [only, ...others] = survey.topologies();
-  if (only && others.length === 0) context.openDashboard(only.id);
+  const [firstTopology, ...others] = survey.topologies();
+  if (firstTopology && others.length === 0) context.openDashboard(firstTopology.id);
 };
 
-async function choosePlace({ log }: CommandContext): Promise<PodQuery> {
+async function askForNamespace({ log }: CommandContext): Promise<PodQuery> {
   const title = t('Add from Kubernetes');
-  const contexts = await listContexts();
+  const contexts = await listKubeContexts();
   if (contexts.length === 0)
     throw new Failure(text('kubectl has no contexts'), {
       next: text('Check that “{0}” works in a terminal.', 'kubectl get pods'),
@@ -224,30 +236,35 @@ async function choosePlace({ log }: CommandContext): Promise<PodQuery> {
     { title, placeHolder: t('Select a context. The extension only reads from the cluster.') },
   );
   const names = await withViewProgress(log, () => listNamespaces(context)).catch((error: unknown) => {
-    if (error instanceof Forbidden) return [];
+    if (error instanceof KubernetesForbidden) return [];
     throw error;
   });
-  const other = { label: t('Type a Namespace…'), alwaysShow: true };
-  const items = [...names.map((label) => ({ label })), other];
+  const typeItem = { label: t('Type a Namespace…'), alwaysShow: true };
+  const items = [...names.map((label) => ({ label })), typeItem];
   const picked =
-    names.length === 0 ? other : await quickPick(items, { title, placeHolder: t('Select a namespace') });
+    names.length === 0 ? typeItem : await quickPick(items, { title, placeHolder: t('Select a namespace') });
   const namespace =
-    picked === other ? await inputBox({ title, prompt: t('The name of the namespace') }) : picked.label;
+    picked === typeItem ? await inputBox({ title, prompt: t('The name of the namespace') }) : picked.label;
   return { context, namespace: namespace.trim() };
 }
 
 /** Asks only if a server needs them. @throws Cancelled */
-async function mayReadSecrets({ routes }: PodSurvey): Promise<boolean> {
-  const locked = routes.filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === 'noConsent');
-  if (locked.length === 0) return false;
-  const secrets = locked.flatMap(({ candidate: { object, container } }) => [
-    ...passwordSecrets(object, container),
-    ...certificateSecrets(object, container),
+async function askToReadSecrets({ routes }: PodSurvey): Promise<boolean> {
+  const lockedRoutes = routes.filter(
+    ({ answer }) => answer.kind === 'notAsked' && answer.reason === 'noConsent',
+  );
+  if (lockedRoutes.length === 0) return false;
+  const secrets = lockedRoutes.flatMap(({ candidate: { apiPod, container } }) => [
+    ...passwordSecretNamesOf(apiPod, container),
+    ...tlsSecretNamesOf(apiPod, container),
   ]);
   const detail = t(
     'Some servers require a password or a certificate. Each is read from what its pod refers to ({0}), is sent only to that pod, and is not stored. This also applies to pods that are added to the namespace later.',
     [...new Set(secrets)].join(', ') || 'env',
   );
-  const yes = t('Read Secrets');
-  return (await askInDialog(t('Log in with the pods’ Secrets?'), detail, yes, t('Skip Them'))) === yes;
+  const confirmLabel = t('Read Secrets');
+  return (
+    (await askInDialog(t('Log in with the pods’ Secrets?'), detail, confirmLabel, t('Skip Them'))) ===
+    confirmLabel
+  );
 }

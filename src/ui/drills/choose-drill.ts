@@ -8,26 +8,26 @@ import { observedRole } from '../../core/model/topology';
 import type { DrillPlan } from '../../drills/drill/plan-drill';
 import { scriptCommand } from '../../drills/drill/runbook';
 import { FAULT_KINDS } from '../../drills/faults/faults';
-import { OLD_CONNECTIONS, type OldConnections } from '../../drills/programs/old-connections';
+import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../drills/programs/old-connections';
 import { failureSentence, localize, t } from '../core/localize';
-import { askInTurn, type Choice, type Step } from '../topologies/wizard/prompt';
+import { askSteps, type PromptChoice, type PromptStep } from '../topologies/wizard/prompt';
 import { programStep, testClientsOnly } from './choose-program';
 import {
   breakableNodes,
-  CONNECTIONS,
-  type Connection,
+  CONNECTIONS_BY_SHAPE,
+  chosenVictim,
   connectionAdvice,
   type DrillChoice,
-  fitted,
-  isVictimOpen,
+  fitChoiceToVictim,
+  isVictimUndecided,
   offeredFaults,
-  victimOf,
+  type ProgramConnection,
 } from './drill-choice';
 import { scriptStep } from './drill-script';
-import { checkUrl } from './offer-url';
+import { validateRequestUrl } from './offer-url';
 
 /** What the summary needs to know. */
-export interface DrillSurroundings {
+export interface DrillChoiceContext {
   readonly topology: TopologySnapshot;
   readonly state: Memento;
   /** Whether programs work through an endpoint that this window has opened. */
@@ -36,40 +36,43 @@ export interface DrillSurroundings {
   plan(choice: DrillChoice): Promise<DrillPlan>;
 }
 
-type Field = 'program' | 'url' | 'connection' | 'oldConnections' | 'fault' | 'victim' | 'script';
+type DrillField = 'program' | 'url' | 'connection' | 'oldConnections' | 'fault' | 'victim' | 'script';
 
 /** `check` stands in for `start` while the drill is not possible. */
-type Row = Choice<'start' | 'check' | Field>;
+type SummaryRow = PromptChoice<'start' | 'check' | DrillField>;
 
 /** Shows what a drill will do, in rows that can be changed; Enter accepts it. @throws Failure, Cancelled */
-export async function chooseDrill(around: DrillSurroundings, first: DrillChoice): Promise<DrillChoice> {
-  const { topology } = around;
+export async function chooseDrill(
+  context: DrillChoiceContext,
+  initialChoice: DrillChoice,
+): Promise<DrillChoice> {
+  const { topology } = context;
   const title = t('Failure drill on {0}', topology.name);
-  const steps = fieldSteps(around);
-  const summary: Step<DrillChoice> = async (ask, start) => {
-    for (let now = start; ;) {
-      const { setback } = now;
-      const rows = fieldRows(around, now);
-      const chosen = await ask.pick({
-        placeholder: setback
+  const steps = fieldSteps(context);
+  const summaryStep: PromptStep<DrillChoice> = async (ask, startChoice) => {
+    for (let current = startChoice; ;) {
+      const { startProblem } = current;
+      const rows = fieldRows(context, current);
+      const action = await ask.pick({
+        placeholder: startProblem
           ? t('Your program did not get going. Select what to change')
           : t('Press Enter to start the drill, or select what to change'),
-        items: startRow(around, now).then((row) => [row, ...rows]),
-        isActive: (value) => value === setback?.field,
+        items: startRow(context, current).then((row) => [row, ...rows]),
+        isActive: (value) => value === startProblem?.field,
       });
-      if (chosen === undefined) return undefined;
-      if (chosen === 'start') return now;
-      if (chosen === 'check') continue;
-      const changed = await askInTurn({ title, within: true }, [steps[chosen]], now);
-      if (changed) now = fitted(topology, { ...changed, setback: undefined });
+      if (action === undefined) return undefined;
+      if (action === 'start') return current;
+      if (action === 'check') continue;
+      const changed = await askSteps({ title, isNested: true }, [steps[action]], current);
+      if (changed) current = fitChoiceToVictim(topology, { ...changed, startProblem: undefined });
     }
   };
-  const choice = await askInTurn({ title }, [summary], fitted(topology, first));
+  const choice = await askSteps({ title }, [summaryStep], fitChoiceToVictim(topology, initialChoice));
   if (!choice) throw new Cancelled();
   return choice;
 }
 
-async function startRow({ topology, plan }: DrillSurroundings, choice: DrillChoice): Promise<Row> {
+async function startRow({ topology, plan }: DrillChoiceContext, choice: DrillChoice): Promise<SummaryRow> {
   try {
     if (choice.script) await scriptCommand(choice.script);
     const { rescue } = await plan(choice);
@@ -78,7 +81,9 @@ async function startRow({ topology, plan }: DrillSurroundings, choice: DrillChoi
       label: `$(play) ${t('Start the drill')}`,
       description: t('It affects everyone who uses {0}', topology.name),
       // The plan is about the first master, which may not be the one that is broken.
-      detail: localize(isVictimOpen(topology, choice) ? FAULT_KINDS[choice.fault].words.like : rescue.expect),
+      detail: localize(
+        isVictimUndecided(topology, choice) ? FAULT_KINDS[choice.fault].words.analogy : rescue.expect,
+      ),
     };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
@@ -90,44 +95,44 @@ async function startRow({ topology, plan }: DrillSurroundings, choice: DrillChoi
   }
 }
 
-function fieldRows({ topology, isEndpointInUse }: DrillSurroundings, choice: DrillChoice): Row[] {
+function fieldRows({ topology, isEndpointInUse }: DrillChoiceContext, choice: DrillChoice): SummaryRow[] {
   const { program, connection, oldConnections, fault, script } = choice;
-  const node = victimOf(topology, choice);
-  const oldRow: Row = {
+  const node = chosenVictim(topology, choice);
+  const oldConnectionsRow: SummaryRow = {
     value: 'oldConnections',
     label: `$(debug-disconnect) ${t('Connections to the old master')}`,
     description: oldConnectionsItem(oldConnections).label,
   };
-  const victimRow: Row = {
+  const victimRow: SummaryRow = {
     value: 'victim',
     label: `$(server) ${t('Node')}`,
-    description: isVictimOpen(topology, choice) ? t('the master that your program uses') : node.name,
+    description: isVictimUndecided(topology, choice) ? t('the master that your program uses') : node.name,
   };
-  const scriptRow: Row = {
+  const scriptRow: SummaryRow = {
     value: 'script',
     label: `$(file-code) ${t('Script to rehearse')}`,
     description: script ?? t('None'),
   };
   return [
     ...programRows(topology.shape, choice),
-    ...((program ? connection === 'endpoint' : isEndpointInUse && !script) ? [oldRow] : []),
+    ...((program ? connection === 'endpoint' : isEndpointInUse && !script) ? [oldConnectionsRow] : []),
     ...(fault === 'none' ? [] : [victimRow]),
     { value: 'fault', label: `$(zap) ${t('Fault')}`, description: localize(FAULT_KINDS[fault].words.name) },
     ...(workspace.isTrusted ? [scriptRow] : []),
   ];
 }
 
-function programRows(shape: Shape, choice: DrillChoice): Row[] {
-  const { program, connection, setback } = choice;
+function programRows(shape: Shape, choice: DrillChoice): SummaryRow[] {
+  const { program, connection, startProblem } = choice;
   const label = `$(terminal) ${t('Program')}`;
   if (!program) {
-    const none = testClientsOnly();
-    return [{ value: 'program', label, description: none.label, detail: none.detail }];
+    const noProgramItem = testClientsOnly();
+    return [{ value: 'program', label, description: noProgramItem.label, detail: noProgramItem.detail }];
   }
-  const way = connectionItem(shape, connection);
-  const advice = setback && connectionAdvice(shape, choice);
-  const urlTrouble = setback?.url
-    ? t('{0} did not work. Enter another URL.', setback.url)
+  const connectionChoice = connectionItem(shape, connection);
+  const advice = startProblem && connectionAdvice(shape, choice);
+  const urlProblem = startProblem?.url
+    ? t('{0} did not work. Enter another URL.', startProblem.url)
     : t('Your program did not use Redis. If it is a web server, enter a URL.');
   return [
     {
@@ -135,7 +140,7 @@ function programRows(shape: Shape, choice: DrillChoice): Row[] {
       label,
       description: program.line,
       detail:
-        setback && setback.field !== 'url'
+        startProblem && startProblem.field !== 'url'
           ? `$(warning) ${t('This command did not work. Its output is in the terminal.')}`
           : t('It is started in the folder {0}, and stopped after the drill.', basename(program.folder)),
     },
@@ -143,18 +148,18 @@ function programRows(shape: Shape, choice: DrillChoice): Row[] {
       value: 'url',
       label: `$(globe) ${t('URL to request')}`,
       description: program.url ?? t('Offered if your program prints one and is idle'),
-      ...(setback?.field === 'url' && { description: t('None'), detail: `$(warning) ${urlTrouble}` }),
+      ...(startProblem?.field === 'url' && { description: t('None'), detail: `$(warning) ${urlProblem}` }),
     },
     {
       value: 'connection',
       label: `$(plug) ${t('Connects to')}`,
-      description: way.label,
-      detail: advice ? `$(warning) ${localize(advice)}` : way.detail,
+      description: connectionChoice.label,
+      detail: advice ? `$(warning) ${localize(advice)}` : connectionChoice.detail,
     },
   ];
 }
 
-function connectionItem(shape: Shape, value: Connection): Choice<Connection> {
+function connectionItem(shape: Shape, value: ProgramConnection): PromptChoice<ProgramConnection> {
   if (value === 'endpoint')
     return {
       value,
@@ -170,8 +175,8 @@ function connectionItem(shape: Shape, value: Connection): Choice<Connection> {
     : { value, label: t('Sentinels'), detail: t('It asks the sentinels in REDIS_SENTINELS for the master.') };
 }
 
-function oldConnectionsItem(value: OldConnections): Choice<OldConnections> {
-  const words = {
+function oldConnectionsItem(value: OldConnectionsMode): PromptChoice<OldConnectionsMode> {
+  const labels = {
     keep: {
       label: t('Keep them'),
       detail: t('Like a DNS change: existing connections stay with the old master.'),
@@ -182,15 +187,15 @@ function oldConnectionsItem(value: OldConnections): Choice<OldConnections> {
       detail: t('Like a machine that disappears: the connections stay open, but get no replies.'),
     },
   };
-  return { value, ...words[value] };
+  return { value, ...labels[value] };
 }
 
 /** A question that sets a field to one of several values. */
 function listStep<F extends 'connection' | 'oldConnections' | 'fault' | 'victim'>(
   field: F,
   placeholder: string,
-  items: (choice: DrillChoice) => Choice<NonNullable<DrillChoice[F]>>[],
-): Step<DrillChoice> {
+  items: (choice: DrillChoice) => PromptChoice<NonNullable<DrillChoice[F]>>[],
+): PromptStep<DrillChoice> {
   return async (ask, choice) => {
     const value = await ask.pick({
       placeholder,
@@ -201,40 +206,43 @@ function listStep<F extends 'connection' | 'oldConnections' | 'fault' | 'victim'
   };
 }
 
-const fieldSteps = ({ topology, state }: DrillSurroundings): Record<Field, Step<DrillChoice>> => ({
+const fieldSteps = ({
+  topology,
+  state,
+}: DrillChoiceContext): Record<DrillField, PromptStep<DrillChoice>> => ({
   async program(ask, choice) {
-    const chosen = await askInTurn({ title: ask.title, within: true }, [programStep(state)], choice);
+    const chosen = await askSteps({ title: ask.title, isNested: true }, [programStep(state)], choice);
     if (!chosen) return undefined;
-    const isMaster = observedRole(victimOf(topology, choice)) === 'master';
-    const others = chosen.program && { script: undefined, ...(!isMaster && { victim: undefined }) };
-    return { ...choice, program: chosen.program, ...others };
+    const isMaster = observedRole(chosenVictim(topology, choice)) === 'master';
+    const resetFields = chosen.program && { script: undefined, ...(!isMaster && { victim: undefined }) };
+    return { ...choice, program: chosen.program, ...resetFields };
   },
   script: scriptStep(state),
   async url(ask, choice) {
     const { program } = choice;
-    const given = await ask.line({
+    const input = await ask.inputText({
       prompt: t(
         'A web server only uses Redis while it gets requests. Leave this empty if your program uses Redis without getting requests.',
       ),
       placeholder: t('URL to request during the drill (optional)'),
       value: program?.url ?? '',
-      validate: checkUrl,
+      validate: validateRequestUrl,
     });
-    if (given === undefined) return undefined;
-    return { ...choice, program: program && { ...program, url: given.trim() || undefined } };
+    if (input === undefined) return undefined;
+    return { ...choice, program: program && { ...program, url: input.trim() || undefined } };
   },
   connection: listStep('connection', t('How does your program connect to Redis?'), () =>
-    CONNECTIONS[topology.shape].map((one) => connectionItem(topology.shape, one)),
+    CONNECTIONS_BY_SHAPE[topology.shape].map((one) => connectionItem(topology.shape, one)),
   ),
   oldConnections: listStep(
     'oldConnections',
     t('When REDIS_URL leads to a new master, what happens to the open connections?'),
-    () => OLD_CONNECTIONS.map(oldConnectionsItem),
+    () => OLD_CONNECTIONS_MODES.map(oldConnectionsItem),
   ),
   fault: listStep('fault', t('Select what happens to the node'), (choice) =>
     offeredFaults(topology, choice).map((value) => {
-      const { name, like } = FAULT_KINDS[value].words;
-      return { value, label: localize(name), detail: localize(like) };
+      const { name, analogy } = FAULT_KINDS[value].words;
+      return { value, label: localize(name), detail: localize(analogy) };
     }),
   ),
   victim: listStep('victim', t('Select a node to break'), ({ program }) =>

@@ -4,12 +4,12 @@ import { text } from '../../core/model/text';
 import { isRecord, parseJson } from '../../core/model/util/json';
 import { readDrilledPrograms } from '../../core/stored/workspace';
 import { isScriptName } from '../../drills/programs/child-program';
-import type { OldConnections } from '../../drills/programs/old-connections';
-import { firstFolder } from '../core/dialogs/chosen-files';
+import type { OldConnectionsMode } from '../../drills/programs/old-connections';
+import { defaultDialogFolder } from '../core/dialogs/chosen-files';
 import { assertTrusted } from '../core/dialogs/confirm';
 import { t } from '../core/localize';
-import { hasRemoteFolder, RUNS_LOCALLY } from '../core/remote-window';
-import { askInTurn, type Choice, forbid, type Step } from '../topologies/wizard/prompt';
+import { hasRemoteFolder, RUNS_LOCALLY_MESSAGE } from '../core/remote-window';
+import { askSteps, type PromptChoice, type PromptStep, validationError } from '../topologies/wizard/prompt';
 
 /** How to run a program of the user's. */
 export interface ChosenProgram {
@@ -23,11 +23,14 @@ export interface ChosenProgram {
 
 interface RememberedProgram extends ChosenProgram {
   /** Its latest drills, each identified by the time its fault began. */
-  readonly drills: readonly { readonly at: number; readonly oldConnections?: OldConnections | undefined }[];
+  readonly drills: readonly {
+    readonly at: number;
+    readonly oldConnections?: OldConnectionsMode | undefined;
+  }[];
 }
 
 /** The key in the workspace's storage. Commands are kept only there: reports are shared with everyone who uses the engine. */
-const PROGRAMS = 'drill.programs';
+const PROGRAMS_KEY = 'drill.programs';
 
 const MAX_PROGRAMS = 5;
 
@@ -35,45 +38,49 @@ const MAX_PROGRAMS = 5;
 const MAX_DRILLS = 20;
 
 /** The most recent first. */
-export const rememberedPrograms = (state: Memento): readonly RememberedProgram[] =>
-  readDrilledPrograms(state.get<readonly RememberedProgram[]>(PROGRAMS));
+export const rememberedPrograms = (workspaceState: Memento): readonly RememberedProgram[] =>
+  readDrilledPrograms(workspaceState.get<readonly RememberedProgram[]>(PROGRAMS_KEY));
 
-const isSame = (a: ChosenProgram, b: ChosenProgram): boolean =>
+const isSameProgram = (a: ChosenProgram, b: ChosenProgram): boolean =>
   a.line === b.line && a.folder === b.folder && a.url === b.url;
 
 export async function rememberProgram(
-  state: Memento,
+  workspaceState: Memento,
   { line, folder, url }: ChosenProgram,
   drill: RememberedProgram['drills'][number],
 ): Promise<void> {
   const program = { line, folder, url };
-  const all = rememberedPrograms(state);
-  const drills = [drill, ...(all.find((one) => isSame(one, program))?.drills ?? [])].slice(0, MAX_DRILLS);
-  const others = all.filter((one) => !isSame(one, program));
-  await state.update(PROGRAMS, [{ ...program, drills }, ...others].slice(0, MAX_PROGRAMS));
+  const remembered = rememberedPrograms(workspaceState);
+  const drills = [drill, ...(remembered.find((one) => isSameProgram(one, program))?.drills ?? [])].slice(
+    0,
+    MAX_DRILLS,
+  );
+  const others = remembered.filter((one) => !isSameProgram(one, program));
+  await workspaceState.update(PROGRAMS_KEY, [{ ...program, drills }, ...others].slice(0, MAX_PROGRAMS));
 }
 
 /** For a program that no longer works. */
-export async function forgetProgram(state: Memento, program: ChosenProgram): Promise<void> {
-  const others = rememberedPrograms(state).filter((one) => !isSame(one, program));
-  await state.update(PROGRAMS, others);
+export async function forgetProgram(workspaceState: Memento, program: ChosenProgram): Promise<void> {
+  const others = rememberedPrograms(workspaceState).filter((one) => !isSameProgram(one, program));
+  await workspaceState.update(PROGRAMS_KEY, others);
 }
 
 /** @throws Failure in Restricted Mode */
-export const assertMayStart = (): void => assertTrusted(text('Programs are not started in Restricted Mode'));
+export const assertMayStartPrograms = (): void =>
+  assertTrusted(text('Programs are not started in Restricted Mode'));
 
 const localFolders = (): Uri[] =>
-  (workspace.workspaceFolders?.map(({ uri }) => uri) ?? [firstFolder()]).filter(
+  (workspace.workspaceFolders?.map(({ uri }) => uri) ?? [defaultDialogFolder()]).filter(
     ({ scheme }) => scheme === 'file',
   );
 
 /** The latest program that worked, or else a script of the workspace that keeps running. */
-export async function usualProgram(state: Memento): Promise<ChosenProgram | undefined> {
+export async function defaultProgram(workspaceState: Memento): Promise<ChosenProgram | undefined> {
   if (!workspace.isTrusted) return undefined;
-  const [latest] = rememberedPrograms(state);
+  const [latest] = rememberedPrograms(workspaceState);
   if (latest) return latest;
   // Without a workspace, a script in the home folder is nothing that the user is working on.
-  const scripts = workspace.workspaceFolders ? await scriptsIn(localFolders()) : [];
+  const scripts = workspace.workspaceFolders ? await findWorkspaceScripts(localFolders()) : [];
   return scripts.find(({ keepsRunning }) => keepsRunning)?.program;
 }
 
@@ -81,83 +88,85 @@ interface WithProgram {
   readonly program: ChosenProgram | undefined;
 }
 
-export const testClientsOnly = (): Choice<'none'> => ({
+export const testClientsOnly = (): PromptChoice<'none'> => ({
   value: 'none',
   label: t('Test clients only'),
   detail: t('Starts no program of yours. Those that are already connected are observed too.'),
 });
 
 /** Offers the commands of earlier drills and the workspace's scripts, another command, or none. It throws Failure. */
-export function programStep(state: Memento): Step<WithProgram> {
-  return async (ask, present) => {
+export function programStep(workspaceState: Memento): PromptStep<WithProgram> {
+  return async (ask, current) => {
     const folders = localFolders();
-    const item = (value: ChosenProgram, about: string | undefined): Choice<ChosenProgram> => ({
+    const toChoice = (value: ChosenProgram, note: string | undefined): PromptChoice<ChosenProgram> => ({
       value,
       label: value.line,
-      description: [about ?? [], folders.length > 1 ? value.folder : []].flat().join(' · '),
+      description: [note ?? [], folders.length > 1 ? value.folder : []].flat().join(' · '),
     });
-    const remembered = rememberedPrograms(state);
-    const isNew = ({ program }: Script): boolean =>
+    const remembered = rememberedPrograms(workspaceState);
+    const isNew = ({ program }: WorkspaceScript): boolean =>
       !remembered.some(({ line, folder }) => line === program.line && folder === program.folder);
-    const items = scriptsIn(folders).then((scripts): Choice<ChosenProgram | 'other' | 'none'>[] => [
-      ...remembered.map((one) => item(one, one.url)),
-      ...scripts.filter(isNew).map(({ program, runs }) => item(program, runs)),
-      {
-        value: 'other',
-        label: t('Enter a Command…'),
-        alwaysShow: true,
-        ...(hasRemoteFolder() && {
-          detail: t('For the programs of this window, install Topology Lab on the remote side.'),
-        }),
-      },
-      testClientsOnly(),
-    ]);
+    const items = findWorkspaceScripts(folders).then(
+      (scripts): PromptChoice<ChosenProgram | 'other' | 'none'>[] => [
+        ...remembered.map((one) => toChoice(one, one.url)),
+        ...scripts.filter(isNew).map(({ program, scriptBody }) => toChoice(program, scriptBody)),
+        {
+          value: 'other',
+          label: t('Enter a Command…'),
+          alwaysShow: true,
+          ...(hasRemoteFolder() && {
+            detail: t('For the programs of this window, install Topology Lab on the remote side.'),
+          }),
+        },
+        testClientsOnly(),
+      ],
+    );
     for (;;) {
       const chosen = await ask.pick({ placeholder: t('Select the command that starts your program'), items });
       if (chosen === undefined) return undefined;
       if (chosen === 'none') return { program: undefined };
-      assertMayStart();
-      const program = chosen === 'other' ? await askForProgram(ask.title, folders, present.program) : chosen;
+      assertMayStartPrograms();
+      const program = chosen === 'other' ? await askForProgram(ask.title, folders, current.program) : chosen;
       if (program) return { program };
     }
   };
 }
 
 /** Scripts that usually keep running. Others, such as `dev:reset`, must not be started by a mere Enter. */
-const LONG_RUNNING = ['start', 'dev', 'start:dev', 'serve', 'worker'];
+const LONG_RUNNING_SCRIPTS = ['start', 'dev', 'start:dev', 'serve', 'worker'];
 
-interface Script {
+interface WorkspaceScript {
   readonly program: ChosenProgram;
-  readonly runs?: string;
+  readonly scriptBody?: string;
   readonly keepsRunning: boolean;
 }
 
 /** Those that keep running come first. */
-const scriptsIn = async (folders: readonly Uri[]): Promise<Script[]> =>
-  (await Promise.all(folders.map(scriptsOf)))
+const findWorkspaceScripts = async (folders: readonly Uri[]): Promise<WorkspaceScript[]> =>
+  (await Promise.all(folders.map(findFolderScripts)))
     .flat()
     .sort((a, b) => Number(b.keepsRunning) - Number(a.keepsRunning));
 
-async function scriptsOf(uri: Uri): Promise<Script[]> {
+async function findFolderScripts(uri: Uri): Promise<WorkspaceScript[]> {
   // Most folders have no such files. A command can still be typed.
-  const read = (name: string): Promise<string | undefined> =>
+  const readFileText = (name: string): Promise<string | undefined> =>
     Promise.resolve(workspace.fs.readFile(Uri.joinPath(uri, name))).then(
       (bytes) => new TextDecoder().decode(bytes),
       () => undefined,
     );
   const folder = uri.fsPath;
-  const manifest = parseJson(await read('package.json'));
+  const manifest = parseJson(await readFileText('package.json'));
   const scripts = isRecord(manifest) && isRecord(manifest.scripts) ? manifest.scripts : {};
-  const names = new Set([...LONG_RUNNING.filter((name) => name in scripts), ...Object.keys(scripts)]);
-  const listed = [...names].filter(isScriptName).map((name) => ({
+  const names = new Set([...LONG_RUNNING_SCRIPTS.filter((name) => name in scripts), ...Object.keys(scripts)]);
+  const packageScripts = [...names].filter(isScriptName).map((name) => ({
     program: { line: name === 'start' ? 'npm start' : `npm run ${name}`, folder },
-    runs: String(scripts[name]),
-    keepsRunning: LONG_RUNNING.includes(name),
+    scriptBody: String(scripts[name]),
+    keepsRunning: LONG_RUNNING_SCRIPTS.includes(name),
   }));
   // This is what npm starts in the absence of a script.
-  const hasServer = !('start' in scripts) && (await read('server.js')) !== undefined;
+  const hasServer = !('start' in scripts) && (await readFileText('server.js')) !== undefined;
   return [
-    ...listed,
+    ...packageScripts,
     ...(hasServer ? [{ program: { line: 'node server.js', folder }, keepsRunning: true }] : []),
   ];
 }
@@ -166,38 +175,41 @@ async function scriptsOf(uri: Uri): Promise<Script[]> {
 function askForProgram(
   title: string,
   folders: readonly Uri[],
-  present: ChosenProgram | undefined,
+  currentProgram: ChosenProgram | undefined,
 ): Promise<ChosenProgram | undefined> {
-  const [first, ...others] = folders;
+  const [first, ...otherFolders] = folders;
   if (!first)
     throw new Failure(
       text('The files of this workspace are not on the machine on which this extension runs'),
       {
         next: hasRemoteFolder()
-          ? RUNS_LOCALLY
+          ? RUNS_LOCALLY_MESSAGE
           : text('Start your program yourself, and then run a failure drill.'),
       },
     );
-  const lineStep: Step<ChosenProgram> = async (ask, program) => {
-    const line = await ask.line({
+  const lineStep: PromptStep<ChosenProgram> = async (ask, program) => {
+    const line = await ask.inputText({
       prompt: t(
         'Your program gets REDIS_URL and related environment variables. It has to keep using the topology until it is stopped.',
       ),
       placeholder: t('Command that starts your program'),
       value: program.line,
-      validate: (given) =>
-        given.trim() ? undefined : forbid(text('Enter a command, such as node server.js.')),
+      validate: (input) =>
+        input.trim() ? undefined : validationError(text('Enter a command, such as node server.js.')),
     });
     return line === undefined ? undefined : { ...program, line: line.trim() };
   };
-  const folderStep: Step<ChosenProgram> = async (ask, program) => {
+  const folderStep: PromptStep<ChosenProgram> = async (ask, program) => {
     const folder = await ask.pick({
       placeholder: t('Select the folder to run your program in'),
       items: folders.map(({ fsPath }) => ({ value: fsPath, label: fsPath })),
-      isActive: (value) => value === present?.folder,
+      isActive: (value) => value === currentProgram?.folder,
     });
     return folder === undefined ? undefined : { ...program, folder };
   };
-  const steps = others.length > 0 ? [lineStep, folderStep] : [lineStep];
-  return askInTurn({ title, within: true }, steps, { line: present?.line ?? '', folder: first.fsPath });
+  const steps = otherFolders.length > 0 ? [lineStep, folderStep] : [lineStep];
+  return askSteps({ title, isNested: true }, steps, {
+    line: currentProgram?.line ?? '',
+    folder: first.fsPath,
+  });
 }

@@ -2,36 +2,36 @@ import { StatusBarAlignment, window } from 'vscode';
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { text } from '../../core/model/text';
-import { type Recording, startClusterCheck } from '../../drills/cluster-check/cluster-check';
-import { clusterCheckReport, clusterCommand } from '../../drills/cluster-check/cluster-check-report';
-import type { Command } from '../core/command-context';
+import { type ClusterCheckRecording, startClusterCheck } from '../../drills/cluster-check/cluster-check';
+import { clusterCheckReport, formatClusterRunCommand } from '../../drills/cluster-check/cluster-check-report';
+import type { CommandHandler } from '../core/command-context';
 import { setContextKey } from '../core/context-keys';
 import { inform, offerCommand } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { t } from '../core/localize';
 
-const STOP = 'redisTopologyLab.stopClusterCheck';
+const STOP_COMMAND = 'redisTopologyLab.stopClusterCheck';
 
 /** Ends the check of this window; undefined if there is none. */
 let requestStop: (() => void) | undefined;
 
-function setRunning(stop: (() => void) | undefined): void {
+function setStopCallback(stop: (() => void) | undefined): void {
   requestStop = stop;
   setContextKey('checkingCluster', stop !== undefined);
 }
 
 /** Records what programs send to a topology until the user stops it, and shows what a cluster would do with that. */
-export const checkClusterCommand: Command = async (from, args) => {
-  const which = text('Select the topology that your program uses');
-  const { context, topology } = await pickTopology(from, args, which, 'recordable');
+export const checkClusterCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select the topology that your program uses');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'recordable');
   if (requestStop)
     throw new Failure(text('A cluster check is already running'), {
       next: text('Stop it in the status bar first.'),
     });
   const { id, name, spec } = topology;
   const title = t('Cluster check of {0}', name);
-  const stopped = new Promise<void>(setRunning);
+  const stopped = new Promise<void>(setStopCallback);
   try {
     const recording = await withNotificationProgress(context.log, title, true, (operation) =>
       startClusterCheck(context, id, [], operation),
@@ -42,31 +42,35 @@ export const checkClusterCommand: Command = async (from, args) => {
       { title: t('Stop and Show Report'), run: () => requestStop?.() },
       offerCommand(t('Set REDIS_URL…'), 'redisTopologyLab.runWith', id),
     );
-    await showRecording(name, recording, Promise.race([stopped, recording.ended]));
+    await showRecordingStatus(name, recording, Promise.race([stopped, recording.ended]));
     const check = await withNotificationProgress(context.log, title, true, recording.stop);
     await context.showReport(
       title,
-      clusterCheckReport(title, check, clusterCommand(spec ? ['--image', spec.image] : [])),
+      clusterCheckReport(title, check, formatClusterRunCommand(spec ? ['--image', spec.image] : [])),
     );
   } finally {
-    setRunning(undefined);
+    setStopCallback(undefined);
   }
 };
 
-export const stopClusterCheckCommand: Command = async () => {
+export const stopClusterCheckCommand: CommandHandler = async () => {
   if (!requestStop) throw new Failure(text('No cluster check is running in this window.'));
   requestStop();
 };
 
 /** Counts the commands in the status bar, so that the user sees whether the program has found the topology. */
-async function showRecording(name: string, recording: Recording, until: Promise<unknown>): Promise<void> {
-  const item = window.createStatusBarItem(STOP, StatusBarAlignment.Left);
+async function showRecordingStatus(
+  name: string,
+  recording: ClusterCheckRecording,
+  until: Promise<unknown>,
+): Promise<void> {
+  const item = window.createStatusBarItem(STOP_COMMAND, StatusBarAlignment.Left);
   const update = (): void => {
     item.text = `$(record) ${t('Recording {0}: {1} commands', name, formatCount(recording.commands()))}`;
   };
   item.name = t('Cluster check of {0}', name);
   item.tooltip = t('Stop and Show Report');
-  item.command = STOP;
+  item.command = STOP_COMMAND;
   update();
   item.show();
   const timer = setInterval(update, 500);

@@ -1,19 +1,21 @@
 import type { Memento } from 'vscode';
-import { existing, Failure } from '../../core/model/failure';
+import { Failure, requireExisting } from '../../core/model/failure';
 import type { Fault } from '../../core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Shape } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import { possibleFaults } from '../../drills/drill/plan-drill';
-import type { OldConnections } from '../../drills/programs/old-connections';
-import { type ChosenProgram, rememberedPrograms, usualProgram } from './choose-program';
+import type { OldConnectionsMode } from '../../drills/programs/old-connections';
+import { type ChosenProgram, defaultProgram, rememberedPrograms } from './choose-program';
 
 /** How the program of a drill finds the master. */
-export type Connection = 'endpoint' | 'nodes';
+export type ProgramConnection = 'endpoint' | 'nodes';
 
 /** The usual one comes first. */
-export const CONNECTIONS: Readonly<Record<Shape, readonly [Connection, ...Connection[]]>> = {
+export const CONNECTIONS_BY_SHAPE: Readonly<
+  Record<Shape, readonly [ProgramConnection, ...ProgramConnection[]]>
+> = {
   replication: ['endpoint'],
   sentinel: ['endpoint', 'nodes'],
   cluster: ['nodes'],
@@ -25,17 +27,17 @@ export interface DrillChoice {
   readonly program: ChosenProgram | undefined;
   /** The path of a script to run, instead of a program. */
   readonly script?: string | undefined;
-  readonly connection: Connection;
-  readonly oldConnections: OldConnections;
+  readonly connection: ProgramConnection;
+  readonly oldConnections: OldConnectionsMode;
   readonly fault: Fault;
   /** The id of the node to break; by default a master, and one that the program uses. */
   readonly victim: string | undefined;
   /** Set if the program did not get to work in the previous attempt. */
-  readonly setback?: Setback | undefined;
+  readonly startProblem?: ProgramStartProblem | undefined;
 }
 
 /** The answer that is most likely to blame, with the URL that was requested in vain. */
-export interface Setback {
+export interface ProgramStartProblem {
   readonly field: 'program' | 'url' | 'connection';
   readonly url?: string | undefined;
 }
@@ -48,28 +50,32 @@ export function connectionAdvice(shape: Shape, { connection }: DrillChoice): Tex
 }
 
 /** What to ask again after a program did not get to work. @param isIdle false if it has exited */
-export function setbackOf(shape: Shape, choice: DrillChoice, isIdle: boolean): Setback {
+export function startProblemOf(shape: Shape, choice: DrillChoice, isIdle: boolean): ProgramStartProblem {
   if (isIdle) return { field: 'url', url: choice.program?.url };
   return { field: connectionAdvice(shape, choice) ? 'connection' : 'program' };
 }
 
 /** The answers of an earlier drill of a program. Only a drill through an endpoint has stored `oldConnections`. */
-export function connectionOf(
+export function connectionChoiceOf(
   shape: Shape,
-  drill: { readonly oldConnections?: OldConnections | undefined } | undefined,
+  drill: { readonly oldConnections?: OldConnectionsMode | undefined } | undefined,
 ): Pick<DrillChoice, 'connection' | 'oldConnections'> {
-  const used = drill && (drill.oldConnections ? 'endpoint' : 'nodes');
+  const previousConnection = drill && (drill.oldConnections ? 'endpoint' : 'nodes');
   return {
-    connection: CONNECTIONS[shape].find((one) => one === used) ?? CONNECTIONS[shape][0],
+    connection:
+      CONNECTIONS_BY_SHAPE[shape].find((one) => one === previousConnection) ?? CONNECTIONS_BY_SHAPE[shape][0],
     oldConnections: drill?.oldConnections ?? 'keep',
   };
 }
 
 /** The latest program that worked, or else the one that the workspace suggests. */
-export async function usualChoice(state: Memento, { shape }: TopologySnapshot): Promise<DrillChoice> {
+export async function defaultDrillChoice(
+  workspaceState: Memento,
+  { shape }: TopologySnapshot,
+): Promise<DrillChoice> {
   return {
-    program: await usualProgram(state),
-    ...connectionOf(shape, rememberedPrograms(state)[0]?.drills[0]),
+    program: await defaultProgram(workspaceState),
+    ...connectionChoiceOf(shape, rememberedPrograms(workspaceState)[0]?.drills[0]),
     fault: 'freeze',
     victim: undefined,
   };
@@ -86,32 +92,32 @@ export function breakableNodes(topology: TopologySnapshot): NodeSnapshot[] {
 }
 
 /** @throws Failure if the node is gone, or if none is running */
-export function victimOf(topology: TopologySnapshot, { victim }: DrillChoice): NodeSnapshot {
-  if (victim !== undefined) return existing(topology.nodes.find(({ id }) => id === victim));
+export function chosenVictim(topology: TopologySnapshot, { victim }: DrillChoice): NodeSnapshot {
+  if (victim !== undefined) return requireExisting(topology.nodes.find(({ id }) => id === victim));
   const [node] = breakableNodes(topology);
   if (!node) throw new Failure(text('No node of {0} is running', topology.name));
   return node;
 }
 
 /** Whether the master is only chosen once the program works. */
-export const isVictimOpen = ({ shape }: TopologySnapshot, { program, victim }: DrillChoice): boolean =>
+export const isVictimUndecided = ({ shape }: TopologySnapshot, { program, victim }: DrillChoice): boolean =>
   shape === 'cluster' && program !== undefined && victim === undefined;
 
 /** Freezing comes first: most programs survive a crash, which closes their connections, but few a silent master. */
 export const offeredFaults = (topology: TopologySnapshot, choice: DrillChoice): Fault[] => [
   ...(choice.script ? (['none'] as const) : []),
-  ...possibleFaults(victimOf(topology, choice), topology).toSorted(
+  ...possibleFaults(chosenVictim(topology, choice), topology).toSorted(
     (a, b) => Number(b === 'freeze') - Number(a === 'freeze'),
   ),
 ];
 
 /** Fits the other answers to the node: a program is only started for a master. @throws Failure */
-export function fitted(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
-  const node = victimOf(topology, choice);
+export function fitChoiceToVictim(topology: TopologySnapshot, choice: DrillChoice): DrillChoice {
+  const node = chosenVictim(topology, choice);
   const faults = offeredFaults(topology, choice);
   return {
     ...choice,
     fault: faults.find((one) => one === choice.fault) ?? faults[0] ?? choice.fault,
-    ...(observedRole(node) !== 'master' && { program: undefined, setback: undefined }),
+    ...(observedRole(node) !== 'master' && { program: undefined, startProblem: undefined }),
   };
 }

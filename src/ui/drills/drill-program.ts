@@ -7,23 +7,29 @@ import { connectionHint } from '../../drills/drill/with-programs/connection-hint
 import { drillProgram, type ProgramToDrill } from '../../drills/drill/with-programs/drill-program';
 import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
 import { shellCommandLabel } from '../../drills/programs/child-program';
-import { forwardNodes, isOnlyPublishedHere } from '../../drills/programs/forward-nodes';
+import { forwardNodes, isPublishedOnlyOnLoopback } from '../../drills/programs/forward-nodes';
 import { openEndpoint } from '../../drills/programs/master-endpoint';
-import { accessForPrograms } from '../../topologies/connection-code/program-access';
+import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
 import type { CommandContext } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { localize, t } from '../core/localize';
-import { assertMayStart, type ChosenProgram, forgetProgram, rememberProgram } from './choose-program';
-import { connectionAdvice, type DrillChoice, isVictimOpen, type Setback, setbackOf } from './drill-choice';
+import { assertMayStartPrograms, type ChosenProgram, forgetProgram, rememberProgram } from './choose-program';
+import {
+  connectionAdvice,
+  type DrillChoice,
+  isVictimUndecided,
+  type ProgramStartProblem,
+  startProblemOf,
+} from './drill-choice';
 import { openedEndpoint } from './endpoint';
 import { offerUrl } from './offer-url';
 import { ProgramTerminal } from './program-terminal';
 
 /** The latest attempts of this window whose programs did not get to work, by topology id. They are never stored. */
-const failed = new Map<string, DrillChoice>();
+const failedChoices = new Map<string, DrillChoice>();
 
 /** The answers of the previous attempt if its program did not get to work, without a URL that did not help. */
-export const failedChoice = (topologyId: string): DrillChoice | undefined => failed.get(topologyId);
+export const failedChoice = (topologyId: string): DrillChoice | undefined => failedChoices.get(topologyId);
 
 /**
  * Starts a program of the user's, breaks a master, and stops the program.
@@ -36,81 +42,95 @@ export async function drillUserProgram(
   choice: DrillChoice & { readonly program: ChosenProgram },
   mustConfirm: boolean,
 ): Promise<number> {
-  assertMayStart();
+  assertMayStartPrograms();
   const { monitor, workspaceState, storageFolder } = context;
   const { id } = topology;
   const { fault, victim } = choice;
   let { program } = choice;
-  const access = await accessForPrograms(monitor, id, storageFolder);
+  const access = await prepareProgramAccess(monitor, id, storageFolder);
   const oldConnections = choice.connection === 'endpoint' ? choice.oldConnections : undefined;
 
-  const victimName = isVictimOpen(topology, choice) ? text('the master that your program uses') : undefined;
+  const victimName = isVictimUndecided(topology, choice)
+    ? text('the master that your program uses')
+    : undefined;
   const proposal = await proposeDrill(context, topology, { node: victim, fault, victimName });
-  const runs = text(
+  const startRemark = text(
     'First, “{0}” is started in the folder {1}. It is stopped after the drill.',
     program.line,
     program.folder,
   );
-  if (mustConfirm) await confirm({ ...proposal, remarks: [runs, ...proposal.remarks] }, t('Start'));
+  if (mustConfirm) await confirm({ ...proposal, remarks: [startRemark, ...proposal.remarks] }, t('Start'));
   context.openDashboard(id);
 
   const title = t('Failure drill on {0}', topology.name);
   const command = shellCommandLabel(program.line);
   const terminal = new ProgramTerminal(command);
-  const failedUrl = failed.get(id)?.setback?.url;
-  failed.delete(id);
-  let setback: Setback | undefined;
-  const explain = async (error: unknown): Promise<never> => {
-    if (!setback || !(error instanceof Failure)) throw error;
+  const failedUrl = failedChoices.get(id)?.startProblem?.url;
+  failedChoices.delete(id);
+  let startProblem: ProgramStartProblem | undefined;
+  const rethrowWithAdvice = async (error: unknown): Promise<never> => {
+    if (!startProblem || !(error instanceof Failure)) throw error;
     await forgetProgram(workspaceState, program);
-    const url = setback.field === 'url' ? undefined : program.url;
-    failed.set(id, { ...choice, program: { ...program, url }, setback });
+    const url = startProblem.field === 'url' ? undefined : program.url;
+    failedChoices.set(id, { ...choice, program: { ...program, url }, startProblem });
     const { what, why } = error;
     const advice = [connectionAdvice(topology.shape, choice), error.next].filter((one) => one !== undefined);
     const next = joinTexts(advice, ' ');
     throw new Failure(what, { why, next, remedies: ['retry', 'showLog'], cause: error });
   };
   const { at } = await runWithProgress(context, title, async (operation, report) => {
-    const work = { ...operation, signal: AbortSignal.any([operation.signal, terminal.closed]) };
-    const shared = oldConnections && openedEndpoint(id);
+    const cancelableOperation = {
+      ...operation,
+      signal: AbortSignal.any([operation.signal, terminal.closed]),
+    };
+    const sharedEndpoint = oldConnections && openedEndpoint(id);
     // If we open an endpoint just for this program, every connection to it counts as the program's, as in the CLI.
-    const own =
-      oldConnections && !shared
-        ? await openEndpoint(context, { id, access }, { program: command }, work)
+    const dedicatedEndpoint =
+      oldConnections && !sharedEndpoint
+        ? await openEndpoint(context, { id, access }, { program: command }, cancelableOperation)
         : undefined;
-    const opened = shared ?? own;
-    const forwarded =
-      !opened && isOnlyPublishedHere(context, id)
-        ? await forwardNodes(context, { id, access }, command, work)
+    const usedEndpoint = sharedEndpoint ?? dedicatedEndpoint;
+    const forwardedNodes =
+      !usedEndpoint && isPublishedOnlyOnLoopback(context, id)
+        ? await forwardNodes(context, { id, access }, command, cancelableOperation)
         : undefined;
-    const { variables } = opened ?? forwarded ?? access;
-    const toDrill: ProgramToDrill = {
+    const { variables } = usedEndpoint ?? forwardedNodes ?? access;
+    const programToDrill: ProgramToDrill = {
       command,
       start: () => terminal.start(program, variables),
       hint: async () => connectionHint(command, variables),
       // Without a button, VS Code shows one line, which ends before the address.
-      warn: (what) => void window.showWarningMessage(localize(what), t('Close')),
-      front: opened ? { endpoint: opened.endpoint, ...(oldConnections && { oldConnections }) } : forwarded,
+      warn: (message) => void window.showWarningMessage(localize(message), t('Close')),
+      proxy: usedEndpoint
+        ? { endpoint: usedEndpoint.endpoint, ...(oldConnections && { oldConnections }) }
+        : forwardedNodes,
       url: parseRequestUrl(program.url ?? ''),
       async offerUrl(until) {
-        const url = await offerUrl({ title, command, printed: terminal.printedUrl, failedUrl }, until);
+        const url = await offerUrl({ title, command, printedUrl: terminal.printedUrl, failedUrl }, until);
         if (url) program = { ...program, url: url.href };
         return url;
       },
       noteUnusable(isIdle) {
-        setback = setbackOf(topology.shape, { ...choice, program }, isIdle);
+        startProblem = startProblemOf(topology.shape, { ...choice, program }, isIdle);
       },
       urlAdvice: text(
         'Your program has to connect with REDIS_URL and related variables, or with copied connection code. If it is a web server, enter a URL that makes it use Redis.',
       ),
     };
     try {
-      return await drillProgram(context, await monitor.query(id), toDrill, { fault, victim }, work, report);
+      return await drillProgram(
+        context,
+        await monitor.query(id),
+        programToDrill,
+        { fault, victim },
+        cancelableOperation,
+        report,
+      );
     } finally {
-      await own?.endpoint.close();
-      await forwarded?.forwarders.close();
+      await dedicatedEndpoint?.endpoint.close();
+      await forwardedNodes?.forwarders.close();
     }
-  }).catch(explain);
+  }).catch(rethrowWithAdvice);
   await rememberProgram(workspaceState, program, { at, oldConnections });
   terminal.hide();
   return at;

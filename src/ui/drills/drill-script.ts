@@ -3,35 +3,37 @@ import { type Memento, window } from 'vscode';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { proposeDrill } from '../../drills/drill/drill';
-import { scriptCommand, USUAL_SCRIPT_MS } from '../../drills/drill/runbook';
-import { accessForPrograms } from '../../topologies/connection-code/program-access';
+import { DEFAULT_SCRIPT_TIMEOUT_MS, scriptCommand } from '../../drills/drill/runbook';
+import { prepareProgramAccess } from '../../topologies/connection-code/program-access';
 import type { CommandContext } from '../core/command-context';
-import { firstFolder } from '../core/dialogs/chosen-files';
+import { defaultDialogFolder } from '../core/dialogs/chosen-files';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { t } from '../core/localize';
-import type { Step } from '../topologies/wizard/prompt';
-import { assertMayStart } from './choose-program';
+import type { PromptStep } from '../topologies/wizard/prompt';
+import { assertMayStartPrograms } from './choose-program';
 import type { DrillChoice } from './drill-choice';
 import { ProgramTerminal } from './program-terminal';
 
 /** The key in the workspace's storage. A report has only the file's name, because everyone who uses the engine can write one. */
-const SCRIPT = 'drill.script';
+const SCRIPT_KEY = 'drill.script';
 
 /** The path of the script that was run last. */
-export function lastScript(state: Memento): string | undefined {
-  const path = state.get<unknown>(SCRIPT);
+export function lastScript(workspaceState: Memento): string | undefined {
+  const path = workspaceState.get<unknown>(SCRIPT_KEY);
   return typeof path === 'string' ? path : undefined;
 }
 
 /** Offers the last script, another file, or none. A script takes the place of the program, and at first of the fault. */
 export const scriptStep =
-  (state: Memento): Step<DrillChoice> =>
+  (workspaceState: Memento): PromptStep<DrillChoice> =>
   async (ask, choice) => {
-    const last = choice.script ?? lastScript(state);
+    const lastPath = choice.script ?? lastScript(workspaceState);
     const chosen = await ask.pick<{ readonly path: string } | 'other' | 'none'>({
       placeholder: t('Select the script to run while the test clients write'),
       items: [
-        ...(last ? [{ value: { path: last }, label: basename(last), description: dirname(last) }] : []),
+        ...(lastPath
+          ? [{ value: { path: lastPath }, label: basename(lastPath), description: dirname(lastPath) }]
+          : []),
         { value: 'other', label: t('Select a File…') },
         { value: 'none', label: t('No script') },
       ],
@@ -44,7 +46,7 @@ export const scriptStep =
   };
 
 async function askForFile(): Promise<string | undefined> {
-  const [file] = (await window.showOpenDialog({ defaultUri: firstFolder() })) ?? [];
+  const [file] = (await window.showOpenDialog({ defaultUri: defaultDialogFolder() })) ?? [];
   return file?.fsPath;
 }
 
@@ -59,21 +61,28 @@ export async function drillScript(
   { script, fault, victim }: DrillChoice & { readonly script: string },
   mustConfirm: boolean,
 ): Promise<number> {
-  assertMayStart();
-  const words = await scriptCommand(script);
-  const { variables } = await accessForPrograms(context.monitor, topology.id, context.storageFolder);
+  assertMayStartPrograms();
+  const commandArgs = await scriptCommand(script);
+  const { variables } = await prepareProgramAccess(context.monitor, topology.id, context.storageFolder);
   const name = basename(script);
   const terminal = new ProgramTerminal(name);
-  const start = () => terminal.start({ line: script, folder: dirname(script), words }, variables);
+  const start = () =>
+    terminal.start({ line: script, folder: dirname(script), words: commandArgs }, variables);
   const request = { node: victim, fault: fault === 'none' ? undefined : fault };
-  const runbook = { name, limitMs: USUAL_SCRIPT_MS, start };
+  const runbook = { name, limitMs: DEFAULT_SCRIPT_TIMEOUT_MS, start };
   const proposal = await proposeDrill(context, topology, request, undefined, runbook);
   const remarks = [text('The drill runs {0}.', script), ...proposal.remarks];
   if (mustConfirm) await confirm({ ...proposal, remarks }, t('Start'));
-  await context.workspaceState.update(SCRIPT, script);
+  await context.workspaceState.update(SCRIPT_KEY, script);
   context.openDashboard(topology.id);
-  const report = await runWithProgress(context, t('Failure drill on {0}', topology.name), (operation, tell) =>
-    proposal.run({ ...operation, signal: AbortSignal.any([operation.signal, terminal.closed]) }, tell),
+  const report = await runWithProgress(
+    context,
+    t('Failure drill on {0}', topology.name),
+    (operation, reportProgress) =>
+      proposal.run(
+        { ...operation, signal: AbortSignal.any([operation.signal, terminal.closed]) },
+        reportProgress,
+      ),
   );
   if (report.script?.exitCode === 0) terminal.hide();
   return report.at;

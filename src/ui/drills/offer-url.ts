@@ -2,40 +2,40 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { text } from '../../core/model/text';
 import { parseRequestUrl } from '../../drills/drill/with-programs/request-load';
 import { t } from '../core/localize';
-import { askLine, forbid } from '../topologies/wizard/prompt';
+import { askForLine, validationError } from '../topologies/wizard/prompt';
 
 /** A program that works without requests has begun to by then, and is not asked about. ms */
-const IDLE_MS = 2000;
+const OFFER_DELAY_MS = 2000;
 
 /** An empty answer means that no requests are sent. */
-export const checkUrl = (given: string): ReturnType<typeof forbid> =>
-  given.trim() === '' || parseRequestUrl(given.trim())
+export const validateRequestUrl = (input: string): ReturnType<typeof validationError> =>
+  input.trim() === '' || parseRequestUrl(input.trim())
     ? undefined
-    : forbid(text('Use an http or https URL without a login, such as http://localhost:3000/.'));
+    : validationError(text('Use an http or https URL without a login, such as http://localhost:3000/.'));
 
-interface Offer {
+interface UrlOffer {
   readonly title: string;
   /** What to call the program. */
   readonly command: string;
-  readonly printed: Promise<URL>;
+  readonly printedUrl: Promise<URL>;
   /** A URL that did not work in the previous attempt. */
   readonly failedUrl: string | undefined;
 }
 
 /**
  * Offers to request the URL that an idle program has printed.
- * @param until withdraws the offer
+ * @param signal withdraws the offer
  * @returns undefined if the offer is declined or withdrawn
  */
 export async function offerUrl(
-  { title, command, printed, failedUrl }: Offer,
-  until: AbortSignal,
+  { title, command, printedUrl, failedUrl }: UrlOffer,
+  signal: AbortSignal,
 ): Promise<URL | undefined> {
-  const { href } = await printed;
-  await sleep(IDLE_MS);
-  if (until.aborted) return undefined;
+  const { href } = await printedUrl;
+  await sleep(OFFER_DELAY_MS);
+  if (signal.aborted) return undefined;
   const hasFailed = href === parseRequestUrl(failedUrl ?? '')?.href;
-  const given = await askLine(title, {
+  const input = await askForLine(title, {
     prompt: hasFailed
       ? t('{0} is idle, and {1} did not work last time. Enter a URL that makes it use Redis.', command, href)
       : t(
@@ -43,8 +43,8 @@ export async function offerUrl(
           command,
         ),
     value: hasFailed ? '' : href,
-    validate: checkUrl,
-    until,
+    validate: validateRequestUrl,
+    signal,
   });
-  return parseRequestUrl(given?.trim() ?? '');
+  return parseRequestUrl(input?.trim() ?? '');
 }

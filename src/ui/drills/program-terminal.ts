@@ -1,6 +1,6 @@
 import { delimiter, dirname, join } from 'node:path';
 import { EventEmitter, extensions, type Pseudoterminal, type Terminal, Uri, window, workspace } from 'vscode';
-import { terminalText } from '../../core/model/quoting';
+import { stripControlChars } from '../../core/model/quoting';
 import { printedUrlReader } from '../../drills/drill/with-programs/printed-url';
 import {
   type BackgroundProgram,
@@ -44,20 +44,22 @@ export async function withPythonEnvironment(
   const root = environment.folderUri.fsPath;
   const isConda = environment.type === 'Conda';
   const isWindows = process.platform === 'win32';
-  const more = isConda && isWindows ? [join(root, 'Library', 'bin'), join(root, 'Scripts')] : [];
+  const condaFolders = isConda && isWindows ? [join(root, 'Library', 'bin'), join(root, 'Scripts')] : [];
   // Windows usually spells it Path.
-  const path = (isWindows && Object.keys(variables).find((name) => /^path$/i.test(name))) || 'PATH';
+  const pathVariable = (isWindows && Object.keys(variables).find((name) => /^path$/i.test(name))) || 'PATH';
   return {
     ...variables,
     [isConda ? 'CONDA_PREFIX' : 'VIRTUAL_ENV']: root,
-    [path]: [dirname(executable.uri.fsPath), ...more, variables[path]].filter(Boolean).join(delimiter),
+    [pathVariable]: [dirname(executable.uri.fsPath), ...condaFolders, variables[pathVariable]]
+      .filter(Boolean)
+      .join(delimiter),
   };
 }
 
 const CTRL_C = '\x03';
 
 /** The names with `sun.` are for Java 18 and older. `file.encoding` would also change how the program reads its files. */
-const JAVA_OUTPUT =
+const JAVA_UTF8_OPTIONS =
   '-Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dsun.stdout.encoding=UTF-8 -Dsun.stderr.encoding=UTF-8';
 
 /**
@@ -66,27 +68,27 @@ const JAVA_OUTPUT =
  */
 export class ProgramTerminal implements Pseudoterminal {
   /** The terminal of the previous drill keeps its output until the next one begins. */
-  static #finished: Terminal | undefined;
-  readonly #write = new EventEmitter<string>();
-  readonly onDidWrite = this.#write.event;
-  readonly #closed = new AbortController();
+  static #previousTerminal: Terminal | undefined;
+  readonly #writeEmitter = new EventEmitter<string>();
+  readonly onDidWrite = this.#writeEmitter.event;
+  readonly #closeController = new AbortController();
   /** Aborted when the user closes the terminal or presses Ctrl+C in it. */
-  readonly closed: AbortSignal = this.#closed.signal;
-  readonly #url = Promise.withResolvers<URL>();
+  readonly closed: AbortSignal = this.#closeController.signal;
+  readonly #printedUrl = Promise.withResolvers<URL>();
   /** The first local URL that the program prints. It stays pending if there is none. */
-  readonly printedUrl = this.#url.promise;
+  readonly printedUrl = this.#printedUrl.promise;
   #terminal: Terminal | undefined;
   /** VS Code drops what is written before it has opened the terminal. */
-  #early: string[] | undefined = [];
+  #pendingOutput: string[] | undefined = [];
 
   constructor(private readonly label: string) {}
 
   /** With `words`, no shell is involved, and `line` is only shown. @throws Failure */
   async start(
-    { line, folder, words }: ChosenProgram & { readonly words?: readonly [string, ...string[]] },
+    { line, folder, words: commandArgs }: ChosenProgram & { readonly words?: readonly [string, ...string[]] },
     variables: Readonly<Record<string, string>>,
   ): Promise<BackgroundProgram> {
-    ProgramTerminal.#finished?.dispose();
+    ProgramTerminal.#previousTerminal?.dispose();
     const terminal = window.createTerminal({
       name: t('Drill: {0}', this.label),
       pty: this,
@@ -94,14 +96,14 @@ export class ProgramTerminal implements Pseudoterminal {
     });
     this.#terminal = terminal;
     terminal.show(true);
-    this.#print(`> ${terminalText(line)}\n\n`);
+    this.#print(`> ${stripControlChars(line)}\n\n`);
     // The first makes an Electron program, such as this editor, behave like Node.js. Python holds back output to a pipe,
     // and on Windows, it and Java write in the system's code page.
     const { ELECTRON_RUN_AS_NODE: _, ...inherited } = await withPythonEnvironment(process.env, folder);
-    const JAVA_TOOL_OPTIONS = `${inherited.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_OUTPUT}`.trim();
-    const [program, ...args] = words ?? [line];
+    const JAVA_TOOL_OPTIONS = `${inherited.JAVA_TOOL_OPTIONS ?? ''} ${JAVA_UTF8_OPTIONS}`.trim();
+    const [program, ...args] = commandArgs ?? [line];
     const child = startProcess(program, args, {
-      shell: !words,
+      shell: !commandArgs,
       cwd: folder,
       env: {
         PYTHONUNBUFFERED: '1',
@@ -117,22 +119,22 @@ export class ProgramTerminal implements Pseudoterminal {
     for (const output of [child.stdout, child.stderr])
       output
         ?.setEncoding('utf8')
-        .on('data', (words: string) => this.#print(words))
-        .on('data', printedUrlReader(this.#url.resolve));
+        .on('data', (chunk: string) => this.#print(chunk))
+        .on('data', printedUrlReader(this.#printedUrl.resolve));
     const { exited, stop } = await superviseProgram(
       child,
       this.label,
-      (what) => void window.showWarningMessage(localize(what)),
+      (message) => void window.showWarningMessage(localize(message)),
     );
     return {
       exited,
       stop: async () => {
-        const ending = exited.aborted
+        const exitMessage = exited.aborted
           ? t('{0} exited with code {1}.', this.label, String(exited.reason))
           : t('The drill has stopped {0}.', this.label);
         await stop();
-        this.#print(`\n${ending}\n`);
-        ProgramTerminal.#finished = terminal;
+        this.#print(`\n${exitMessage}\n`);
+        ProgramTerminal.#previousTerminal = terminal;
       },
     };
   }
@@ -143,22 +145,22 @@ export class ProgramTerminal implements Pseudoterminal {
   }
 
   open(): void {
-    const early = this.#early ?? [];
-    this.#early = undefined;
-    this.#print(early.join(''));
+    const pendingOutput = this.#pendingOutput ?? [];
+    this.#pendingOutput = undefined;
+    this.#print(pendingOutput.join(''));
   }
 
   close(): void {
-    this.#closed.abort();
-    this.#write.dispose();
+    this.#closeController.abort();
+    this.#writeEmitter.dispose();
   }
 
   handleInput(data: string): void {
-    if (data === CTRL_C) this.#closed.abort();
+    if (data === CTRL_C) this.#closeController.abort();
   }
 
-  #print(words: string): void {
-    if (this.#early) this.#early.push(words);
-    else this.#write.fire(words.replace(/\r?\n/g, '\r\n'));
+  #print(output: string): void {
+    if (this.#pendingOutput) this.#pendingOutput.push(output);
+    else this.#writeEmitter.fire(output.replace(/\r?\n/g, '\r\n'));
   }
 }

@@ -1,22 +1,22 @@
 import { posix } from 'node:path';
 import { env, Uri, window, workspace } from 'vscode';
 import { servePage } from '../../learn/report/serve-page';
-import { firstFolder } from '../core/dialogs/chosen-files';
+import { defaultDialogFolder } from '../core/dialogs/chosen-files';
 import { t } from '../core/localize';
-import { isRemote } from '../core/remote-window';
+import { isRemoteUri } from '../core/remote-window';
 
 /**
  * Offers to show a saved report in the browser. The page is served, because a browser cannot read the files of a remote
  * machine, whereas `openExternal` forwards its ports.
  */
-export async function offerToOpen(storageFolder: string, file: Uri, html: string): Promise<void> {
+export async function offerToOpenReport(storageFolder: string, file: Uri, html: string): Promise<void> {
   const hint = t(
     'To print the report or save it as a PDF, open {0} in a browser.',
     posix.basename(file.path),
   );
   if (!(await window.showInformationMessage(hint, t('Open')))) return;
   // On the local side of a remote window, our port would be taken for the remote machine's.
-  if ([file, firstFolder()].some(isRemote)) await openLocalCopy(storageFolder, html);
+  if ([file, defaultDialogFolder()].some(isRemoteUri)) await openLocalCopy(storageFolder, html);
   else await env.openExternal(Uri.parse(await servePage(html)));
 }
 

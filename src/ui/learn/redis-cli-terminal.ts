@@ -10,9 +10,9 @@ import type { Engine } from '../../core/docker/engine';
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { errorMessage } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
-import { TERMINAL_NAME } from '../../core/model/parse/client-list';
+import { TERMINAL_CLIENT_NAME } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { containerOf } from '../../core/model/topology';
+import { requireContainer } from '../../core/model/topology';
 import type { CliLogin } from '../../learn/redis-cli/redis-cli';
 import { CliSession } from '../../learn/redis-cli/session';
 import { t } from '../core/localize';
@@ -22,10 +22,10 @@ import { t } from '../core/localize';
  * not be installed.
  */
 export class NodeTerminal implements Pseudoterminal {
-  readonly #writes = new EventEmitter<string>();
-  readonly #closes = new EventEmitter<number | undefined>();
-  readonly onDidWrite = this.#writes.event;
-  readonly onDidClose = this.#closes.event;
+  readonly #writeEmitter = new EventEmitter<string>();
+  readonly #closeEmitter = new EventEmitter<number | undefined>();
+  readonly onDidWrite = this.#writeEmitter.event;
+  readonly onDidClose = this.#closeEmitter.event;
   readonly #session: CliSession;
   /** Whether redis-cli has exited, or could not be started. */
   hasEnded = false;
@@ -35,36 +35,38 @@ export class NodeTerminal implements Pseudoterminal {
     topology: TopologySnapshot,
     private readonly node: NodeSnapshot,
     private readonly log: Log,
-    entrance?: CliLogin,
+    login?: CliLogin,
   ) {
     this.#session = new CliSession({
       engine,
       topology,
       node,
       log,
-      entrance,
-      clientName: TERMINAL_NAME,
-      onData: (data) => this.#writes.fire(data),
+      cliLogin: login,
+      clientName: TERMINAL_CLIENT_NAME,
+      onData: (data) => this.#writeEmitter.fire(data),
       // On success the terminal closes; otherwise it stays open, so that the last output can be read.
       onEnd: (code) => {
         this.hasEnded = true;
-        if (code === 0) this.#closes.fire(0);
-        else this.#writes.fire(`\r\n${t('redis-cli ended.')}\r\n`);
+        if (code === 0) this.#closeEmitter.fire(0);
+        else this.#writeEmitter.fire(`\r\n${t('redis-cli ended.')}\r\n`);
       },
     });
   }
 
   open(size: TerminalDimensions | undefined): void {
-    const { name, ip } = containerOf(this.node);
+    const { name, ip } = requireContainer(this.node);
     // The prompt says 127.0.0.1, which is the one address that other nodes must not be given.
     if (ip && !isLoopback(ip))
-      this.#writes.fire(
+      this.#writeEmitter.fire(
         `${t('This is {0}. Other nodes reach it at {1}.', name, `${ip}:${this.node.port}`)}\r\n`,
       );
     this.#session.open(size).catch((error: unknown) => {
       this.hasEnded = true;
       this.log.error(`terminal in ${name}: ${errorMessage(error)}`);
-      this.#writes.fire(`${t('redis-cli could not be opened in {0}: {1}', name, errorMessage(error))}\r\n`);
+      this.#writeEmitter.fire(
+        `${t('redis-cli could not be opened in {0}: {1}', name, errorMessage(error))}\r\n`,
+      );
     });
   }
 
@@ -82,8 +84,8 @@ export class NodeTerminal implements Pseudoterminal {
 
   close(): void {
     void this.#session.close();
-    this.#writes.dispose();
-    this.#closes.dispose();
+    this.#writeEmitter.dispose();
+    this.#closeEmitter.dispose();
   }
 }
 
@@ -91,15 +93,15 @@ export class NodeTerminal implements Pseudoterminal {
 const terminals = new Map<string, { readonly terminal: Terminal; readonly pty: NodeTerminal }>();
 
 /** Shows a node's terminal. A new one is opened only if the node has none in which redis-cli still runs. */
-export function showTerminal({ id, name }: NodeSnapshot, create: () => NodeTerminal): NodeTerminal {
+export function showNodeTerminal({ id, name }: NodeSnapshot, create: () => NodeTerminal): NodeTerminal {
   for (const [key, { terminal }] of terminals) if (terminal.exitStatus) terminals.delete(key);
-  let open = terminals.get(id);
-  if (!open || open.pty.hasEnded) {
-    open?.terminal.dispose();
+  let entry = terminals.get(id);
+  if (!entry || entry.pty.hasEnded) {
+    entry?.terminal.dispose();
     const pty = create();
-    open = { pty, terminal: window.createTerminal({ name, pty, iconPath: new ThemeIcon('database') }) };
-    terminals.set(id, open);
+    entry = { pty, terminal: window.createTerminal({ name, pty, iconPath: new ThemeIcon('database') }) };
+    terminals.set(id, entry);
   }
-  open.terminal.show();
-  return open.pty;
+  entry.terminal.show();
+  return entry.pty;
 }

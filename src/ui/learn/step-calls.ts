@@ -2,28 +2,28 @@ import { stepCount } from '../../core/model/exercise-steps';
 import { Cancelled, errorMessage } from '../../core/model/failure';
 import { type Text, text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
-import { hasWorked } from '../../learn/console/entry';
-import { type Confirm, ConsoleSession } from '../../learn/console/session';
-import { keepResult } from '../../learn/exercises/results';
+import { hasEntrySucceeded } from '../../learn/console/entry';
+import { type ConfirmCommand, ConsoleSession } from '../../learn/console/session';
+import { storeExerciseResult } from '../../learn/exercises/results';
 import { answerQuestion, askForHelp, runStepActions, watchSteps } from '../../learn/exercises/runner/runner';
 import type { ConsoleCall, StepCall } from '../../protocol';
 import type { CommandContext } from '../core/command-context';
 import { confirm } from '../core/dialogs/confirm';
 import { errorSentence, t } from '../core/localize';
 import { runCommand } from '../core/run-command';
-import { beginAgain } from './exercise';
+import { restartExerciseCommand } from './exercise';
 import { stepStatuses } from './step-statuses';
 
 /** By topology id: what stops the watching of an open dashboard, and the actions that are running. */
 const watches = new Map<string, () => void>();
-const runs = new Map<string, AbortController>();
+const runningActions = new Map<string, AbortController>();
 
 /** A failure is also kept for the panel to show. @throws Failure, Cancelled */
 export async function runStepCall(context: CommandContext, id: string, call: StepCall): Promise<void> {
   if (call.action === 'watch' || call.action === 'unwatch') {
     watches.get(id)?.();
     watches.delete(id);
-    if (call.action === 'watch') watches.set(id, watch(context, id));
+    if (call.action === 'watch') watches.set(id, watchExercise(context, id));
     return;
   }
   const { step } = call;
@@ -31,33 +31,33 @@ export async function runStepCall(context: CommandContext, id: string, call: Ste
   try {
     if (call.action === 'answer') await answerQuestion(context, id, step, call.choice);
     else if (call.action === 'help') await askForHelp(context, id, step, call.help);
-    else if (call.action === 'run') await run(context, id, step);
-    else if (call.action === 'cancel') runs.get(id)?.abort();
-    else await runCommand(context, 'redisTopologyLab.startExercise', [id], beginAgain);
+    else if (call.action === 'run') await runActions(context, id, step);
+    else if (call.action === 'cancel') runningActions.get(id)?.abort();
+    else await runCommand(context, 'redisTopologyLab.startExercise', [id], restartExerciseCommand);
   } catch (error) {
     if (!(error instanceof Cancelled)) stepStatuses.update(id, { step, failure: errorSentence(error) });
     throw error;
   }
 }
 
-async function run(context: CommandContext, id: string, step: number): Promise<void> {
+async function runActions(context: CommandContext, id: string, step: number): Promise<void> {
   // The second click of a double click.
-  if (runs.has(id)) return;
-  const running = new AbortController();
-  runs.set(id, running);
-  const tell = (doing: Text | undefined): void =>
-    stepStatuses.update(id, { step, doing, missing: undefined });
-  tell(text('Running…'));
+  if (runningActions.has(id)) return;
+  const controller = new AbortController();
+  runningActions.set(id, controller);
+  const reportProgress = (message: Text | undefined): void =>
+    stepStatuses.update(id, { step, doing: message, missing: undefined });
+  reportProgress(text('Running…'));
   try {
-    await runStepActions(context, id, step, { signal: running.signal, step: tell });
+    await runStepActions(context, id, step, { signal: controller.signal, step: reportProgress });
   } finally {
-    runs.delete(id);
-    tell(undefined);
+    runningActions.delete(id);
+    reportProgress(undefined);
   }
 }
 
 /** Checks the open step, and keeps the result once none is left. @returns a function that stops this */
-function watch(context: CommandContext, id: string): () => void {
+function watchExercise(context: CommandContext, id: string): () => void {
   const { store } = context.monitor;
   const isFinished = (): boolean => {
     const progress = store.get(id)?.exercise;
@@ -68,7 +68,7 @@ function watch(context: CommandContext, id: string): () => void {
   const unsubscribe = store.subscribe(() => {
     if (wasFinished || !isFinished()) return;
     wasFinished = true;
-    keepResult(context, id).catch((error: unknown) =>
+    storeExerciseResult(context, id).catch((error: unknown) =>
       context.notify(text('The result of the exercise could not be kept: {0}', errorMessage(error))),
     );
   });
@@ -79,11 +79,11 @@ function watch(context: CommandContext, id: string): () => void {
 }
 
 /** The consoles of open dashboards, by topology id. */
-const sessions = new Map<string, ConsoleSession>();
+const consoleSessions = new Map<string, ConsoleSession>();
 
 /** A dialog does not return the focus to a webview. */
-const askIn =
-  (context: CommandContext, topologyId: string): Confirm =>
+const confirmFromDashboard =
+  (context: CommandContext, topologyId: string): ConfirmCommand =>
   (title, remarks) =>
     confirm({ title, remarks, lines: [] }, t('Run Command')).finally(() => context.openDashboard(topologyId));
 
@@ -94,25 +94,25 @@ export async function runConsoleCall(
   call: ConsoleCall,
 ): Promise<unknown> {
   const session = getOrCreate(
-    sessions,
+    consoleSessions,
     topologyId,
-    () => new ConsoleSession(context, topologyId, askIn(context, topologyId)),
+    () => new ConsoleSession(context, topologyId, confirmFromDashboard(context, topologyId)),
   );
   switch (call.action) {
     case 'replay':
       return session.replay();
     case 'keep':
-      return session.keepUnsent(call.unsent);
+      return session.saveUnsentInput(call.unsent);
     case 'commands':
-      return session.commands(call.node);
+      return session.listCommands(call.node);
     case 'run':
-      return hasWorked(await session.run(call.node, call.line, call));
+      return hasEntrySucceeded(await session.run(call.node, call.line, call));
     case 'cancel':
       return session.cancel(call.node);
     case 'stop':
       return session.stopStream(call.entry);
     case 'close':
-      sessions.delete(topologyId);
+      consoleSessions.delete(topologyId);
       return session.close();
   }
 }

@@ -9,7 +9,7 @@ import { describeMembers } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
-import { nameProblem } from '../../core/model/validate-spec';
+import { topologyNameProblem } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { ensureListed } from '../../core/monitor/known-topologies';
 import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
@@ -20,16 +20,16 @@ import {
   totalBytes,
   totalKeys,
 } from '../../topologies/backup/backup-layout';
-import { appendOnlyBeside } from '../../topologies/backup/data-sources';
+import { findAppendOnlyBeside } from '../../topologies/backup/data-sources';
 import { exportBackup } from '../../topologies/backup/export-backup';
-import { backupOrigin, canReplaceData, isOneShard } from '../../topologies/backup/one-shard';
+import { backupOrigin, canReplaceData, isOneShardBackup } from '../../topologies/backup/one-shard';
 import { proposeImport, proposeRestore, proposeRestoreAsNew } from '../../topologies/backup/propose-restore';
 import type { Proposal } from '../../topologies/proposal';
-import type { Command, CommandContext } from '../core/command-context';
-import { chooseFolder, firstFolder, unusedFolder } from '../core/dialogs/chosen-files';
+import type { CommandContext, CommandHandler } from '../core/command-context';
+import { chooseFolder, defaultDialogFolder, findUnusedFolder } from '../core/dialogs/chosen-files';
 import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
 import { newPasswordNote, offerPassword } from '../core/dialogs/inform';
-import { tellResult } from '../core/dialogs/notices';
+import { notifyResult } from '../core/dialogs/notices';
 import { chooseEngine, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress, withViewProgress } from '../core/dialogs/progress';
 import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
@@ -38,42 +38,46 @@ import { selectedFirst, selectedRow } from '../core/tree/selection';
 import { backupIdsOf } from '../core/tree/top-rows';
 import { compareAndRestore } from './compare-backup';
 import { queryLoaded } from './loaded';
-import { forbid } from './wizard/prompt';
+import { validationError } from './wizard/prompt';
 
 /** Saves a topology's current data under a name. */
-export const saveDataCommand: Command = async (from, args) => {
-  const which = text('Select a topology to back up');
-  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+export const backUpCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to back up');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log } = context;
   const { saved: backups } = await listBackups(await monitor.connect());
-  const taken = backups.map(({ name }) => name);
+  const takenNames = backups.map(({ name }) => name);
   const name = await inputBox({
     title: t('Back up the data of {0}', topology.name),
     prompt: t(
       'Enter a name for the backup. It stays on the engine until you delete it, even if the topology is removed. Writes pause briefly while the backup starts.',
     ),
     value: suggestedBackupName(topology.name, backups),
-    validateInput: (typed) => forbid(backupNameProblem(typed, taken)),
+    validateInput: (input) => validationError(backupNameProblem(input, takenNames)),
   });
   const title = t('Backing up the data of {0}', topology.name);
-  const what = await withNotificationProgress(log, title, true, (operation) =>
+  const summary = await withNotificationProgress(log, title, true, (operation) =>
     backUpTopology(context, topology, name, operation),
   );
-  tellResult(context, topology.id, what);
-  await monitor.relistAfterwards();
+  notifyResult(context, topology.id, summary);
+  await monitor.relistAfterOperation();
 };
 
 /** Restores a backup: chosen keys or all data into an existing topology, or into a new one like the original. */
-export const restoreDataCommand: Command = async (from, args) => {
-  const [on] = args;
-  const given = typeof on === 'string' ? from.monitor.store.get(on) : undefined;
-  const [meant] = backupIdsOf(args);
-  const context = given || meant !== undefined ? from : await chooseEngine(from, args);
+export const restoreBackupCommand: CommandHandler = async (baseContext, args) => {
+  const [clickedId] = args;
+  const clickedTopology =
+    typeof clickedId === 'string' ? baseContext.monitor.store.get(clickedId) : undefined;
+  const [backupId] = backupIdsOf(args);
+  const context =
+    clickedTopology || backupId !== undefined ? baseContext : await chooseEngine(baseContext, args);
   const { monitor } = context;
-  const title = given ? t('Restore a backup into {0}', given.name) : t('Restore a backup');
-  const backup = await pickBackup(monitor, title, meant);
-  const choice = await chooseHowToRestore(monitor, backup, given);
-  if (choice.how === 'new') return intoNew(context, backup);
+  const title = clickedTopology
+    ? t('Restore a backup into {0}', clickedTopology.name)
+    : t('Restore a backup');
+  const backup = await pickBackup(monitor, title, backupId);
+  const choice = await chooseHowToRestore(monitor, backup, clickedTopology);
+  if (choice.how === 'new') return restoreAsNewTopology(context, backup);
   const { how, target } = choice;
   if (how === 'keys') return compareAndRestore(context, backup, target.id);
   const proposal = await proposeRestore(context, await queryLoaded(context, target.id, 'restore'), backup);
@@ -84,19 +88,24 @@ export const restoreDataCommand: Command = async (from, args) => {
  * Lists the keys in which a backup and a topology differ, and restores those that the user ticks. The argument may be the
  * row of a backup or a topology, or the id of a backup. That is compared with the topology that it came from.
  */
-export const compareBackupCommand: Command = async (from, args) => {
-  const [on] = args;
-  const given = typeof on === 'string' ? from.monitor.store.get(on) : undefined;
-  const isBackupId = typeof on === 'string' && !from.sessions.of(on);
-  const meant = isBackupId ? on : backupIdsOf([on])[0];
-  const home = from.sessions.all.find(({ monitor }) => monitor.store.saved.some(({ id }) => id === meant));
+export const compareBackupCommand: CommandHandler = async (baseContext, args) => {
+  const [clickedId] = args;
+  const clickedTopology =
+    typeof clickedId === 'string' ? baseContext.monitor.store.get(clickedId) : undefined;
+  const isBackupId = typeof clickedId === 'string' && !baseContext.sessions.sessionOf(clickedId);
+  const backupId = isBackupId ? clickedId : backupIdsOf([clickedId])[0];
+  const backupSession = baseContext.sessions.all.find(({ monitor }) =>
+    monitor.store.backups.some(({ id }) => id === backupId),
+  );
   const context =
-    given || meant !== undefined ? from.at(isBackupId ? home?.id : on) : await chooseEngine(from, args);
+    clickedTopology || backupId !== undefined
+      ? baseContext.forId(isBackupId ? backupSession?.id : clickedId)
+      : await chooseEngine(baseContext, args);
   const { monitor } = context;
-  const backup = await pickBackup(monitor, t('Compare with a backup'), meant);
+  const backup = await pickBackup(monitor, t('Compare with a backup'), backupId);
   await ensureListed(monitor);
   const target =
-    given ?? monitor.store.get(backup.topology.id) ?? (await chooseOtherTopology(monitor, backup));
+    clickedTopology ?? monitor.store.get(backup.topology.id) ?? (await chooseOtherTopology(monitor, backup));
   await compareAndRestore(context, backup, target.id);
 };
 
@@ -123,23 +132,29 @@ async function replaceData(
   context: CommandContext,
   topologyId: string,
   proposal: Proposal<RestoreResult>,
-  doing: string,
+  progressTitle: string,
 ): Promise<void> {
   try {
-    tellResult(context, topologyId, (await confirmAndRun(context, proposal, t('Replace'), doing)).what);
+    notifyResult(
+      context,
+      topologyId,
+      (await confirmAndRun(context, proposal, t('Replace'), progressTitle)).what,
+    );
   } finally {
     // The previous data may have been kept as a backup.
-    await context.monitor.relistAfterwards();
+    await context.monitor.relistAfterOperation();
   }
 }
 
-async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
-  const taken = context.monitor.store.topologies.map(({ name }) => name);
+async function restoreAsNewTopology(context: CommandContext, backup: Backup): Promise<void> {
+  const takenNames = context.monitor.store.topologies.map(({ name }) => name);
   const name = await inputBox({
     title: t('New topology from the backup "{0}"', backup.name),
     prompt: t('Enter a name for the topology. Its containers, network and volumes are named after it.'),
-    value: taken.includes(backup.topology.name) ? `${backup.topology.name}-restored` : backup.topology.name,
-    validateInput: (typed) => forbid(nameProblem(typed.trim(), taken)),
+    value: takenNames.includes(backup.topology.name)
+      ? `${backup.topology.name}-restored`
+      : backup.topology.name,
+    validateInput: (input) => validationError(topologyNameProblem(input.trim(), takenNames)),
   });
   const { run } = await proposeRestoreAsNew(context, name.trim(), backup);
   const { id, what } = await runWithProgress(context, t('Creating {0}', name.trim()), run);
@@ -149,33 +164,35 @@ async function intoNew(context: CommandContext, backup: Backup): Promise<void> {
 }
 
 /** Deletes backups, and the remains of interrupted ones. */
-export const deleteSavedDataCommand: Command = async (from, args) => {
-  const meant = backupIdsOf(args);
-  const { monitor, log } = meant.length > 0 ? from : await chooseEngine(from, args);
+export const deleteBackupsCommand: CommandHandler = async (baseContext, args) => {
+  const backupIds = backupIdsOf(args);
+  const { monitor, log } = backupIds.length > 0 ? baseContext : await chooseEngine(baseContext, args);
   const engine = await monitor.connect();
-  const all = await listBackups(engine);
-  const chosen =
-    meant.length > 0 ? all.saved.filter(({ id }) => meant.includes(id)) : await choose(engine.name, all);
-  if (chosen.length === 0) throw new Cancelled();
-  await confirmDeletion(chosen.map(({ name }) => name));
-  await withViewProgress(log, (operation) => deleteBackups(monitor, chosen, operation));
+  const backupList = await listBackups(engine);
+  const backupsToDelete =
+    backupIds.length > 0
+      ? backupList.saved.filter(({ id }) => backupIds.includes(id))
+      : await pickBackupsToDelete(engine.name, backupList);
+  if (backupsToDelete.length === 0) throw new Cancelled();
+  await confirmDeletion(backupsToDelete.map(({ name }) => name));
+  await withViewProgress(log, (operation) => deleteBackups(monitor, backupsToDelete, operation));
 };
 
 /** @throws Cancelled */
 function confirmDeletion(names: readonly string[]): Promise<void> {
-  const [first = '', ...more] = names;
+  const [first = '', ...rest] = names;
   const title =
-    more.length === 0 ? text('Delete the backup "{0}"?', first) : text('Delete {0} backups?', names.length);
-  const listed = more.length === 0 ? [] : [text('{0}', joinNames(names))];
-  return confirm({ title, remarks: [...listed, text('This cannot be undone.')], lines: [] }, t('Delete'));
+    rest.length === 0 ? text('Delete the backup "{0}"?', first) : text('Delete {0} backups?', names.length);
+  const nameLines = rest.length === 0 ? [] : [text('{0}', joinNames(names))];
+  return confirm({ title, remarks: [...nameLines, text('This cannot be undone.')], lines: [] }, t('Delete'));
 }
 
-async function choose(
+async function pickBackupsToDelete(
   engineName: string,
   { saved, unfinished }: BackupList,
 ): Promise<Pick<Backup, 'id' | 'name'>[]> {
   const items = [
-    ...backupItems(saved).map((item) => ({ ...item, id: item.saved.id, name: item.saved.name })),
+    ...backupItems(saved).map((item) => ({ ...item, id: item.backup.id, name: item.backup.name })),
     ...unfinished.map(({ id, name, topology }) => ({
       id,
       name,
@@ -197,25 +214,28 @@ async function choose(
  * The backup that is meant, or else one that the user picks from a list, in which others can be deleted.
  * @throws Failure, Cancelled
  */
-async function pickBackup(monitor: EngineMonitor, title: string, meant?: string): Promise<Backup> {
+async function pickBackup(monitor: EngineMonitor, title: string, backupId?: string): Promise<Backup> {
   const engine = await monitor.connect();
   for (;;) {
     const { saved: backups } = await listBackups(engine);
-    const found = backups.find(({ id }) => id === meant);
-    if (found) return found;
-    if (meant !== undefined) throw new Failure(text('This backup no longer exists.'));
+    const backup = backups.find(({ id }) => id === backupId);
+    if (backup) return backup;
+    if (backupId !== undefined) throw new Failure(text('This backup no longer exists.'));
     if (backups.length === 0)
       throw new Failure(text('There are no backups on {0}', engine.name), {
         next: text('Use Back Up Data… to create one.'),
       });
-    const { item, remove } = await pick(backups, title);
+    const { item, remove } = await showBackupPicker(backups, title);
     if (!remove) return item;
     await confirmDeletion([item.name]);
     await withViewProgress(monitor.log, (operation) => deleteBackups(monitor, [item], operation));
   }
 }
 
-function pick(backups: readonly Backup[], title: string): Promise<{ item: Backup; remove: boolean }> {
+function showBackupPicker(
+  backups: readonly Backup[],
+  title: string,
+): Promise<{ item: Backup; remove: boolean }> {
   const input = window.createQuickPick<BackupItem>();
   const trash: QuickInputButton = { iconPath: new ThemeIcon('trash'), tooltip: t('Delete this backup') };
   input.title = title;
@@ -223,10 +243,10 @@ function pick(backups: readonly Backup[], title: string): Promise<{ item: Backup
   input.matchOnDescription = true;
   input.items = backupItems(backups).map((item) => ({ ...item, buttons: [trash] }));
   const picked = new Promise<{ item: Backup; remove: boolean }>((resolve, reject) => {
-    input.onDidTriggerItemButton(({ item }) => resolve({ item: item.saved, remove: true }));
+    input.onDidTriggerItemButton(({ item }) => resolve({ item: item.backup, remove: true }));
     input.onDidAccept(() => {
       const [item] = input.selectedItems;
-      if (item) resolve({ item: item.saved, remove: false });
+      if (item) resolve({ item: item.backup, remove: false });
     });
     input.onDidHide(() => reject(new Cancelled()));
     input.show();
@@ -239,17 +259,17 @@ type RestoreChoice =
 
 /**
  * Asks where and how to restore a backup. What replaces all data comes last, so that Enter does not choose it.
- * @param given the only topology to offer
+ * @param clickedTopology the only topology to offer
  * @throws Failure, Cancelled
  */
 async function chooseHowToRestore(
   monitor: EngineMonitor,
   backup: Backup,
-  given: TopologySnapshot | undefined,
+  clickedTopology: TopologySnapshot | undefined,
 ): Promise<RestoreChoice> {
   await ensureListed(monitor);
-  const targets = given
-    ? [given]
+  const targets = clickedTopology
+    ? [clickedTopology]
     : selectedFirst(restorableTopologies(monitor), ({ id }) => id === backup.topology.id);
   const items: (QuickPickItem & RestoreChoice)[] = targets.map((target) => ({
     label: `$(checklist) ${t('Choose keys to bring back into {0}', target.name)}`,
@@ -257,10 +277,10 @@ async function chooseHowToRestore(
     how: 'keys',
     target,
   }));
-  if (backup.spec && !given)
+  if (backup.spec && !clickedTopology)
     items.push({
       label: `$(add) ${t('A new topology')}`,
-      description: isOneShard(backup)
+      description: isOneShardBackup(backup)
         ? t('with the keys of one shard only')
         : t('with the configuration of the original'),
       how: 'new',
@@ -279,60 +299,63 @@ async function chooseHowToRestore(
   });
 }
 
-type BackupItem = QuickPickItem & { readonly saved: Backup };
+type BackupItem = QuickPickItem & { readonly backup: Backup };
 
 /** Backups in a list, each with its name, origin, time and size. */
 const backupItems = (backups: readonly Backup[]): BackupItem[] =>
-  selectedFirst(backups, ({ id }) => backupIdsOf([selectedRow()]).includes(id)).map((saved) => ({
-    saved,
-    label: `$(database) ${saved.name}`,
+  selectedFirst(backups, ({ id }) => backupIdsOf([selectedRow()]).includes(id)).map((backup) => ({
+    backup,
+    label: `$(database) ${backup.name}`,
     description:
-      saved.name === saved.topology.name && !isOneShard(saved)
-        ? saved.server
-        : t('of {0} · {1}', localize(backupOrigin(saved)), saved.server),
+      backup.name === backup.topology.name && !isOneShardBackup(backup)
+        ? backup.server
+        : t('of {0} · {1}', localize(backupOrigin(backup)), backup.server),
     detail: t(
       '{0} · {1} keys · {2}',
-      new Date(saved.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
-      formatCount(totalKeys(saved)),
-      formatBytes(totalBytes(saved)),
+      new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),
+      formatCount(totalKeys(backup)),
+      formatBytes(totalBytes(backup)),
     ),
   }));
 
 /** Replaces a topology's data with that of snapshots or append-only files. */
-export const importDataCommand: Command = async (from, args) => {
-  const which = text('Select a topology to import data into');
-  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
-  const chosen = await window.showOpenDialog({
+export const importDataCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to import data into');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const uris = await window.showOpenDialog({
     title: t('Import RDB files into {0}', topology.name),
     openLabel: t('Import'),
     canSelectMany: true,
     filters: { [t('Data files')]: ['rdb', 'aof', 'manifest', 'gz'], [t('All files')]: ['*'] },
-    defaultUri: firstFolder(),
+    defaultUri: defaultDialogFolder(),
   });
-  if (!chosen?.length) throw new Cancelled();
-  const paths = await orDataFolder(await withOtherShards(chosen.map(pathOf)));
+  if (!uris?.length) throw new Cancelled();
+  const paths = await offerDataFolder(await offerOtherShards(uris.map(requireLocalPath)));
   const proposal = await proposeImport(context, await queryLoaded(context, topology.id, 'restore'), paths);
   await replaceData(context, topology.id, proposal, t('Importing data into {0}', topology.name));
 };
 
 /** In remote windows, the file dialog can select only one file, but an exported cluster has one for each shard. */
-async function withOtherShards(paths: readonly string[]): Promise<readonly string[]> {
+async function offerOtherShards(paths: readonly string[]): Promise<readonly string[]> {
   const [path, ...others] = paths;
   if (!path || others.length > 0 || !/^shard-\d+\.rdb$/.test(basename(path))) return paths;
   const placeHolder = t('This file is one shard of a cluster. What do you want to import?');
-  return folderOrFile(path, t('All RDB files in the same folder'), placeHolder);
+  return chooseFolderOrFile(path, t('All RDB files in the same folder'), placeHolder);
 }
 
 /** On Windows and Linux, a dialog for files cannot select a folder. */
-async function orDataFolder(paths: readonly string[]): Promise<readonly string[]> {
+async function offerDataFolder(paths: readonly string[]): Promise<readonly string[]> {
   const [path, ...others] = paths;
-  const log = path && others.length === 0 && (await appendOnlyBeside(path));
-  if (!log) return paths;
-  const placeHolder = t('The folder also has {0}, which may be newer. What do you want to import?', log);
-  return folderOrFile(path, t('What a server would load from this folder'), placeHolder);
+  const appendOnlyFile = path && others.length === 0 && (await findAppendOnlyBeside(path));
+  if (!appendOnlyFile) return paths;
+  const placeHolder = t(
+    'The folder also has {0}, which may be newer. What do you want to import?',
+    appendOnlyFile,
+  );
+  return chooseFolderOrFile(path, t('What a server would load from this folder'), placeHolder);
 }
 
-async function folderOrFile(path: string, folderLabel: string, placeHolder: string): Promise<string[]> {
+async function chooseFolderOrFile(path: string, folderLabel: string, placeHolder: string): Promise<string[]> {
   const items = [
     { label: folderLabel, path: dirname(path) },
     { label: t('Only {0}', basename(path)), path },
@@ -341,11 +364,11 @@ async function folderOrFile(path: string, folderLabel: string, placeHolder: stri
 }
 
 /** Writes a backup into a new folder, as RDB files. */
-export const exportBackupCommand: Command = async (from, args) => {
+export const exportBackupCommand: CommandHandler = async (baseContext, args) => {
   const [id] = backupIdsOf(args.slice(0, 1));
-  const { monitor, log } = id === undefined ? await chooseEngine(from, args) : from;
+  const { monitor, log } = id === undefined ? await chooseEngine(baseContext, args) : baseContext;
   const backup = await pickBackup(monitor, t('Export a backup'), id);
-  const folder = pathOf(await unusedFolder(await chooseFolder(exportFolderName(backup))));
+  const folder = requireLocalPath(await findUnusedFolder(await chooseFolder(exportFolderName(backup))));
   const { what } = await withNotificationProgress(log, t('Exporting "{0}"', backup.name), true, (operation) =>
     exportBackup(monitor, backup, folder, operation),
   );
@@ -353,7 +376,7 @@ export const exportBackupCommand: Command = async (from, args) => {
 };
 
 /** The files are streamed, which VS Code's API for other file systems cannot do. */
-function pathOf(uri: Uri): string {
+function requireLocalPath(uri: Uri): string {
   if (uri.scheme === 'file') return uri.fsPath;
   throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
     next: text('Choose a location on that machine.'),

@@ -4,7 +4,7 @@ import { Cancelled } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import {
-  comparingWith,
+  describeComparing,
   describeValue,
   diffBackup,
   diffSummary,
@@ -17,11 +17,11 @@ import {
   DIFFERENCE_KINDS,
   type KeyDifference,
 } from '../../topologies/backup/diff/find-differences';
-import { isOneShard, oneShardRemarks } from '../../topologies/backup/one-shard';
+import { isOneShardBackup, oneShardRemarks } from '../../topologies/backup/one-shard';
 import {
-  describeCounts,
+  describeKeyCounts,
+  describeRestoringKeys,
   proposeKeyRestore,
-  restoringKeys,
 } from '../../topologies/backup/partial-restore/propose-key-restore';
 import type { CommandContext } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
@@ -30,7 +30,7 @@ import { localize, t } from '../core/localize';
 import { queryLoaded } from './loaded';
 
 /** For each kind of difference. VS Code takes seconds to show a list that is much longer. */
-const LISTED_KEYS = 2000;
+const MAX_LISTED_KEYS = 2000;
 
 interface DifferenceItem extends QuickPickItem {
   /** What a tick restores. Undefined for headings, and for keys that the backup lacks. */
@@ -46,16 +46,16 @@ export async function compareAndRestore(
   const topology = await queryLoaded(context, topologyId, 'restore');
   const diff = await withNotificationProgress(
     context.log,
-    localize(comparingWith(backup, topology)),
+    localize(describeComparing(backup, topology)),
     true,
-    (operation) => diffBackup(context, topology, backup, LISTED_KEYS, operation),
+    (operation) => diffBackup(context, topology, backup, MAX_LISTED_KEYS, operation),
   );
   if (!hasDifferences(diff)) {
-    for (const what of [diffSummary(diff, backup, topology), ...oneShardRemarks(backup)])
-      context.notify(what);
+    for (const message of [diffSummary(diff, backup, topology), ...oneShardRemarks(backup)])
+      context.notify(message);
     return;
   }
-  const ticked = await tickKeys(diff, backup, topology);
+  const ticked = await pickKeysToRestore(diff, backup, topology);
   const missing = ticked.includes('allMissing');
   const listed = ticked
     .filter((one) => one !== 'allMissing')
@@ -63,23 +63,25 @@ export async function compareAndRestore(
   const proposal = await proposeKeyRestore(context, topology, backup, { missing, listed });
   const replacements = listed.filter(({ kind }) => kind !== 'onlyInBackup').length;
   if (replacements > 0) {
-    const counts = describeCounts(
+    const counts = describeKeyCounts(
       missing ? diff.counts.onlyInBackup : listed.length - replacements,
       replacements,
     );
     await confirm({ ...proposal, remarks: [counts, ...proposal.remarks] }, t('Restore'));
   }
-  context.notify((await runWithProgress(context, localize(restoringKeys(topology)), proposal.run)).what);
+  context.notify(
+    (await runWithProgress(context, localize(describeRestoringKeys(topology)), proposal.run)).what,
+  );
 }
 
 /** @returns at least one choice @throws Cancelled */
-function tickKeys(
+function pickKeysToRestore(
   diff: BackupDiff,
   backup: Backup,
   topology: TopologySnapshot,
 ): Promise<(KeyDifference | 'allMissing')[]> {
   const input = window.createQuickPick<DifferenceItem>();
-  input.title = isOneShard(backup)
+  input.title = isOneShardBackup(backup)
     ? t('"{0}" (one shard) and the same slots of {1}', backup.name, topology.name)
     : t('"{0}" and {1}', backup.name, topology.name);
   input.placeholder = t('Tick the keys to restore from the backup');
@@ -105,9 +107,9 @@ function tickKeys(
 }
 
 /** VS Code would draw `$(name)` as an icon. */
-const withoutIcons = (words: string): string => words.replace(/\$\([\w-]+(~\w+)?\)/g, '\\$&');
+const escapeIcons = (label: string): string => label.replace(/\$\([\w-]+(~\w+)?\)/g, '\\$&');
 
-function differenceItems(diff: BackupDiff, topology: string): DifferenceItem[] {
+function differenceItems(diff: BackupDiff, topologyName: string): DifferenceItem[] {
   const count = diff.counts.onlyInBackup;
   const allMissing: DifferenceItem = {
     label: `$(checklist) ${t('All {0} keys that only the backup has', formatCount(count))}`,
@@ -116,23 +118,29 @@ function differenceItems(diff: BackupDiff, topology: string): DifferenceItem[] {
   return DIFFERENCE_KINDS.flatMap((kind) => {
     const items = diff.keys.filter((one) => one.kind === kind).map(keyItem);
     if (items.length === 0) return [];
-    const heading = { label: localize(kindHeading(kind, diff, topology)), kind: QuickPickItemKind.Separator };
+    const heading = {
+      label: localize(kindHeading(kind, diff, topologyName)),
+      kind: QuickPickItemKind.Separator,
+    };
     return [heading, ...(kind === 'onlyInBackup' && count > 1 ? [allMissing] : []), ...items];
   });
 }
 
 function keyItem(difference: KeyDifference): DifferenceItem {
-  const key = withoutIcons(keyLabel(difference));
-  const saved = withoutIcons(localize(describeValue(difference.inBackup)));
-  const live = withoutIcons(localize(describeValue(difference.inTopology)));
+  const key = escapeIcons(keyLabel(difference));
+  const backupValue = escapeIcons(localize(describeValue(difference.inBackup)));
+  const currentValue = escapeIcons(localize(describeValue(difference.inTopology)));
   if (difference.kind === 'onlyInBackup')
-    return { label: `$(diff-removed) ${key}`, description: saved, restores: difference };
+    return { label: `$(diff-removed) ${key}`, description: backupValue, restores: difference };
   if (difference.kind === 'onlyInTopology')
-    return { label: `$(diff-added) ${key}`, description: t('not in the backup, so it stays: {0}', live) };
+    return {
+      label: `$(diff-added) ${key}`,
+      description: t('not in the backup, so it stays: {0}', currentValue),
+    };
   return {
     label: `$(diff-modified) ${key}`,
-    description: t('backup: {0}', saved),
-    detail: t('now: {0}', live),
+    description: t('backup: {0}', backupValue),
+    detail: t('now: {0}', currentValue),
     restores: difference,
   };
 }

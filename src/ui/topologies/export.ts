@@ -1,27 +1,32 @@
 import { commands, type QuickPickItem, Uri, window, workspace } from 'vscode';
 import { topologyCapabilities } from '../../core/model/capabilities';
 import { text } from '../../core/model/text';
-import { START_COMMAND } from '../../topologies/export/compose';
-import { blueprintNow, composeFolder, type ExportForm } from '../../topologies/export/export';
+import { COMPOSE_UP_COMMAND } from '../../topologies/export/compose';
+import { createComposeExport, type ExportFormat, readBlueprint } from '../../topologies/export/export';
 import { shellScript } from '../../topologies/export/shell-script';
-import type { Command } from '../core/command-context';
-import { chooseFolder, hasPermissions, placeOf, writeNewFolder } from '../core/dialogs/chosen-files';
+import type { CommandHandler } from '../core/command-context';
+import {
+  chooseFolder,
+  displayPathOf,
+  supportsPermissions,
+  writeChosenFolder,
+} from '../core/dialogs/chosen-files';
 import { pickShownTopology, pickTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { localize, t } from '../core/localize';
 import { copyDiagnosis } from '../diagnosis/repair';
-import { saveReport } from '../diagnosis/report';
+import { saveTopologyReport } from '../diagnosis/report';
 import { saveAsFile } from './topology-file-commands';
 
 /** Exports a topology as files that recreate it without this extension. The second argument may name their form. */
-export const exportTopology: Command = async (from, args) => {
-  const which = text('Select a topology to export');
-  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
+export const exportTopology: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to export');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, log } = context;
   const form = args[1] === 'compose' || args[1] === 'script' ? args[1] : await chooseForm();
   const blueprint = await withViewProgress(log, (operation) =>
-    blueprintNow(monitor, topology.id, operation.signal, form),
+    readBlueprint(monitor, topology.id, operation.signal, form),
   );
   for (const remark of blueprint.remarks) context.notify(remark, { severity: 'warning' });
   if (form === 'script') {
@@ -30,14 +35,14 @@ export const exportTopology: Command = async (from, args) => {
     return;
   }
   const folder = await chooseFolder(blueprint.name);
-  const arePrivate = hasPermissions(folder);
-  const withSecrets = blueprint.password && (await wantsSecrets(arePrivate));
-  await writeNewFolder(folder, await composeFolder(monitor, topology, blueprint, withSecrets));
-  const isOpen = !arePrivate && (withSecrets || blueprint.tls);
-  void tell(folder, blueprint.password && !withSecrets, isOpen);
+  const canBePrivate = supportsPermissions(folder);
+  const withSecrets = blueprint.password && (await askToIncludeSecrets(canBePrivate));
+  await writeChosenFolder(folder, await createComposeExport(monitor, topology, blueprint, withSecrets));
+  const exposesSecrets = !canBePrivate && (withSecrets || blueprint.tls);
+  void notifyExported(folder, blueprint.password && !withSecrets, exposesSecrets);
 };
 
-const exportForms = (): (QuickPickItem & { form: ExportForm })[] => [
+const exportForms = (): (QuickPickItem & { form: ExportFormat })[] => [
   {
     label: t('Compose file'),
     detail: t('A folder with compose.yaml and the configuration of every node, ready for docker compose up.'),
@@ -50,11 +55,11 @@ const exportForms = (): (QuickPickItem & { form: ExportForm })[] => [
   },
 ];
 
-const chooseForm = async (): Promise<ExportForm> =>
+const chooseForm = async (): Promise<ExportFormat> =>
   (await quickPick(exportForms(), { placeHolder: t('Select an export format') })).form;
 
-/** @param arePrivate whether only the user will be able to read the files */
-async function wantsSecrets(arePrivate: boolean): Promise<boolean> {
+/** @param canBePrivate whether only the user will be able to read the files */
+async function askToIncludeSecrets(canBePrivate: boolean): Promise<boolean> {
   const items = [
     {
       label: t('Without the password'),
@@ -63,7 +68,7 @@ async function wantsSecrets(arePrivate: boolean): Promise<boolean> {
     },
     {
       label: t('With the password'),
-      detail: arePrivate
+      detail: canBePrivate
         ? t('Stored in files in secrets/ that only you can read.')
         : t('Stored in files in secrets/, whose permissions cannot be set in this folder.'),
       with: true,
@@ -73,52 +78,56 @@ async function wantsSecrets(arePrivate: boolean): Promise<boolean> {
   return picked.with;
 }
 
-/** @param isOpen whether the folder holds secrets that everyone who can open it can read */
-async function tell(folder: Uri, passwordMissing: boolean, isOpen: boolean): Promise<void> {
-  const open = t('Open compose.yaml');
-  const place = placeOf(folder);
-  const note = passwordMissing
+/** @param exposesSecrets whether the folder holds secrets that everyone who can open it can read */
+async function notifyExported(folder: Uri, passwordMissing: boolean, exposesSecrets: boolean): Promise<void> {
+  const openLabel = t('Open compose.yaml');
+  const folderPath = displayPathOf(folder);
+  const message = passwordMissing
     ? t(
         'Exported to {0}. Replace @PASSWORD@ in the files in secrets/ with a password, then run “{1}” in that folder.',
-        place,
-        START_COMMAND,
+        folderPath,
+        COMPOSE_UP_COMMAND,
       )
-    : t('Exported to {0}. Run “{1}” in that folder to start it.', place, START_COMMAND);
-  const care = isOpen
+    : t('Exported to {0}. Run “{1}” in that folder to start it.', folderPath, COMPOSE_UP_COMMAND);
+  const warning = exposesSecrets
     ? ` ${t('Restrict access to the folder: the permissions of its secret files could not be set there.')}`
     : '';
-  if ((await window.showInformationMessage(note + care, open)) !== open) return;
+  if ((await window.showInformationMessage(message + warning, openLabel)) !== openLabel) return;
   await commands.executeCommand('vscode.open', Uri.joinPath(folder, 'compose.yaml'));
 }
 
 /** Explains the ways to save or export a topology that are possible now, and runs the chosen one. */
-export const saveOrExport: Command = async (from, args) => {
-  const topology = await pickShownTopology(from, args, text('Select a topology to export'));
+export const saveOrExport: CommandHandler = async (baseContext, args) => {
+  const topology = await pickShownTopology(baseContext, args, text('Select a topology to export'));
   const { id } = topology;
-  const context = from.at(id);
-  const can = topologyCapabilities(topology);
-  const report = {
+  const context = baseContext.forId(id);
+  const capabilities = topologyCapabilities(topology);
+  const reportItem = {
     label: t('Report'),
     detail: t('A Markdown file to read or hand in: how it was built, its checks, and its exercise.'),
-    run: () => saveReport(context, [id]),
+    run: () => saveTopologyReport(context, [id]),
   };
-  const file = {
+  const fileItem = {
     label: t('Topology file'),
     detail: t('A short JSON file for your repository, from which Topology Lab creates it again.'),
     run: () => saveAsFile(context, [id]),
   };
-  const exports = exportForms().map((item) => ({
+  const exportItems = exportForms().map((item) => ({
     ...item,
     run: () => exportTopology(context, [id, item.form]),
   }));
-  const diagnostics = {
+  const diagnosticsItem = {
     label: t('Diagnostics'),
     detail: t('Copies its state and findings to the clipboard, without secrets, to ask for help.'),
     run: () => copyDiagnosis(context, [id]),
   };
   const items = [
-    ...(can.includes('verifiable') ? [report, file, ...exports] : can.includes('removable') ? [report] : []),
-    diagnostics,
+    ...(capabilities.includes('verifiable')
+      ? [reportItem, fileItem, ...exportItems]
+      : capabilities.includes('removable')
+        ? [reportItem]
+        : []),
+    diagnosticsItem,
   ];
   const placeHolder = t('Select what to save of {0}. None of these includes its keys.', topology.name);
   await (await pickUnlessSingle(items, { placeHolder, matchOnDetail: true })).run();

@@ -1,7 +1,7 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import type { Activity } from '../../core/model/conditions';
+import type { TopologyAction } from '../../core/model/conditions';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { loadedTopology } from '../../topologies/loaded-topology';
+import { waitForLoadedTopology } from '../../topologies/loaded-topology';
 import type { CommandContext } from '../core/command-context';
 import { withNotificationProgress } from '../core/dialogs/progress';
 
@@ -9,12 +9,12 @@ import { withNotificationProgress } from '../core/dialogs/progress';
 export async function queryLoaded(
   context: CommandContext,
   topologyId: string,
-  activity: Activity,
-  except?: string,
+  operationKind: TopologyAction,
+  exceptNode?: string,
 ): Promise<TopologySnapshot> {
   const topology = await context.monitor.query(topologyId);
   if (!topology.nodes.some(isLoadingData)) return topology;
   return withNotificationProgress(context.log, topology.name, true, (operation) =>
-    loadedTopology(context, topology, activity, operation, except),
+    waitForLoadedTopology(context, topology, operationKind, operation, exceptNode),
   );
 }

@@ -1,9 +1,13 @@
-import { type Document, note, type Section } from '../../core/document';
+import { notePart, type ReportDocument, type ReportSection } from '../../core/document';
 import { formatCount } from '../../core/model/format';
 import { text } from '../../core/model/text';
-import { type LostWrites, listCurrentLosses, listLostWrites } from '../../topologies/lost-writes/lost-writes';
-import { writeTable } from '../../topologies/lost-writes/write-table';
-import type { Command } from '../core/command-context';
+import {
+  type LostWritesReport,
+  listCurrentLosses,
+  listLostWrites,
+} from '../../topologies/lost-writes/lost-writes';
+import { tableOfWrites } from '../../topologies/lost-writes/write-table';
+import type { CommandHandler } from '../core/command-context';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { t } from '../core/localize';
@@ -12,59 +16,63 @@ import { t } from '../core/localize';
 const MAX_ROWS = 10_000;
 
 /** Takes the topology, and the id of one loss in its activity. Without that, it lists what is at stake or not dismissed. */
-export const showLostWritesCommand: Command = async (from, [wanted, entryId]) => {
-  const which = text('Select a topology to show its lost writes');
-  const { context, topology: chosen } = await pickTopology(
-    from,
-    wanted === undefined ? [] : [wanted],
-    which,
+export const showLostWritesCommand: CommandHandler = async (baseContext, [topologyId, entryId]) => {
+  const prompt = text('Select a topology to show its lost writes');
+  const { context, topology: pickedTopology } = await pickTopology(
+    baseContext,
+    topologyId === undefined ? [] : [topologyId],
+    prompt,
     'showable',
   );
   const lists = await withNotificationProgress(
     context.log,
-    t('Reading the lost writes of {0}', chosen.name),
+    t('Reading the lost writes of {0}', pickedTopology.name),
     true,
     async (operation) => {
-      const topology = await context.monitor.query(chosen.id);
-      const entry = (await context.timeline.findLosses(topology.id)).find(({ id }) => id === entryId);
+      const topology = await context.monitor.query(pickedTopology.id);
+      const entry = (await context.activity.findLosses(topology.id)).find(({ id }) => id === entryId);
       if (entry) return [await listLostWrites(context, entry, operation)];
       const { lost, atStake } = await listCurrentLosses(context, topology, operation);
       return [...atStake, ...lost.map(([, list]) => list).reverse()];
     },
   );
-  if (lists.length === 0) return context.notify(text('No lost writes were found in {0}.', chosen.name));
-  await context.showReport(t('Lost writes of {0}', chosen.name), lostWritesDocument(chosen.name, lists));
+  if (lists.length === 0)
+    return context.notify(text('No lost writes were found in {0}.', pickedTopology.name));
+  await context.showReport(
+    t('Lost writes of {0}', pickedTopology.name),
+    lostWritesDocument(pickedTopology.name, lists),
+  );
 };
 
-const lostWritesDocument = (name: string, lists: readonly LostWrites[]): Document => ({
+const lostWritesDocument = (name: string, lists: readonly LostWritesReport[]): ReportDocument => ({
   heading: text('Lost writes of {0}', name),
   lead: [],
   sections: lists.map(sectionOf),
 });
 
-function sectionOf({ what, details, backup, writes = [] }: LostWrites): Section {
-  const table = writeTable(writes, MAX_ROWS);
-  const wayBack = backup
+function sectionOf({ what, details, backup, writes = [] }: LostWritesReport): ReportSection {
+  const table = tableOfWrites(writes, MAX_ROWS);
+  const restoreHint = backup
     ? [text('To see the values and bring keys back, click the backup "{0}" in the tree.', backup.name)]
     : [];
-  const list = [
-    note(
+  const tableParts = [
+    notePart(
       text(
         'The writes are listed as they were replicated: a script, for example, appears as the commands that it ran.',
       ),
     ),
     { kind: 'table', ...table } as const,
   ];
-  const rest = text(
+  const omittedMessage = text(
     '{0} more are left out. The command line lists all with “lost-writes --json”.',
     formatCount(writes.length - MAX_ROWS),
   );
   return {
     title: what,
     parts: [
-      ...[...details, ...wayBack].map(note),
-      ...(writes.length > 0 ? list : []),
-      ...(writes.length > MAX_ROWS ? [note(rest)] : []),
+      ...[...details, ...restoreHint].map(notePart),
+      ...(writes.length > 0 ? tableParts : []),
+      ...(writes.length > MAX_ROWS ? [notePart(omittedMessage)] : []),
     ],
   };
 }

@@ -1,89 +1,98 @@
-import { Cancelled, Failure, withoutClaim } from '../../core/model/failure';
+import { Cancelled, Failure, withoutNothingChanged } from '../../core/model/failure';
 import type { OperationContext } from '../../core/model/operation-context';
 import {
+  describeMigrationProgress,
+  describeMigrationResult,
+  type MigrationMethod,
   type MigrationResult,
-  type Move,
-  type MoveMethod,
-  migrationEnd,
-  migrationLine,
+  type SlotMove,
 } from '../../core/model/slots/migration-progress';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
-import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
+import { waitForSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { MoveForm } from '../../protocol';
 import {
   finishOpenMigration,
   proposeMoves,
   proposeReshard,
-  type Resharded,
+  type ReshardOutcome,
   undoOpenMigration,
 } from '../../topologies/slots/migration';
-import { planMoveBack, planRest } from '../../topologies/slots/plans/move-back';
+import { planMoveBack, planRemainingMoves } from '../../topologies/slots/plans/move-back';
 import { movesProblem } from '../../topologies/slots/plans/moves';
-import type { Command, CommandContext } from '../core/command-context';
+import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
-import { tellResult } from '../core/dialogs/notices';
+import { notifyResult } from '../core/dialogs/notices';
 import { chooseMigration, pickTopology } from '../core/dialogs/pick';
 import { t } from '../core/localize';
 import { FailedAfterAnswers, runCommand } from '../core/run-command';
-import { isSelected } from '../core/tree/selection';
+import { isSelectedInTree } from '../core/tree/selection';
 import { queryLoaded } from './loaded';
 
 /**
  * Creates a command that opens a form in the dashboard, where the user sees the plan before anything moves. If invoked
  * on a master, the form starts with it selected.
- * @param which the question if the command was not invoked on a topology
+ * @param prompt the question if the command was not invoked on a topology
  */
-export function moveForm(form: MoveForm, which: Text): Command {
-  return async (from, args) => {
-    const { context, topology } = await pickTopology(from, args, which, 'movable');
+export function moveFormCommand(form: MoveForm, prompt: Text): CommandHandler {
+  return async (baseContext, args) => {
+    const { context, topology } = await pickTopology(baseContext, args, prompt, 'movable');
     const node =
       topology.nodes.find(({ id }) => id === args[0]) ??
-      topology.nodes.find((one) => isSelected(one.id) && observedRole(one) === 'master');
+      topology.nodes.find((one) => isSelectedInTree(one.id) && observedRole(one) === 'master');
     context.openDashboard(topology.id, { form, ...(node && { node: node.id }) });
   };
 }
 
 /** Pauses a migration: keys being moved still arrive, but no further moves begin. */
-export const pauseMigrationCommand: Command = async (context, args) =>
+export const pauseMigrationCommand: CommandHandler = async (context, args) =>
   context.migrations.pause(await chooseMigration(context, args, text('Select a migration to pause')));
 
-export const continueMigrationCommand: Command = async (context, args) =>
+export const continueMigrationCommand: CommandHandler = async (context, args) =>
   context.migrations.continue(await chooseMigration(context, args, text('Select a migration to continue')));
 
 /** Ends a migration as soon as no slot is open. */
-export const cancelMigrationCommand: Command = async (context, args) =>
+export const cancelMigrationCommand: CommandHandler = async (context, args) =>
   context.migrations.cancel(await chooseMigration(context, args, text('Select a migration to cancel')));
 
 /** Moves every open slot on to its target. */
-export const finishMigrationCommand: Command = async (from, args) => {
-  const which = text('Select a cluster to finish its migration');
-  const { context, topology } = await pickTopology(from, args, which, 'unfinished');
-  await showMigration(context, topology, t('Finishing the migration in {0}', topology.name), (operation) =>
-    finishOpenMigration(context, topology, operation),
+export const finishMigrationCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a cluster to finish its migration');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'unfinished');
+  await runMigrationWithProgress(
+    context,
+    topology,
+    t('Finishing the migration in {0}', topology.name),
+    (operation) => finishOpenMigration(context, topology, operation),
   );
 };
 
 /** Moves every open slot back to its source. */
-export const undoMigrationCommand: Command = async (from, args) => {
-  const which = text('Select a cluster to undo its migration');
-  const { context, topology } = await pickTopology(from, args, which, 'unfinished');
-  await showMigration(context, topology, t('Undoing the migration in {0}', topology.name), (operation) =>
-    undoOpenMigration(context, topology, operation),
+export const undoMigrationCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a cluster to undo its migration');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'unfinished');
+  await runMigrationWithProgress(
+    context,
+    topology,
+    t('Undoing the migration in {0}', topology.name),
+    (operation) => undoOpenMigration(context, topology, operation),
   );
 };
 
 /** Gives every master of a cluster its share of the slots, including masters that have none, and shows the progress. */
-export const rebalanceOnto = (first: CommandContext, { id }: TopologySnapshot): Promise<void> =>
-  resumable(
-    first,
+export const rebalanceAfterAddingShard = (
+  initialContext: CommandContext,
+  { id }: TopologySnapshot,
+): Promise<void> =>
+  runResumable(
+    initialContext,
     id,
     async (context) => {
-      const topology = await awaitSlowNodes(context.monitor, id);
+      const topology = await waitForSlowNodes(context.monitor, id);
       const { run } = proposeReshard(context, topology, { how: 'rebalance' });
-      await showMigration(context, topology, t('Rebalancing {0}', topology.name), run);
+      await runMigrationWithProgress(context, topology, t('Rebalancing {0}', topology.name), run);
     },
     (what) => text('The shard was added, but needs Rebalance… to get its share of the slots. {0}', what),
   );
@@ -92,41 +101,51 @@ export const rebalanceOnto = (first: CommandContext, { id }: TopologySnapshot): 
  * Starts moving slots and returns. The notification and the dashboard show the progress.
  * @throws Failure if the moves do not fit the cluster's current state
  */
-export async function startMoving(
+export async function startSlotMoves(
   context: CommandContext,
   topologyId: string,
-  moves: readonly Move[],
-  method: MoveMethod | undefined,
+  moves: readonly SlotMove[],
+  method: MigrationMethod | undefined,
 ): Promise<void> {
   await queryLoaded(context, topologyId, 'moveSlots');
-  const topology = await awaitSlowNodes(context.monitor, topologyId);
+  const topology = await waitForSlowNodes(context.monitor, topologyId);
   const problem = movesProblem(topology, moves);
   if (problem) throw new Failure(problem);
-  const move = async (own: CommandContext, isAgain: boolean): Promise<void> => {
-    const now = isAgain ? await awaitSlowNodes(own.monitor, topologyId) : topology;
-    const left = isAgain ? planRest(now, moves) : moves;
-    if (left.length === 0) return tellResult(own, topologyId, text('All slots have reached their targets.'));
-    const { run } = proposeMoves(own, now, left, { method });
-    await showMigration(own, now, t('Moving slots in {0}', now.name), run);
+  const move = async (attemptContext: CommandContext, isRetry: boolean): Promise<void> => {
+    const currentTopology = isRetry ? await waitForSlowNodes(attemptContext.monitor, topologyId) : topology;
+    const remainingMoves = isRetry ? planRemainingMoves(currentTopology, moves) : moves;
+    if (remainingMoves.length === 0)
+      return notifyResult(attemptContext, topologyId, text('All slots have reached their targets.'));
+    const { run } = proposeMoves(attemptContext, currentTopology, remainingMoves, { method });
+    await runMigrationWithProgress(
+      attemptContext,
+      currentTopology,
+      t('Moving slots in {0}', currentTopology.name),
+      run,
+    );
   };
   // Not awaited: `runCommand` reports every failure to the user and never throws.
   void runCommand(context, 'redisTopologyLab.reshard', [topologyId], () =>
-    resumable(context, topologyId, move),
+    runResumable(context, topologyId, move),
   );
 }
 
 /** More ranges would not fit in a dialog. */
-const SHOWN_RANGES = 6;
+const MAX_SHOWN_RANGES = 6;
 
 /** Offers to return the slots of an earlier migration. Returns at once; failures are shown in a notification. */
-export function moveBack(context: CommandContext, topologyId: string, done: readonly Move[]): void {
+export function offerToMoveSlotsBack(
+  context: CommandContext,
+  topologyId: string,
+  completedMoves: readonly SlotMove[],
+): void {
   void runCommand(context, 'redisTopologyLab.reshard', [topologyId], async () => {
     const topology = await context.monitor.query(topologyId);
-    const moves = planMoveBack(topology, done);
-    const { lines } = proposeMoves(context, topology, moves, { shownRanges: SHOWN_RANGES });
+    const moves = planMoveBack(topology, completedMoves);
+    const { lines } = proposeMoves(context, topology, moves, { shownRanges: MAX_SHOWN_RANGES });
     const remarks = [text('The slots move with the keys that they contain now.')];
     await confirm({ title: text('Move these slots back?'), remarks, lines }, t('Move Back'));
-    await startMoving(context, topologyId, moves, undefined);
+    await startSlotMoves(context, topologyId, moves, undefined);
   });
 }
 
@@ -135,59 +154,64 @@ export function moveBack(context: CommandContext, topologyId: string, done: read
  * dashboard and the timeline record the outcome.
  * @throws what `act` throws
  */
-async function showMigration(
+async function runMigrationWithProgress(
   context: CommandContext,
   topology: TopologySnapshot,
   title: string,
-  act: (operation: OperationContext) => Promise<MigrationResult | Resharded>,
+  migrate: (operation: OperationContext) => Promise<MigrationResult | ReshardOutcome>,
 ): Promise<void> {
   const { migrations } = context;
   const result = await runWithProgress(context, title, (operation, report) => {
-    const end = migrations.onChange((id) => {
-      const progress = id === topology.id ? migrations.of(id) : undefined;
-      if (progress) report(migrationLine(progress));
+    const unsubscribe = migrations.onChange((id) => {
+      const progress = id === topology.id ? migrations.progressOf(id) : undefined;
+      if (progress) report(describeMigrationProgress(progress));
     });
-    return act(operation).finally(end);
+    return migrate(operation).finally(unsubscribe);
   });
   const summary =
-    'summary' in result && !result.method ? result.summary : migrationEnd(result, topology.nodes);
-  if (result.remarks.length === 0) return tellResult(context, topology.id, summary);
-  for (const what of [summary, ...result.remarks]) context.notify(what);
+    'summary' in result && !result.method ? result.summary : describeMigrationResult(result, topology.nodes);
+  if (result.remarks.length === 0) return notifyResult(context, topology.id, summary);
+  for (const message of [summary, ...result.remarks]) context.notify(message);
 }
 
 /**
  * Runs work that moves slots. If it breaks off, Try Again closes the slots that it left open and goes on to its goal.
- * @param act plans from the cluster as it is now
+ * @param work plans from the cluster as it is now
  * @param reword says what is left to do, given what failed
  * @throws Failure, Cancelled
  */
-export function resumable(
-  first: CommandContext,
+export function runResumable(
+  initialContext: CommandContext,
   topologyId: string,
-  act: (context: CommandContext, isAgain: boolean) => Promise<void>,
+  work: (context: CommandContext, isRetry: boolean) => Promise<void>,
   reword?: (what: Text) => Text,
 ): Promise<void> {
-  const attempt = async (context: CommandContext, isAgain: boolean): Promise<void> => {
+  const attempt = async (context: CommandContext, isRetry: boolean): Promise<void> => {
     try {
-      if (isAgain) await closeSlots(context, topologyId);
-      await act(context, isAgain);
+      if (isRetry) await closeOpenSlots(context, topologyId);
+      await work(context, isRetry);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const { what, next, cause } = error;
-      const others = error.remedies.filter((remedy) => remedy !== 'finishMigration');
+      const otherRemedies = error.remedies.filter((remedy) => remedy !== 'finishMigration');
       // A refusal passes when its cause does. A failure with only other remedies, such as a loss, needs those first.
-      const remedies = others.length > 0 ? others : (['retry'] as const);
-      const said = { ...error, remedies, next: isAgain || reword ? withoutClaim(next) : next, cause };
-      throw new FailedAfterAnswers(new Failure(reword?.(what) ?? what, said), {
-        retry: (again) => attempt(again, true),
+      const remedies = otherRemedies.length > 0 ? otherRemedies : (['retry'] as const);
+      const failureDetails = {
+        ...error,
+        remedies,
+        next: isRetry || reword ? withoutNothingChanged(next) : next,
+        cause,
+      };
+      throw new FailedAfterAnswers(new Failure(reword?.(what) ?? what, failureDetails), {
+        retry: (retryContext) => attempt(retryContext, true),
       });
     }
   };
-  return attempt(first, false);
+  return attempt(initialContext, false);
 }
 
-async function closeSlots(context: CommandContext, topologyId: string): Promise<void> {
-  const topology = await awaitSlowNodes(context.monitor, topologyId);
+async function closeOpenSlots(context: CommandContext, topologyId: string): Promise<void> {
+  const topology = await waitForSlowNodes(context.monitor, topologyId);
   if (openSlots(topology).length === 0) return;
   const title = t('Finishing the migration in {0}', topology.name);
   const { outcome, remarks } = await runWithProgress(context, title, (operation) =>

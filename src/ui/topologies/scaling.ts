@@ -1,8 +1,8 @@
 import { canRemoveNodes } from '../../core/model/capabilities';
 import { Failure } from '../../core/model/failure';
 import { describeNode } from '../../core/model/health/describe';
-import { sentinelViews } from '../../core/model/health/node-health';
-import { nameWithin } from '../../core/model/node-names';
+import { allSentinelViews } from '../../core/model/health/node-health';
+import { shortNodeName } from '../../core/model/node-names';
 import { majorityOf, quorumRemarks } from '../../core/model/sizes';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -12,56 +12,59 @@ import { allTopologies, ensureListed } from '../../core/monitor/known-topologies
 import type { Proposal } from '../../topologies/proposal';
 import type { RemovalPlan } from '../../topologies/scaling/plan-removal';
 import {
+  type AdditionInput,
   discardAddition,
-  type NamedAddition,
   proposeAddition,
   proposeNodeRemovals,
   type RemovalProposal,
   resumeAddition,
-  type Scaled,
+  type ScalingOutcome,
 } from '../../topologies/scaling/scaling';
 import { planMoves } from '../../topologies/slots/plans/plan-migration';
-import type { Command, CommandContext } from '../core/command-context';
+import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirm, confirmAndRun, runWithProgress } from '../core/dialogs/confirm';
-import { tellResult } from '../core/dialogs/notices';
+import { notifyResult } from '../core/dialogs/notices';
 import { pickNodes, pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { pickUnlessSingle, quickPick } from '../core/dialogs/quick-pick';
 import { joinNames, localize, localizeAll, t } from '../core/localize';
-import { isSelected, selectedFirst, selectedRow } from '../core/tree/selection';
+import { isSelectedInTree, selectedFirst, selectedRow } from '../core/tree/selection';
 import { queryLoaded } from './loaded';
-import { rebalanceOnto, resumable } from './migration';
+import { rebalanceAfterAddingShard, runResumable } from './migration';
 import { askForReplica, askForShard } from './wizard/addition';
 
-export const addReplicaCommand: Command = async (from, args) => {
-  const which = text('Select a topology to add a replica to');
-  const { context, topology } = await pickTopology(from, args, which, 'replicable');
-  const now = await queryLoaded(context, topology.id, 'addNodes');
-  const proposal = await askForReplica(now, args[0] ?? selectedRow(), (wanted) =>
-    proposeAddition(context, now, wanted),
+export const addReplicaCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to add a replica to');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'replicable');
+  const currentTopology = await queryLoaded(context, topology.id, 'addNodes');
+  const proposal = await askForReplica(currentTopology, args[0] ?? selectedRow(), (addition) =>
+    proposeAddition(context, currentTopology, addition),
   );
-  await add(context, now, proposal);
+  await runAddition(context, currentTopology, proposal);
 };
 
 /** Adds a sentinel and recommends a quorum, which is then set on all sentinels. */
-export const addSentinelCommand: Command = async (from, args) => {
-  const which = text('Select a topology to add a sentinel to');
-  const { context, topology } = await pickTopology(from, args, which, 'watchable');
-  const now = await queryLoaded(context, topology.id, 'addNodes');
-  const quorum = await askQuorum(now);
-  await confirmAndAdd(context, now, { kind: 'sentinels', count: 1, quorum });
+export const addSentinelCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to add a sentinel to');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'watchable');
+  const currentTopology = await queryLoaded(context, topology.id, 'addNodes');
+  const quorum = await askForQuorum(currentTopology);
+  await confirmAndAdd(context, currentTopology, { kind: 'sentinels', count: 1, quorum });
 };
 
-async function askQuorum(topology: TopologySnapshot): Promise<number> {
-  const sentinels = 1 + sentinelNodes(topology).length;
-  const [present] = sentinelViews(topology);
-  const kept = present?.view.quorum ?? majorityOf(sentinels);
-  const advised = majorityOf(sentinels);
-  if (kept === advised) return kept;
-  const items = [advised, kept].map((quorum) => ({
+async function askForQuorum(topology: TopologySnapshot): Promise<number> {
+  const sentinelCount = 1 + sentinelNodes(topology).length;
+  const [firstSentinel] = allSentinelViews(topology);
+  const currentQuorum = firstSentinel?.view.quorum ?? majorityOf(sentinelCount);
+  const recommendedQuorum = majorityOf(sentinelCount);
+  if (currentQuorum === recommendedQuorum) return currentQuorum;
+  const items = [recommendedQuorum, currentQuorum].map((quorum) => ({
     label: t('Quorum {0}', quorum),
-    description: quorum === advised ? t('recommended: a majority of {0} sentinels', sentinels) : t('current'),
-    detail: localizeAll(quorumRemarks(sentinels, quorum), '. '),
+    description:
+      quorum === recommendedQuorum
+        ? t('recommended: a majority of {0} sentinels', sentinelCount)
+        : t('current'),
+    detail: localizeAll(quorumRemarks(sentinelCount, quorum), '. '),
     quorum,
   }));
   const picked = await quickPick(items, {
@@ -72,13 +75,13 @@ async function askQuorum(topology: TopologySnapshot): Promise<number> {
 }
 
 /** The numbers of sentinels to offer; the first is the usual one. */
-const COUNTS = [3, 5, 1];
+const SENTINEL_COUNTS = [3, 5, 1];
 
 /** Adds sentinels to a replication topology, which turns it into a Sentinel topology. */
-export const addSentinelsCommand: Command = async (from, args) => {
-  const which = text('Select a topology to add sentinels to');
-  const { context, topology } = await pickTopology(from, args, which, 'unwatched');
-  const items = COUNTS.map((count) => ({
+export const addSentinelsCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to add sentinels to');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'unwatched');
+  const items = SENTINEL_COUNTS.map((count) => ({
     label: count === 1 ? t('1 sentinel') : t('{0} sentinels', count),
     description: t('quorum {0}', majorityOf(count)),
     detail: localizeAll(quorumRemarks(count, majorityOf(count)), '. '),
@@ -95,31 +98,31 @@ export const addSentinelsCommand: Command = async (from, args) => {
 };
 
 /** Adds a master with replicas to a cluster and, if the user wants, moves its share of the slots to it. */
-export const addShardCommand: Command = async (from, args) => {
-  const which = text('Select a cluster to add a shard to');
-  const { context, topology: chosen } = await pickTopology(from, args, which, 'shardable');
-  const topology = await queryLoaded(context, chosen.id, 'addNodes');
-  const { answers, proposal } = await askForShard(topology, (wanted) =>
-    proposeAddition(context, topology, wanted),
+export const addShardCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a cluster to add a shard to');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'shardable');
+  const topology = await queryLoaded(context, pickedTopology.id, 'addNodes');
+  const { answers, proposal } = await askForShard(topology, (addition) =>
+    proposeAddition(context, topology, addition),
   );
-  await add(context, topology, proposal);
-  if (answers.rebalance) await rebalanceOnto(context, topology);
+  await runAddition(context, topology, proposal);
+  if (answers.rebalance) await rebalanceAfterAddingShard(context, topology);
 };
 
 /** Finishes an addition that was interrupted because its window closed. */
-export const finishAdditionCommand: Command = async (from, args) => {
-  await ensureListed(from.monitor);
+export const finishAdditionCommand: CommandHandler = async (baseContext, args) => {
+  await ensureListed(baseContext.monitor);
   const [id] = args;
-  const unfinished = allTopologies(from.monitor).flatMap(({ topology }) =>
+  const unfinished = allTopologies(baseContext.monitor).flatMap(({ topology }) =>
     (topology.joining ?? []).map((node) => ({ topology, node })),
   );
-  const [found] =
+  const [match] =
     typeof id === 'string'
       ? unfinished.filter(({ topology, node }) => topology.id === id || node.id === id)
-      : selectedFirst(unfinished, ({ node }) => isSelected(node.id));
-  if (!found) throw new Failure(text('There are no partly added nodes.'));
-  const { topology, node } = found;
-  const context = from.at(node.id);
+      : selectedFirst(unfinished, ({ node }) => isSelectedInTree(node.id));
+  if (!match) throw new Failure(text('There are no partly added nodes.'));
+  const { topology, node } = match;
+  const context = baseContext.forId(node.id);
   const remarks = await withNotificationProgress(context.log, t('Adding {0}', node.name), true, (operation) =>
     resumeAddition(context, topology, node, operation),
   );
@@ -127,73 +130,81 @@ export const finishAdditionCommand: Command = async (from, args) => {
 };
 
 /** Removes a node from its topology, after showing the steps that prevent data loss. */
-export const removeNodeCommand: Command = async (from, args) => {
+export const removeNodeCommand: CommandHandler = async (baseContext, args) => {
   const [id] = args;
-  const joining = typeof id === 'string' ? from.monitor.store.findJoining(id) : undefined;
-  if (joining) return removeUnfinished(from, joining.topology, joining.node);
-  const which = text('Select a node to remove');
-  const { context, chosen } = await pickNodes(from, args, which, (one) => canRemoveNodes(one.topology));
-  const [{ node, topology }] = chosen;
-  const now = await queryLoaded(context, topology.id, 'removeNode', node.name);
-  const ways = proposeNodeRemovals(context, now, node.name, undefined);
+  const joining = typeof id === 'string' ? baseContext.monitor.store.findJoining(id) : undefined;
+  if (joining) return removeUnfinished(baseContext, joining.topology, joining.node);
+  const prompt = text('Select a node to remove');
+  const { context, chosenNodes } = await pickNodes(baseContext, args, prompt, (one) =>
+    canRemoveNodes(one.topology),
+  );
+  const [{ node, topology }] = chosenNodes;
+  const currentTopology = await queryLoaded(context, topology.id, 'removeNode', node.name);
+  const proposals = proposeNodeRemovals(context, currentTopology, node.name, undefined);
   const { way } = await pickUnlessSingle(
-    ways.map((way) => ({ label: label(way.plan), detail: localize(meaning(way.plan)), way })),
+    proposals.map((way) => ({
+      label: removalLabel(way.plan),
+      detail: localize(removalDetail(way.plan)),
+      way,
+    })),
     {
       title: t('Remove {0}', node.name),
       placeHolder: t('This node is a master. What do you want to do with its slots?'),
     },
   );
-  await remove(context, topology, node, way);
+  await runRemoval(context, topology, node, way);
 };
 
 /** Moves a master's slots to the others, and removes it with its replicas. */
-export const removeShardCommand: Command = async (from, args) => {
-  const which = text('Select a cluster to remove a shard from');
-  const { context, topology } = await pickTopology(from, args, which, 'shardable');
-  const now = await context.monitor.query(topology.id);
-  const items = topologyStructure(now).shards.flatMap(({ master, replicas }) =>
+export const removeShardCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a cluster to remove a shard from');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'shardable');
+  const currentTopology = await context.monitor.query(topology.id);
+  const items = topologyStructure(currentTopology).shards.flatMap(({ master, replicas }) =>
     master
       ? {
-          label: nameWithin(master, now),
-          description: localize(describeNode(master, now)),
-          detail: joinNames(replicas.map((replica) => nameWithin(replica, now))),
+          label: shortNodeName(master, currentTopology),
+          description: localize(describeNode(master, currentTopology)),
+          detail: joinNames(replicas.map((replica) => shortNodeName(replica, currentTopology))),
           master,
         }
       : [],
   );
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
   const { master } = await quickPick(
-    selectedFirst(items, (item) => isSelected(item.master.id)),
+    selectedFirst(items, (item) => isSelectedInTree(item.master.id)),
     { placeHolder: t('Select the master of the shard to remove') },
   );
-  const ways = proposeNodeRemovals(context, now, master.name, undefined);
-  const whole = ways.find(({ plan }) => plan.way === 'together' || plan.way === 'leave');
-  if (!whole) {
+  const proposals = proposeNodeRemovals(context, currentTopology, master.name, undefined);
+  const shardRemoval = proposals.find(({ plan }) => plan.way === 'together' || plan.way === 'leave');
+  if (!shardRemoval) {
     // Only a failover is possible, so the slots cannot move.
-    const drain = planMoves(now, { kind: 'drain', from: master.id, includeEmpty: false });
+    const drain = planMoves(currentTopology, { kind: 'drain', from: master.id, includeEmpty: false });
     throw new Failure(
       text('{0} cannot be removed: {1}', master.name, drain.kind === 'cannot' ? drain.why : ''),
     );
   }
-  await remove(context, now, master, whole);
+  await runRemoval(context, currentTopology, master, shardRemoval);
 };
 
-async function remove(
+async function runRemoval(
   context: CommandContext,
   { id }: TopologySnapshot,
   node: Pick<NodeSnapshot, 'id' | 'name'>,
-  way: RemovalProposal,
+  proposal: RemovalProposal,
 ): Promise<void> {
   const run = async (): Promise<void> => {
-    const { summary } = await confirmAndRun(context, way, t('Remove'), t('Removing {0}', node.name));
-    tellResult(context, id, summary);
+    const { summary } = await confirmAndRun(context, proposal, t('Remove'), t('Removing {0}', node.name));
+    notifyResult(context, id, summary);
   };
-  if (way.plan.moves.length === 0) return run();
+  if (proposal.plan.moves.length === 0) return run();
   // What is deleted may differ by then, so the user is asked again.
-  await resumable(context, id, async (own, isAgain) => (isAgain ? removeNodeCommand(own, [node.id]) : run()));
+  await runResumable(context, id, async (attemptContext, isRetry) =>
+    isRetry ? removeNodeCommand(attemptContext, [node.id]) : run(),
+  );
 }
 
-function label(plan: RemovalPlan): string {
+function removalLabel(plan: RemovalPlan): string {
   switch (plan.way) {
     case 'failover':
       return t('Fail over to {0}', plan.successor?.name ?? '');
@@ -206,7 +217,7 @@ function label(plan: RemovalPlan): string {
   }
 }
 
-function meaning(plan: RemovalPlan): Text {
+function removalDetail(plan: RemovalPlan): Text {
   if (plan.successor) return text('The shard stays, with one node fewer');
   const slots = plan.moves.reduce((sum, m) => sum + countSlots(m.slots), 0);
   return text('{0} slots move to {1} masters, and the shard is removed', slots, plan.moves.length);
@@ -218,13 +229,13 @@ async function removeUnfinished(
   topology: TopologySnapshot,
   node: JoiningNode,
 ): Promise<void> {
-  const partners = (topology.joining ?? []).filter((n) => n.addition === node.addition);
-  const names = joinNames(partners.map((n) => n.name));
-  const why = text(
+  const nodesOfAddition = (topology.joining ?? []).filter((n) => n.addition === node.addition);
+  const names = joinNames(nodesOfAddition.map((n) => n.name));
+  const remark = text(
     'Adding to {0} was never finished. The containers and volumes that were created for it will be removed.',
     topology.name,
   );
-  await confirm({ title: text('Remove {0}?', names), remarks: [why], lines: [] }, t('Remove'));
+  await confirm({ title: text('Remove {0}?', names), remarks: [remark], lines: [] }, t('Remove'));
   await withNotificationProgress(context.log, t('Removing {0}', names), false, (operation) =>
     discardAddition(context, topology, node.addition, operation),
   );
@@ -233,18 +244,18 @@ async function removeUnfinished(
 async function confirmAndAdd(
   context: CommandContext,
   topology: TopologySnapshot,
-  wanted: NamedAddition,
+  addition: AdditionInput,
 ): Promise<void> {
-  const proposal = await proposeAddition(context, topology, wanted);
+  const proposal = await proposeAddition(context, topology, addition);
   await confirm(proposal, t('Add'));
-  await add(context, topology, proposal);
+  await runAddition(context, topology, proposal);
 }
 
-async function add(
+async function runAddition(
   context: CommandContext,
   { id, name }: TopologySnapshot,
-  { run }: Proposal<Scaled>,
+  { run }: Proposal<ScalingOutcome>,
 ): Promise<void> {
   const { summary } = await runWithProgress(context, t('Changing {0}', name), run);
-  tellResult(context, id, summary);
+  notifyResult(context, id, summary);
 }

@@ -7,33 +7,37 @@ import type { Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { withAllowedSizes } from '../../core/model/validate-spec';
-import { findForFile } from '../../core/monitor/known-topologies';
+import { findTopologyForFile } from '../../core/monitor/known-topologies';
 import { readDifferences } from '../../topologies/apply/apply';
-import type { Difference } from '../../topologies/apply/apply-plan';
-import { CREATION_FIELDS, differsFromFile, fileRequest } from '../../topologies/apply/requested-changes';
+import type { SpecDifference } from '../../topologies/apply/apply-plan';
+import {
+  CREATION_FIELDS,
+  describeFileDifferences,
+  fileRequest,
+} from '../../topologies/apply/requested-changes';
 import { type Seed, seedOf, withImageForSeed } from '../../topologies/backup/seed';
-import { waitReady } from '../../topologies/create/bring-up';
-import { proposeCreation, proposeRemoval } from '../../topologies/create/propose-creation';
+import { waitUntilReady } from '../../topologies/create/bring-up';
+import { proposeCreation, proposeTopologyRemoval } from '../../topologies/create/propose-creation';
 import { proposeUp } from '../../topologies/create/propose-up';
 import { waitForPorts } from '../../topologies/create/published-ports';
-import { specForFile } from '../../topologies/export/export';
+import { specWithRunningSettings } from '../../topologies/export/export';
 import { queryTopology } from '../../topologies/find-topologies';
-import { proposeActionOn } from '../../topologies/start-stop/propose-node-action';
-import { fileMark } from '../../topologies/topology-file/file-mark';
+import { proposeActionOnNodes } from '../../topologies/start-stop/propose-node-action';
+import { hashFileUri } from '../../topologies/topology-file/file-mark';
 import {
-  type ParsedFile,
+  formatTopologyFile,
+  type ParsedTopologyFile,
   parseTopologyFile,
-  topologyFile,
 } from '../../topologies/topology-file/topology-file';
 import {
-  FILE_ENDING,
-  FILE_GLOB,
   isTopologyFile,
   SPEC_SCHEME,
+  TOPOLOGY_FILE_GLOB,
+  TOPOLOGY_FILE_SUFFIX,
 } from '../../topologies/topology-file/topology-file-name';
-import type { Command, CommandContext } from '../core/command-context';
-import { chooseFileToSave, placeOf } from '../core/dialogs/chosen-files';
-import { askingAboutLoss, assertTrusted, confirm, runWithProgress } from '../core/dialogs/confirm';
+import type { CommandContext, CommandHandler } from '../core/command-context';
+import { chooseFileToSave, displayPathOf } from '../core/dialogs/chosen-files';
+import { assertTrusted, confirm, runWithLossPrompt, runWithProgress } from '../core/dialogs/confirm';
 import { inform, newPasswordNote, offerCommand, offerPassword } from '../core/dialogs/inform';
 import { pickTopology } from '../core/dialogs/pick';
 import { withViewProgress } from '../core/dialogs/progress';
@@ -42,7 +46,7 @@ import { localize, t } from '../core/localize';
 import { reviewAndApply } from './apply';
 
 /** A topology file: its spec, and the mark that its topologies carry in their labels. */
-interface TopologyFile extends ParsedFile {
+interface TopologyFile extends ParsedTopologyFile {
   readonly uri: Uri;
   readonly mark: string;
   readonly seed: Seed | undefined;
@@ -53,15 +57,15 @@ interface TopologyFile extends ParsedFile {
  * user picks.
  * @throws Failure if there is none, or its spec is invalid; Cancelled
  */
-async function fileAt(args: readonly unknown[]): Promise<TopologyFile> {
-  return readFile(given(args[0]) ?? inFront() ?? (await pick()));
+async function resolveTopologyFile(args: readonly unknown[]): Promise<TopologyFile> {
+  return loadFile(uriFromArgument(args[0]) ?? activeTopologyFile() ?? (await pickTopologyFile()));
 }
 
 /** @throws Failure if the file cannot be read, or its spec is invalid */
-async function readFile(uri: Uri): Promise<TopologyFile> {
+async function loadFile(uri: Uri): Promise<TopologyFile> {
   const document = await openFile(uri);
   const parsed = parseTopologyFile(document.getText(), uri.path);
-  return { ...parsed, uri, mark: fileMark(document.uri), seed: seedOf(parsed.fields, uri.fsPath) };
+  return { ...parsed, uri, mark: hashFileUri(document.uri), seed: seedOf(parsed.fields, uri.fsPath) };
 }
 
 /** @throws Failure */
@@ -69,38 +73,41 @@ export async function openFile(uri: Uri): Promise<TextDocument> {
   try {
     return await workspace.openTextDocument(uri);
   } catch (error) {
-    throw new Failure(text('{0} could not be read', placeOf(uri)), causedBy(error));
+    throw new Failure(text('{0} could not be read', displayPathOf(uri)), causedBy(error));
   }
 }
 
-function given(arg: unknown): Uri | undefined {
+function uriFromArgument(arg: unknown): Uri | undefined {
   if (arg instanceof Uri) return arg.scheme === SPEC_SCHEME ? Uri.parse(arg.fragment) : arg;
   return typeof arg === 'string' && arg.includes('://') ? Uri.parse(arg) : undefined;
 }
 
-function inFront(): Uri | undefined {
-  const uri = given(window.activeTextEditor?.document.uri);
+function activeTopologyFile(): Uri | undefined {
+  const uri = uriFromArgument(window.activeTextEditor?.document.uri);
   return uri && isTopologyFile(uri.path) ? uri : undefined;
 }
 
-async function pick(): Promise<Uri> {
-  const files = await workspace.findFiles(FILE_GLOB, '**/node_modules/**', 100);
+async function pickTopologyFile(): Promise<Uri> {
+  const files = await workspace.findFiles(TOPOLOGY_FILE_GLOB, '**/node_modules/**', 100);
   if (files.length === 0)
     throw new Failure(text('There is no topology file in this workspace'), {
-      next: text('Save a topology as a file, or create a file whose name ends with {0}.', FILE_ENDING),
+      next: text(
+        'Save a topology as a file, or create a file whose name ends with {0}.',
+        TOPOLOGY_FILE_SUFFIX,
+      ),
     });
   const items = files.map((uri) => ({ label: workspace.asRelativePath(uri), uri }));
   const picked = await pickUnlessSingle(items, { placeHolder: t('Which topology file?') });
   return picked.uri;
 }
 
-const NOT_TRUSTED = text('Topology files are not used in Restricted Mode');
+const NOT_TRUSTED_MESSAGE = text('Topology files are not used in Restricted Mode');
 
 /** What decides which programs run, how, and which of the user's files they get. */
-const whatRuns = ({ image, extraConfig }: Spec, seed?: Seed): string =>
+const consentFingerprint = ({ image, extraConfig }: Spec, seed?: Seed): string =>
   JSON.stringify([image, extraConfig, ...(seed?.paths ?? [])]);
 
-const agreementKey = (mark: string): string => `topologyFile.${mark}`;
+const consentKey = (mark: string): string => `topologyFile.${mark}`;
 
 /** @throws Failure, Cancelled */
 async function confirmCreation(context: CommandContext, file: TopologyFile): Promise<void> {
@@ -109,7 +116,7 @@ async function confirmCreation(context: CommandContext, file: TopologyFile): Pro
     throw new Failure(text('{0} is not on the machine that runs this extension', uri.path), {
       next: text('Remove “seed” from the topology file, or copy the file and its seed data to that machine.'),
     });
-  await confirmWhatRuns(context, file, text('Create {0} from its topology file?', spec.name));
+  await confirmFileContents(context, file, text('Create {0} from its topology file?', spec.name));
 }
 
 /**
@@ -117,53 +124,64 @@ async function confirmCreation(context: CommandContext, file: TopologyFile): Pro
  * configuration lines differ from those the user agreed to.
  * @throws Cancelled
  */
-export async function confirmWhatRuns(
+export async function confirmFileContents(
   context: CommandContext,
   { spec, mark, seed }: Pick<TopologyFile, 'spec' | 'mark' | 'seed'>,
   title: Text,
 ): Promise<void> {
   const { workspaceState } = context;
-  if (workspaceState.get(agreementKey(mark)) === whatRuns(spec, seed)) return;
+  if (workspaceState.get(consentKey(mark)) === consentFingerprint(spec, seed)) return;
   const proposal = await proposeCreation(context, spec, undefined, seed);
   // These decide what runs, and a stranger may have written them.
-  const risky = [(await withImageForSeed(spec, seed)).image, ...spec.extraConfig].map((line) =>
+  const riskyLines = [(await withImageForSeed(spec, seed)).image, ...spec.extraConfig].map((line) =>
     text('{0}', line),
   );
-  await confirm({ ...proposal, title, brief: [...proposal.remarks, ...risky] }, t('Create'));
-  await workspaceState.update(agreementKey(mark), whatRuns(spec, seed));
+  await confirm({ ...proposal, title, brief: [...proposal.remarks, ...riskyLines] }, t('Create'));
+  await workspaceState.update(consentKey(mark), consentFingerprint(spec, seed));
 }
 
 /** The topology of a file, if it exists, and the context for its engine. */
-async function locate(from: CommandContext, { spec, mark }: TopologyFile) {
-  const { topology, on } = await findForFile(from.sessions, spec.name, mark);
-  return { context: from.at(from.sessions.all.find(({ monitor }) => monitor === on)?.id), topology };
+async function findTopologyOfFile(baseContext: CommandContext, { spec, mark }: TopologyFile) {
+  const { topology, on } = await findTopologyForFile(baseContext.sessions, spec.name, mark);
+  return {
+    context: baseContext.forId(baseContext.sessions.all.find(({ monitor }) => monitor === on)?.id),
+    topology,
+  };
 }
 
 /**
  * Creates a file's topology once the user has agreed, finishes its creation, or starts it.
- * @param task shows the progress instead of a notification
+ * @param taskOperation shows the progress instead of a notification
  * @returns the topology's id
  * @throws Failure, Cancelled
  */
-async function bringUp(from: CommandContext, file: TopologyFile, task?: OperationContext): Promise<string> {
+async function bringUp(
+  baseContext: CommandContext,
+  file: TopologyFile,
+  taskOperation?: OperationContext,
+): Promise<string> {
   const { spec } = file;
-  const { context, topology } = await locate(from, file);
+  const { context, topology } = await findTopologyOfFile(baseContext, file);
   if (!topology) await confirmCreation(context, file);
   const proposal = await proposeUp(context, file, context.notify);
   const run = async (operation: OperationContext): Promise<string> => {
-    const brought = await proposal.run(operation);
-    await waitForPorts(context.monitor, brought, operation);
-    return brought;
+    const topologyId = await proposal.run(operation);
+    await waitForPorts(context.monitor, topologyId, operation);
+    return topologyId;
   };
-  const id = await (task ? run(task) : runWithProgress(context, t('Bringing up {0}', spec.name), run));
-  const ready = text('{0} is ready.', spec.name);
-  if (topology || spec.auth === 'none') window.setStatusBarMessage(localize(ready), 5000);
-  else for (const what of [ready, newPasswordNote()]) context.notify(what, { offers: [offerPassword(id)] });
-  if (topology) await tellDifferences(context, id, file, task);
+  const id = await (taskOperation
+    ? run(taskOperation)
+    : runWithProgress(context, t('Bringing up {0}', spec.name), run));
+  const readyMessage = text('{0} is ready.', spec.name);
+  if (topology || spec.auth === 'none') window.setStatusBarMessage(localize(readyMessage), 5000);
+  else
+    for (const message of [readyMessage, newPasswordNote()])
+      context.notify(message, { offers: [offerPassword(id)] });
+  if (topology) await notifyOfDifferences(context, id, file, taskOperation);
   return id;
 }
 
-export interface TaskDefinition {
+export interface TopologyTaskDefinition {
   readonly type: string;
   readonly action: 'up' | 'down' | 'wait-ready';
   /** Path of a topology file: absolute, or relative to the workspace folder. */
@@ -178,24 +196,24 @@ export interface TaskDefinition {
  * @throws Failure if the file is invalid, if there is no topology to wait for, or from the operation; Cancelled
  */
 export async function performTask(
-  from: CommandContext,
-  { action, file: path, keepData = false }: TaskDefinition,
+  baseContext: CommandContext,
+  { action, file: path, keepData = false }: TopologyTaskDefinition,
   folder: Uri | undefined,
   operation: OperationContext,
 ): Promise<void> {
-  assertTrusted(NOT_TRUSTED);
-  const file = await readFile(fileOfTask(path, folder));
+  assertTrusted(NOT_TRUSTED_MESSAGE);
+  const file = await loadFile(fileOfTask(path, folder));
   if (action === 'up') {
-    await bringUp(from, file, operation);
+    await bringUp(baseContext, file, operation);
     return;
   }
-  const { context, topology } = await locate(from, file);
+  const { context, topology } = await findTopologyOfFile(baseContext, file);
   if (action === 'down') {
     if (topology) await takeDown(context, topology, file.mark, keepData, operation);
   } else {
     if (!topology) throw new Failure(text('There is no topology {0} yet', file.spec.name));
-    await waitReady(context, topology, operation);
-    await tellDifferences(context, topology.id, file, operation);
+    await waitUntilReady(context, topology, operation);
+    await notifyOfDifferences(context, topology.id, file, operation);
   }
 }
 
@@ -222,35 +240,35 @@ async function takeDown(
   operation: OperationContext,
 ): Promise<void> {
   const { name, nodes, file } = topology;
-  const chosen = nodes.map((node) => ({ node, topology }));
+  const chosenNodes = nodes.map((node) => ({ node, topology }));
   const proposal = keepData
-    ? await proposeActionOn(context, 'stop', chosen)
-    : proposeRemoval(context, topology);
+    ? await proposeActionOnNodes(context, 'stop', chosenNodes)
+    : proposeTopologyRemoval(context, topology);
   if (file !== mark) {
     const title = keepData
       ? text('There is no record that {0} was created from this file. Stop it anyway?', name)
       : text('There is no record that {0} was created from this file. Remove it anyway?', name);
     await confirm({ ...proposal, title }, keepData ? t('Stop') : t('Remove'));
   } else if (keepData && proposal.remarks.length > 0) await confirm(proposal, t('Continue'));
-  await askingAboutLoss<unknown>((acceptLoss) => proposal.run({ ...operation, acceptLoss }));
+  await runWithLossPrompt<unknown>((acceptLoss) => proposal.run({ ...operation, acceptLoss }));
 }
 
 /** Creates the topology of a file, or starts it if it exists, and waits until it is ready. */
-export const upFromFile: Command = async (context, args) => {
-  assertTrusted(NOT_TRUSTED);
-  await context.reveal(await bringUp(context, await fileAt(args)));
+export const upFromFile: CommandHandler = async (context, args) => {
+  assertTrusted(NOT_TRUSTED_MESSAGE);
+  await context.reveal(await bringUp(context, await resolveTopologyFile(args)));
 };
 
 /** Starting a topology never changes it, but must not let an edit of its file go unnoticed. */
-async function tellDifferences(
+async function notifyOfDifferences(
   context: CommandContext,
   id: string,
   { fields, uri }: TopologyFile,
-  task?: OperationContext,
+  taskOperation?: OperationContext,
 ): Promise<void> {
-  const difference = await differsFromFile(context, id, fields);
+  const difference = await describeFileDifferences(context, id, fields);
   if (!difference) return;
-  task?.step(
+  taskOperation?.step(
     text('{0} To change the topology, open the file and click Apply above its first line.', difference),
   );
   const offers = [
@@ -261,53 +279,53 @@ async function tellDifferences(
 }
 
 /** The topology of a file, as its nodes report it now, and the context for its engine. @throws Failure if there is none */
-async function topologyOf(
-  from: CommandContext,
+async function queryTopologyOfFile(
+  baseContext: CommandContext,
   file: TopologyFile,
 ): Promise<{ context: CommandContext; topology: TopologySnapshot }> {
-  const { context, topology } = await locate(from, file);
+  const { context, topology } = await findTopologyOfFile(baseContext, file);
   if (!topology) throw new Failure(text('There is no topology {0} yet', file.spec.name));
   return { context, topology: await queryTopology(context, topology.id) };
 }
 
 /** Changes a running topology to match its file. */
-export const applyFile: Command = async (from, args) => {
-  assertTrusted(NOT_TRUSTED);
-  const file = await fileAt(args);
-  const { context, topology } = await topologyOf(from, file);
+export const applyFile: CommandHandler = async (baseContext, args) => {
+  assertTrusted(NOT_TRUSTED_MESSAGE);
+  const file = await resolveTopologyFile(args);
+  const { context, topology } = await queryTopologyOfFile(baseContext, file);
   await reviewAndApply(context, topology.id, fileRequest(file.fields), file.mark);
 };
 
 /** Saves a topology's current state as a file that recreates it. */
-export const saveAsFile: Command = async (from, args) => {
-  const which = text('Select a topology to save as a file');
-  const { context, topology: chosen } = await pickTopology(from, args, which, 'verifiable');
+export const saveAsFile: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to save as a file');
+  const { context, topology: pickedTopology } = await pickTopology(baseContext, args, prompt, 'verifiable');
   const { monitor, workspaceState } = context;
-  const topology = await monitor.query(chosen.id);
-  const uri = await chooseFileToSave(`${topology.name}${FILE_ENDING}`, {
+  const topology = await monitor.query(pickedTopology.id);
+  const uri = await chooseFileToSave(`${topology.name}${TOPOLOGY_FILE_SUFFIX}`, {
     // File dialogs do not treat an extension with a dot in it as present, and would append it a second time.
     filters: { [t('Topology file')]: ['json'] },
   });
   if (!isTopologyFile(uri.path))
-    throw new Failure(text('{0} must end with {1}', placeOf(uri), FILE_ENDING), {
+    throw new Failure(text('{0} must end with {1}', displayPathOf(uri), TOPOLOGY_FILE_SUFFIX), {
       next: text('The editor recognizes topology files by this extension.'),
       remedies: ['retry'],
     });
   const exported = await withViewProgress(context.log, (operation) =>
-    specForFile(monitor, topology, operation),
+    specWithRunningSettings(monitor, topology, operation),
   );
   for (const remark of exported.remarks) context.notify(remark, { severity: 'warning' });
   const spec = withAllowedSizes(exported.spec);
-  await workspace.fs.writeFile(uri, new TextEncoder().encode(topologyFile(spec)));
+  await workspace.fs.writeFile(uri, new TextEncoder().encode(formatTopologyFile(spec)));
   const { document } = await window.showTextDocument(uri);
   // The user has just seen the file, so creating its topology needs no confirmation.
-  await workspaceState.update(agreementKey(fileMark(document.uri)), whatRuns(spec));
+  await workspaceState.update(consentKey(hashFileUri(document.uri)), consentFingerprint(spec));
 };
 
 /** Compares a topology file with what the nodes of its topology report, and offers to apply it. */
-export const showFileDifferences: Command = async (from, args) => {
-  const file = await fileAt(args);
-  const { context, topology } = await topologyOf(from, file);
+export const showFileDifferences: CommandHandler = async (baseContext, args) => {
+  const file = await resolveTopologyFile(args);
+  const { context, topology } = await queryTopologyOfFile(baseContext, file);
   const { name, nodes } = topology;
   const differences = await readDifferences(context, topology, fileRequest(file.fields));
   const verdict = [
@@ -319,7 +337,7 @@ export const showFileDifferences: Command = async (from, args) => {
       : [t('The settings of nodes that do not respond were not compared.')]),
   ].join(' ');
   if (differences.length === 0) return inform(context.log, verdict);
-  const document = (title: string, side: 'from' | 'to'): Uri =>
+  const diffSideUri = (title: string, side: 'from' | 'to'): Uri =>
     Uri.from({
       scheme: SPEC_SCHEME,
       path: `/${title}.txt`,
@@ -328,8 +346,8 @@ export const showFileDifferences: Command = async (from, args) => {
     });
   await commands.executeCommand(
     'vscode.diff',
-    document(t('current'), 'from'),
-    document(t('file'), 'to'),
+    diffSideUri(t('current'), 'from'),
+    diffSideUri(t('file'), 'to'),
     t('{0}: current state ↔ file', name),
   );
   inform(context.log, verdict, offerCommand(t('Apply…'), 'redisTopologyLab.applyFile', file.uri));
@@ -338,19 +356,21 @@ export const showFileDifferences: Command = async (from, args) => {
 /** One side of a comparison: the file's fields, and others that differ. Not JSON, because the nodes may disagree. */
 function comparedFields(
   { fields }: TopologyFile,
-  differences: readonly Difference[],
+  differences: readonly SpecDifference[],
   side: 'from' | 'to',
 ): string {
   const names = new Set([...Object.keys(fields), ...differences.map(({ field }) => field)]);
   return [...names]
     .filter((name) => !CREATION_FIELDS.includes(name) || differences.some(({ field }) => field === name))
     .flatMap((name) => {
-      const differing = differences
+      const differingValues = differences
         .filter(({ field }) => field === name)
         .map((one) =>
           side === 'from' && one.from === one.to ? t('partly applied') : one[side] || t('not set'),
         );
-      return (differing.length > 0 ? differing : [fields[name]].flat()).map((value) => `${name}: ${value}\n`);
+      return (differingValues.length > 0 ? differingValues : [fields[name]].flat()).map(
+        (value) => `${name}: ${value}\n`,
+      );
     })
     .join('');
 }

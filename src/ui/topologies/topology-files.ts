@@ -15,52 +15,56 @@ import { Failure } from '../../core/model/failure';
 import type { EngineSessions } from '../../core/monitor/engine-sessions';
 import { topologyOfFile } from '../../core/monitor/known-topologies';
 import { EXERCISE_GLOB, isExerciseFile } from '../../learn/exercises/file/exercise-file-name';
-import { fileMark } from '../../topologies/topology-file/file-mark';
-import type { FileFormat } from '../../topologies/topology-file/topology-file';
-import { FILE_GLOB, isTopologyFile, SPEC_SCHEME } from '../../topologies/topology-file/topology-file-name';
-import { type CommandId, MANAGE_TRUST } from '../command-ids';
+import { hashFileUri } from '../../topologies/topology-file/file-mark';
+import type { JsonFileFormat } from '../../topologies/topology-file/topology-file';
+import {
+  isTopologyFile,
+  SPEC_SCHEME,
+  TOPOLOGY_FILE_GLOB,
+} from '../../topologies/topology-file/topology-file-name';
+import { type CommandId, MANAGE_TRUST_COMMAND } from '../command-ids';
 import { failureSentence, localize, t } from '../core/localize';
 
-const SHOW_PROBLEMS = 'workbench.action.problems.focus';
+const FOCUS_PROBLEMS_COMMAND = 'workbench.action.problems.focus';
 
-const lens = (
+const codeLens = (
   title: string,
-  command: CommandId | typeof MANAGE_TRUST | typeof SHOW_PROBLEMS | '',
+  command: CommandId | typeof MANAGE_TRUST_COMMAND | typeof FOCUS_PROBLEMS_COMMAND | '',
   ...args: unknown[]
 ): CodeLens => new CodeLens(new Range(0, 0, 0, 0), { title, command, arguments: args });
 
 /** The lenses for what a file says, or one that tells why it cannot be read. */
-async function lensesOf<Read extends object>(
+async function lensesOf<Parsed extends object>(
   document: TextDocument,
-  format: FileFormat<Read>,
-  lensesFor: (read: Read) => CodeLens[],
+  format: JsonFileFormat<Parsed>,
+  lensesFor: (parsed: Parsed) => CodeLens[],
 ): Promise<CodeLens[]> {
-  const { parseFile, problemsInFile } = await import('../deferred');
+  const { parseJsonFile, findProblemsInFile } = await import('../deferred');
   try {
-    return lensesFor(parseFile(format, document.getText(), document.fileName));
+    return lensesFor(parseJsonFile(format, document.getText(), document.fileName));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return problemsInFile(document.getText(), document.fileName, format).length > 0
-      ? [lens(t('This file has errors: Show Problems'), SHOW_PROBLEMS)]
-      : [lens(failureSentence(error), '')];
+    return findProblemsInFile(document.getText(), document.fileName, format).length > 0
+      ? [codeLens(t('This file has errors: Show Problems'), FOCUS_PROBLEMS_COMMAND)]
+      : [codeLens(failureSentence(error), '')];
   }
 }
 
 /** Shows the actions of a topology file or an exercise file above its first line, and its problems within. */
 export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   readonly #sessions: EngineSessions;
-  readonly #changed = new EventEmitter<void>();
-  readonly #parts: Disposable;
-  readonly onDidChangeCodeLenses = this.#changed.event;
+  readonly #changeEmitter = new EventEmitter<void>();
+  readonly #disposables: Disposable;
+  readonly onDidChangeCodeLenses = this.#changeEmitter.event;
 
   constructor(sessions: EngineSessions) {
     this.#sessions = sessions;
     const unsubscribe = sessions.subscribe((change) => {
-      if (change?.kind !== 'topology') this.#changed.fire();
+      if (change?.kind !== 'topology') this.#changeEmitter.fire();
     });
-    this.#parts = Disposable.from(
-      languages.registerCodeLensProvider([{ pattern: FILE_GLOB }, { pattern: EXERCISE_GLOB }], this),
-      workspace.onDidGrantWorkspaceTrust(() => this.#changed.fire()),
+    this.#disposables = Disposable.from(
+      languages.registerCodeLensProvider([{ pattern: TOPOLOGY_FILE_GLOB }, { pattern: EXERCISE_GLOB }], this),
+      workspace.onDidGrantWorkspaceTrust(() => this.#changeEmitter.fire()),
       reportFileProblems(),
       { dispose: unsubscribe },
     );
@@ -74,13 +78,13 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
       const title = isExercise
         ? t('Trust this workspace to use exercise files')
         : t('Trust this workspace to use topology files');
-      return [lens(title, MANAGE_TRUST)];
+      return [codeLens(title, MANAGE_TRUST_COMMAND)];
     }
     // The parser and the schema would slow down the activation.
     const { EXERCISE_FORMAT, TOPOLOGY_FORMAT } = await import('../deferred');
     if (isExercise)
       return lensesOf(document, EXERCISE_FORMAT, () => [
-        lens(t('Start'), 'redisTopologyLab.startExerciseFile', uri),
+        codeLens(t('Start'), 'redisTopologyLab.startExerciseFile', uri),
       ]);
     // The lenses depend on whether the topology exists, so it is worth connecting to the engines. Failures are ignored
     // here; they are reported when a lens is clicked.
@@ -89,27 +93,29 @@ export class TopologyCodeLenses implements CodeLensProvider, Disposable {
   }
 
   #topologyLenses(name: string, uri: Uri): CodeLens[] {
-    const topology = topologyOfFile(this.#sessions, name, fileMark(uri))?.topology;
-    if (!topology) return [lens(t('Create'), 'redisTopologyLab.upFromFile', uri)];
-    const can = new Set(topologyCapabilities(topology));
+    const topology = topologyOfFile(this.#sessions, name, hashFileUri(uri))?.topology;
+    if (!topology) return [codeLens(t('Create'), 'redisTopologyLab.upFromFile', uri)];
+    const capabilities = new Set(topologyCapabilities(topology));
     const { id, state, missing } = topology;
     const lenses = [
-      can.has('finishable') && lens(t('Finish Creating'), 'redisTopologyLab.finishTopology', id),
+      capabilities.has('finishable') && codeLens(t('Finish Creating'), 'redisTopologyLab.finishTopology', id),
       (state === 'complete' || missing !== undefined) &&
-        can.has('startableAll') &&
-        lens(t('Start'), 'redisTopologyLab.upFromFile', uri),
-      state === 'complete' && can.has('stoppableAll') && lens(t('Apply'), 'redisTopologyLab.applyFile', uri),
-      can.has('stoppableAll') && lens(t('Stop'), 'redisTopologyLab.stopAll', id),
-      lens(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
-      lens(t('Show Differences'), 'redisTopologyLab.showFileDifferences', uri),
-      can.has('removable') && lens(t('Remove'), 'redisTopologyLab.removeTopology', id),
+        capabilities.has('startableAll') &&
+        codeLens(t('Start'), 'redisTopologyLab.upFromFile', uri),
+      state === 'complete' &&
+        capabilities.has('stoppableAll') &&
+        codeLens(t('Apply'), 'redisTopologyLab.applyFile', uri),
+      capabilities.has('stoppableAll') && codeLens(t('Stop'), 'redisTopologyLab.stopAll', id),
+      codeLens(t('Open Dashboard'), 'redisTopologyLab.openDashboard', id),
+      codeLens(t('Show Differences'), 'redisTopologyLab.showFileDifferences', uri),
+      capabilities.has('removable') && codeLens(t('Remove'), 'redisTopologyLab.removeTopology', id),
     ];
     return lenses.filter((one) => one !== false);
   }
 
   dispose(): void {
-    this.#parts.dispose();
-    this.#changed.dispose();
+    this.#disposables.dispose();
+    this.#changeEmitter.dispose();
   }
 }
 
@@ -122,25 +128,27 @@ export function registerSpecDocuments(): Disposable {
 /** Underlines what is wrong in open topology files and exercise files, with the advice that a JSON schema cannot give. */
 function reportFileProblems(): Disposable {
   const collection = languages.createDiagnosticCollection('redisTopologyLab');
-  const check = async (document: TextDocument): Promise<void> => {
+  const updateDiagnostics = async (document: TextDocument): Promise<void> => {
     const { uri } = document;
     const isExercise = isExerciseFile(uri.path);
     if (!(isExercise || isTopologyFile(uri.path)) || uri.scheme === 'git') return;
     // The parser and the schema would slow down the activation.
-    const { EXERCISE_FORMAT, problemsInFile, TOPOLOGY_FORMAT } = await import('../deferred');
+    const { EXERCISE_FORMAT, findProblemsInFile, TOPOLOGY_FORMAT } = await import('../deferred');
     if (document.isClosed) return;
     const format = isExercise ? EXERCISE_FORMAT : TOPOLOGY_FORMAT;
-    const marks = problemsInFile(document.getText(), uri.path, format).map(({ offset, length, what }) => {
-      const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
-      return new Diagnostic(range, localize(what));
-    });
-    collection.set(uri, marks);
+    const diagnostics = findProblemsInFile(document.getText(), uri.path, format).map(
+      ({ offset, length, what }) => {
+        const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
+        return new Diagnostic(range, localize(what));
+      },
+    );
+    collection.set(uri, diagnostics);
   };
-  for (const document of workspace.textDocuments) void check(document);
+  for (const document of workspace.textDocuments) void updateDiagnostics(document);
   return Disposable.from(
     collection,
-    workspace.onDidOpenTextDocument(check),
-    workspace.onDidChangeTextDocument(({ document }) => check(document)),
+    workspace.onDidOpenTextDocument(updateDiagnostics),
+    workspace.onDidChangeTextDocument(({ document }) => updateDiagnostics(document)),
     workspace.onDidCloseTextDocument(({ uri }) => collection.delete(uri)),
   );
 }

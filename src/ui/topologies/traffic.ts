@@ -1,34 +1,34 @@
 import { window } from 'vscode';
 import { formatCount } from '../../core/model/format';
-import { DEFAULT_TRAFFIC, type Traffic } from '../../core/model/sample-traffic';
+import { DEFAULT_TRAFFIC, type SampleTrafficOptions } from '../../core/model/sample-traffic';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import {
-  describeRemoval,
+  describeSampleRemoval,
   proposeTraffic,
-  rateProblem,
   removeTraffic,
+  validateRate,
 } from '../../topologies/traffic/traffic';
-import type { Command, CommandContext } from '../core/command-context';
+import type { CommandContext, CommandHandler } from '../core/command-context';
 import { confirm, runWithProgress } from '../core/dialogs/confirm';
 import { pickTopology } from '../core/dialogs/pick';
 import { withNotificationProgress } from '../core/dialogs/progress';
 import { inputBox, quickPick } from '../core/dialogs/quick-pick';
 import { errorSentence, localize, t } from '../core/localize';
-import { forbid } from './wizard/prompt';
+import { validationError } from './wizard/prompt';
 
-const WHICH = text('Select a topology for sample traffic');
+const TOPOLOGY_PROMPT = text('Select a topology for sample traffic');
 
 const RATES = [DEFAULT_TRAFFIC.rate, 1000, 5000];
 
-export const startTrafficCommand: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
-  await start(context, topology, DEFAULT_TRAFFIC);
+export const startTrafficCommand: CommandHandler = async (baseContext, args) => {
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'verifiable');
+  await runTraffic(context, topology, DEFAULT_TRAFFIC);
 };
 
 /** Asks for a rate and a pattern, and starts, changes or removes the sample traffic. */
-export const chooseTrafficCommand: Command = async (from, args) => {
-  const { context, topology } = await pickTopology(from, args, WHICH, 'verifiable');
+export const chooseTrafficCommand: CommandHandler = async (baseContext, args) => {
+  const { context, topology } = await pickTopology(baseContext, args, TOPOLOGY_PROMPT, 'verifiable');
   const { nodes } = await context.monitor.query(topology.id);
   const rate = await chooseRate(
     nodes.some(
@@ -43,17 +43,17 @@ export const chooseTrafficCommand: Command = async (from, args) => {
     ],
     { placeHolder: t('Select how the commands are spread') },
   );
-  await start(context, topology, { rate, hotKey });
+  await runTraffic(context, topology, { rate, hotKey });
 };
 
 /** Stops the sample traffic and deletes its keys. */
-export const removeTrafficCommand: Command = async (from, args) => {
-  const which = text('Select a topology to remove the sample data from');
-  const { context, topology } = await pickTopology(from, args, which, 'verifiable');
-  const removed = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
+export const removeTrafficCommand: CommandHandler = async (baseContext, args) => {
+  const prompt = text('Select a topology to remove the sample data from');
+  const { context, topology } = await pickTopology(baseContext, args, prompt, 'verifiable');
+  const removedKeys = await withNotificationProgress(context.log, t('Removing sample data'), false, () =>
     removeTraffic(context, topology),
   );
-  window.setStatusBarMessage(localize(describeRemoval(removed)), 5000);
+  window.setStatusBarMessage(localize(describeSampleRemoval(removedKeys)), 5000);
 };
 
 async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
@@ -66,14 +66,18 @@ async function chooseRate(canRemove: boolean): Promise<number | 'remove'> {
     { placeHolder: t('Select how many commands to send') },
   );
   if (rate !== undefined) return rate;
-  const typed = await inputBox({
+  const input = await inputBox({
     prompt: t('Commands per second'),
-    validateInput: (value) => forbid(rateProblem(Number(value))),
+    validateInput: (value) => validationError(validateRate(Number(value))),
   });
-  return Number(typed);
+  return Number(input);
 }
 
-async function start(context: CommandContext, topology: TopologySnapshot, traffic: Traffic): Promise<void> {
+async function runTraffic(
+  context: CommandContext,
+  topology: TopologySnapshot,
+  traffic: SampleTrafficOptions,
+): Promise<void> {
   const proposal = proposeTraffic(context, topology, traffic);
   if (topology.origin === 'discovered') await confirm(proposal, t('Start'));
   const { ended } = await runWithProgress(context, topology.name, proposal.run);

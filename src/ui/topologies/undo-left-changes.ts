@@ -1,11 +1,11 @@
-import { checkLeftChanges } from '../../topologies/temporary-changes/check-left-changes';
+import { checkLeftoverChanges } from '../../topologies/temporary-changes/check-left-changes';
 import type { CommandContext } from '../core/command-context';
 
 /** When this window last tried, by the id of the topology, in ms. */
-const triedAt = new Map<string, number>();
+const lastAttemptAt = new Map<string, number>();
 
 /** Each attempt causes listings, which lead here again, also if a node keeps failing. In ms. */
-const RETRY_MS = 30_000;
+const RETRY_INTERVAL_MS = 30_000;
 
 /** Undoes the temporary changes of interrupted operations, and tells the user. @throws Failure */
 export async function undoAllLeftChanges(
@@ -13,11 +13,15 @@ export async function undoAllLeftChanges(
 ): Promise<void> {
   const { locks, monitor } = context;
   for (const topology of monitor.store.topologies) {
-    const isDue = monitor.now() - (triedAt.get(topology.id) ?? 0) > RETRY_MS;
+    const isDue = monitor.now() - (lastAttemptAt.get(topology.id) ?? 0) > RETRY_INTERVAL_MS;
     if (!isDue || topology.temporaryChanges !== 'left') continue;
     // An operation undoes them itself at its end, and knows which nodes it has started.
-    if (locks.doing(topology) || topology.activities?.some(({ endedAt }) => endedAt === undefined)) continue;
-    triedAt.set(topology.id, monitor.now());
-    await checkLeftChanges(context, topology.id);
+    if (
+      locks.currentOperation(topology) ||
+      topology.runningOperations?.some(({ endedAt }) => endedAt === undefined)
+    )
+      continue;
+    lastAttemptAt.set(topology.id, monitor.now());
+    await checkLeftoverChanges(context, topology.id);
   }
 }

@@ -1,5 +1,5 @@
 import { ownSlots } from '../../../src/core/model/cluster-facts';
-import { keyInSlots } from '../../../src/core/model/slots/key-slot';
+import { findKeyInSlots } from '../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
 
 let runs = 0;
@@ -8,5 +8,5 @@ let runs = 0;
 export function prefixOn(topology: TopologySnapshot, master: NodeSnapshot): string {
   const name = `handover-${Date.now()}-${runs++}-`;
   const [slots] = ownSlots(master);
-  return topology.shape === 'cluster' && slots ? `{${keyInSlots(name, slots)}}` : name;
+  return topology.shape === 'cluster' && slots ? `{${findKeyInSlots(name, slots)}}` : name;
 }

@@ -25,7 +25,7 @@ export async function underWrite<T>(
   afterMs: number,
   act: (master: NodeSnapshot, writer: Writer) => Promise<T>,
 ): Promise<Observed<T>> {
-  const topology = await monitor.askAll(topologyId);
+  const topology = await monitor.queryNodes(topologyId);
   const master = topology && topologyStructure(topology).shards[0]?.master;
   if (!topology || !master) throw new Error('no topology with a master');
   const writer = new Writer(
@@ -43,7 +43,7 @@ export async function underWrite<T>(
     throw error;
   }
   const written = await writer.stop();
-  const now = await monitor.askAll(topologyId);
+  const now = await monitor.queryNodes(topologyId);
   const shard = now && topologyStructure(now).shards.find((s) => s.master?.shard === master.shard);
   if (!shard?.master) throw new Error('no master afterwards');
   return {

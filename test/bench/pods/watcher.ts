@@ -2,7 +2,7 @@
 
 import { isUrl, parseServerUrl } from '../../../src/core/model/addresses/server-url';
 import { silentLog } from '../../../src/core/model/log';
-import { NEVER } from '../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import { Session } from '../../../src/core/monitor/engine-sessions';
 import { AddressMonitor } from '../../../src/diagnosis/addresses/address-monitor';
 import { findByAddress } from '../../../src/diagnosis/addresses/watch-address';
@@ -14,15 +14,15 @@ const { monitor } = new Session(
   { monitor: new AddressMonitor({ log: silentLog }), intervalMs: () => 1000 },
   FEATURES,
 );
-const operation = { signal: NEVER, step() {} };
+const operation = { signal: NEVER_ABORTED, step() {} };
 
 void (
   isUrl(what)
     ? findByAddress(monitor, { entry: { ...parseServerUrl(what).url, allowed: [] }, logins: [] }, operation)
     : findPods(monitor, { namespace: what }, operation)
 ).then((survey) => {
-  monitor.show(survey);
-  monitor.attention('tree', 'all');
+  monitor.watch(survey);
+  monitor.setViewing('tree', 'all');
   if (survey.routes.filter(({ answer }) => answer.kind === 'data').length !== 6)
     throw new Error('not six servers');
   process.send?.('watching');

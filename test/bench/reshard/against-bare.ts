@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slotJobs } from '../../../src/core/model/parse/slot-jobs';
-import type { Move } from '../../../src/core/model/slots/migration-progress';
+import { parseSlotJobs } from '../../../src/core/model/parse/slot-jobs';
+import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
 import type { Say } from '../../lab/say';
@@ -33,11 +33,11 @@ export async function againstBare(cluster: BenchCluster, say: Say): Promise<Benc
   };
 }
 
-async function bare({ monitor, now }: BenchCluster, move: Move): Promise<number> {
+async function bare({ monitor, now }: BenchCluster, move: SlotMove): Promise<number> {
   const target = (await now()).nodes.find((n) => n.id === move.to);
   const id = target?.answer.kind === 'data' ? target.answer.cluster?.myId : undefined;
   const source = await monitor.connectionTo(move.from);
-  const jobs = async () => slotJobs(await source.run(['CLUSTER', 'GETSLOTMIGRATIONS']), 'EXPORT');
+  const jobs = async () => parseSlotJobs(await source.run(['CLUSTER', 'GETSLOTMIGRATIONS']), 'EXPORT');
   const before = new Set((await jobs()).map((j) => j.name));
   const began = performance.now();
   const ranges = move.slots.flat().map(String);

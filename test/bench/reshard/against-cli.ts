@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 import { missing } from '../../fixtures/slot-data';
 import type { BenchRow } from '../../lab/bench-row';
 import { median } from '../../lab/median';
@@ -50,7 +50,7 @@ async function reshard({ ends }: BenchCluster, options: readonly string[]): Prom
   const began = performance.now();
   await exec(
     'docker',
-    ['exec', containerOf(from).id, 'redis-cli', '--cluster', 'reshard', `127.0.0.1:${from.port}`]
+    ['exec', requireContainer(from).id, 'redis-cli', '--cluster', 'reshard', `127.0.0.1:${from.port}`]
       .concat(['--cluster-from', id(from), '--cluster-to', id(to), '--cluster-slots', String(SLOTS)])
       .concat(['--cluster-yes', ...options]),
     { maxBuffer: 2 ** 28 },

@@ -1,9 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Migrations } from '../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
 import { ownSlots } from '../../../src/core/model/cluster-facts';
 import type { OperationContext } from '../../../src/core/model/operation-context';
-import { rangesOf } from '../../../src/core/model/slot-ranges';
-import type { MigrationResult, Move, MoveMethod } from '../../../src/core/model/slots/migration-progress';
+import { toSlotRanges } from '../../../src/core/model/slot-ranges';
+import type {
+  MigrationMethod,
+  MigrationResult,
+  SlotMove,
+} from '../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../src/core/model/spec';
 import { observedRole } from '../../../src/core/model/topology';
@@ -32,8 +36,8 @@ export interface BenchCluster {
   /** The two masters: the one that has more slots first. */
   ends(): Promise<readonly [NodeSnapshot, NodeSnapshot]>;
   /** The next move: from the one that has more, its lowest slots. */
-  next(): Promise<Move>;
-  move(move: Move, method: MoveMethod): Promise<MigrationResult>;
+  next(): Promise<SlotMove>;
+  move(move: SlotMove, method: MigrationMethod): Promise<MigrationResult>;
 }
 
 /** Makes a cluster, fills it, and removes it at the end. */
@@ -47,7 +51,7 @@ export async function withCluster(
   const wish = { ...defaultSpec('cluster', name, image), firstPort: 24_000 };
   const { id } = await createTopology(monitor, await choosePorts(await monitor.connect(), wish), {}, work);
   const now = async () => {
-    const topology = await monitor.askAll(id);
+    const topology = await monitor.queryNodes(id);
     if (!topology) throw new Error('no cluster');
     return topology;
   };
@@ -68,12 +72,12 @@ export async function withCluster(
       ends,
       async next() {
         const [from, to] = await ends();
-        return { from: from.id, to: to.id, slots: rangesOf(slotsOf(from).slice(0, SLOTS)) };
+        return { from: from.id, to: to.id, slots: toSlotRanges(slotsOf(from).slice(0, SLOTS)) };
       },
       async move(move, method) {
         // What the measurement before it left in the servers' rates would count as somebody else's.
         await sleep(RATES_MS);
-        return moveSlots(monitor, new Migrations(), id, [move], { method }, work);
+        return moveSlots(monitor, new MigrationRegistry(), id, [move], { method }, work);
       },
     });
   } finally {

@@ -1,8 +1,8 @@
 import { homedir } from 'node:os';
-import { Migrations } from '../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
 import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
 import { silentLog } from '../../../src/core/model/log';
-import type { Move } from '../../../src/core/model/slots/migration-progress';
+import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import { createMonitor } from '../../../src/features';
 import { moveSlots } from '../../../src/topologies/slots/move-slots';
 
@@ -14,11 +14,11 @@ async function main(): Promise<void> {
     log: silentLog,
   });
   await monitor.refresh();
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   // Not at the first step: on a busy machine, the preparations take so long that most kills would hit them.
-  migrations.onChange(() => migrations.of(id)?.slotsDone && process.stdout.write('moving\n'));
+  migrations.onChange(() => migrations.progressOf(id)?.slotsDone && process.stdout.write('moving\n'));
   const work = { signal: new AbortController().signal, step() {} };
-  await moveSlots(monitor, migrations, id, JSON.parse(moves) as Move[], { method: 'keyByKey' }, work);
+  await moveSlots(monitor, migrations, id, JSON.parse(moves) as SlotMove[], { method: 'keyByKey' }, work);
   monitor.dispose();
 }
 

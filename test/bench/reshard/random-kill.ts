@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Migrations } from '../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../src/core/activity/running-migrations';
 import { ownSlots } from '../../../src/core/model/cluster-facts';
-import { rangesOf } from '../../../src/core/model/slot-ranges';
-import type { Move } from '../../../src/core/model/slots/migration-progress';
+import { toSlotRanges } from '../../../src/core/model/slot-ranges';
+import type { SlotMove } from '../../../src/core/model/slots/migration-progress';
 import { openSlots } from '../../../src/core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { observedRole } from '../../../src/core/model/topology';
@@ -53,7 +53,7 @@ export async function killMovers(
     const open = openSlots(await asked(monitor, id)).length;
     if (open > 0) killed.hit++;
     const close = round % 2 === 0 ? finishMigration : undoMigration;
-    await close(monitor, new Migrations(), id, work);
+    await close(monitor, new MigrationRegistry(), id, work);
     const after = await asked(monitor, id);
     const left = openSlots(after).length;
     const lost = await missing(monitor, after, keysPerSlot);
@@ -65,13 +65,13 @@ export async function killMovers(
 }
 
 async function asked(monitor: EngineMonitor, id: string): Promise<TopologySnapshot> {
-  const topology = await monitor.askAll(id);
+  const topology = await monitor.queryNodes(id);
   if (!topology) throw new Error('no topology');
   return topology;
 }
 
 /** From the master that has most to one of the others. */
-function randomMove(topology: TopologySnapshot, slots: number, random: () => number): Move {
+function randomMove(topology: TopologySnapshot, slots: number, random: () => number): SlotMove {
   const masters = topology.nodes
     .filter((n) => observedRole(n) === 'master')
     .map((n) => ({
@@ -83,11 +83,11 @@ function randomMove(topology: TopologySnapshot, slots: number, random: () => num
   const to = others[Math.floor(random() * others.length)];
   if (!from || !to) throw new Error('no masters');
   const first = Math.floor(random() * Math.max(1, from.slots.length - slots));
-  return { from: from.id, to: to.id, slots: rangesOf(from.slots.slice(first, first + slots)) };
+  return { from: from.id, to: to.id, slots: toSlotRanges(from.slots.slice(first, first + slots)) };
 }
 
 /** Runs a mover in a process of its own and kills it some time after its first slots have moved. */
-async function moveUntilKilled(id: string, move: Move, afterMs: number): Promise<void> {
+async function moveUntilKilled(id: string, move: SlotMove, afterMs: number): Promise<void> {
   const script = join(__dirname, 'move-until-killed.ts');
   const child = spawn(process.execPath, ['--import', 'tsx', script, id, JSON.stringify([move])], {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../src/core/docker/engine';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 
 /** How many are asked at a time: the engine reads a cgroup for each. */
 const AT_A_TIME = 10;
@@ -29,7 +29,7 @@ async function usage(engine: Engine, { nodes }: TopologySnapshot): Promise<Map<s
   const waiting = [...nodes];
   const worker = async () => {
     for (let node = waiting.shift(); node; node = waiting.shift()) {
-      const container = engine.docker.getContainer(containerOf(node).id);
+      const container = engine.docker.getContainer(requireContainer(node).id);
       const stats = await container.stats({ stream: false, 'one-shot': true });
       found.set(node.id, { cpuMs: stats.cpu_stats.cpu_usage.total_usage / 1e6, at: performance.now() });
     }

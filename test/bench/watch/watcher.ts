@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Timelines } from '../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../src/core/activity/timelines';
 import { resolveEndpoint } from '../../../src/core/docker/connection/endpoint';
 import { silentLog } from '../../../src/core/model/log';
 import { ReplicationHistory } from '../../../src/core/monitor/history/history-recorder';
@@ -36,16 +36,16 @@ async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promis
     log: silentLog,
   });
   const history = new ReplicationHistory(monitor.store, monitor.now);
-  const timeline = new Timelines(monitor);
+  const timeline = new ActivityLogs(monitor);
   const findings = new Diagnostics(monitor, () => false);
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, history, timeline, findings });
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, history, activity: timeline, findings });
   let bytes = 0;
   let engineEvents = 0;
   monitor.onEvent(() => engineEvents++);
   const send = () => {
     const topology = monitor.store.get(topologyId);
     const seen = { topology, listed: monitor.store.listed, engine: monitor.store.engine, now: monitor.now() };
-    for (const message of feed.next(seen)) bytes += JSON.stringify(message).length;
+    for (const message of feed.nextMessages(seen)) bytes += JSON.stringify(message).length;
   };
   // As the panel does: what comes within 100 ms travels together.
   let waiting = false;
@@ -58,7 +58,7 @@ async function watch({ engine, topologyId, settleMs, measureMs }: Order): Promis
     }, 100);
   });
   await monitor.connect();
-  monitor.attention('bench', topologyId);
+  monitor.setViewing('bench', topologyId);
   // Connecting to a hundred nodes through their engines takes a while, and happens only once.
   while (monitor.store.get(topologyId)?.nodes.some(({ answer }) => answer.kind === 'pending') ?? true)
     await sleep(200);

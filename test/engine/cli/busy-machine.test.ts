@@ -5,7 +5,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest';
 import type { Shape } from '../../../src/core/model/spec';
-import { SCALE_VARIABLE } from '../../../src/core/time-limits';
+import { TIMEOUT_SCALE_VARIABLE } from '../../../src/core/time-limits';
 import { ensureStockClients } from '../../fixtures/client-programs';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
@@ -14,7 +14,7 @@ import { forRelease, testRows } from '../../fixtures/variants';
 const fixture = new Fixture();
 
 beforeAll(async () => {
-  vi.stubEnv(SCALE_VARIABLE, undefined);
+  vi.stubEnv(TIMEOUT_SCALE_VARIABLE, undefined);
   await ensureStockClients();
 });
 afterAll(async () => {

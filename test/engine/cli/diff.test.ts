@@ -1,11 +1,11 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { applicationOn } from '../../../src/features';
+import { createEngineApplication } from '../../../src/features';
 import { deleteBackupsOf } from '../../fixtures/backups';
 import { COMMAND, cli, succeed } from '../../fixtures/command-line';
 import { Fixture, node } from '../../fixtures/fixture';
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'test', '0.0.0');
+const app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
 afterAll(async () => {
   await fixture.dispose();
   await app.close();

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { topologyFile } from '../../../src/topologies/topology-file/topology-file';
+import { formatTopologyFile } from '../../../src/topologies/topology-file/topology-file';
 import { cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 
@@ -17,7 +17,7 @@ test('a file removes what was created from it, and nothing else of the same name
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 0 });
   onTestFinished(async () => void (await cli('down', spec.name)));
   const [own = '', other = ''] = ['own', 'other'].map((name) => join(folder, `${name}.redis-topology.json`));
-  for (const file of [own, other]) writeFileSync(file, topologyFile(spec));
+  for (const file of [own, other]) writeFileSync(file, formatTopologyFile(spec));
   const listed = async () => {
     await fixture.monitor.relist();
     return fixture.monitor.store.topologies.filter(({ name }) => name === spec.name);

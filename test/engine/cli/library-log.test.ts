@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import { uniqueName } from '../../lab/run-record';
 
 test('with DEBUG, the library logs to standard error, without the password', async () => {
@@ -9,7 +9,7 @@ test('with DEBUG, the library logs to standard error, without the password', asy
     vi.unstubAllEnvs();
     write.mockRestore();
   });
-  const redis = await startTopology({
+  const redis = await startTopologyInProcess({
     name: uniqueName('log'),
     image: 'redis:8.0',
     replicas: 1,

@@ -1,7 +1,7 @@
 // @module-tag release
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import type { NodeStatus, TestTopology } from '../../../src/cli/library-types';
 import { pickOne, randomNumbers } from '../../lab/random';
 
@@ -122,7 +122,7 @@ test.each(SHAPES.flatMap((options) => SEEDS.map((seed) => ({ ...options, seed })
   'in any order, a call does what it says or rejects: $shape, seed $seed',
   { timeout: 400_000 },
   async ({ seed, ...options }) => {
-    const redis = await startTopology({ image: 'redis:8.0', ...options });
+    const redis = await startTopologyInProcess({ image: 'redis:8.0', ...options });
     onTestFinished(() => redis.remove());
     const caller = new Caller(redis, randomNumbers(seed));
     for (let call = 0; call < CALLS; call++) await caller.next();
@@ -135,7 +135,7 @@ test.each(SHAPES.flatMap((options) => SEEDS.map((seed) => ({ ...options, seed })
 test.each(SHAPES)(
   'after a takeover, unpause undoes pause, and a failover works at once: $shape',
   async (options) => {
-    const redis = await startTopology({ image: 'redis:8.0', ...options });
+    const redis = await startTopologyInProcess({ image: 'redis:8.0', ...options });
     onTestFinished(() => redis.remove());
     await redis.pause('master');
     await redis.ready();

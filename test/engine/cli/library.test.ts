@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { text as textOf } from 'node:stream/consumers';
 import { Redis } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import { countSlots } from '../../../src/core/model/slot-ranges';
 import { text } from '../../../src/core/model/text';
-import { applicationOn } from '../../../src/features';
+import { createEngineApplication } from '../../../src/features';
 import { savedVolumes } from '../../fixtures/backup-remains';
 import { Fixture, work } from '../../fixtures/fixture';
 import { projectDir } from '../../lab/paths';
@@ -20,7 +20,7 @@ test('a topology is removed although a test that ran out of time is still failin
   tags: ['release'],
 }, async () => {
   let onStep: () => void = () => {};
-  const redis = await startTopology({ ...wanted, onStep: () => onStep() });
+  const redis = await startTopologyInProcess({ ...wanted, onStep: () => onStep() });
   const begun = new Promise<void>((resolve) => {
     onStep = resolve;
   });
@@ -49,7 +49,7 @@ test('a process that cannot remove its topology ends all the same, and the next 
   await fixture.monitor.refresh();
   const topology = fixture.monitor.store.topologies.find((one) => one.name === name);
   if (!topology) throw new Error(`no topology ${name}`);
-  const { locks } = applicationOn(fixture.monitor, 'another process', '1.0.0');
+  const { locks } = createEngineApplication(fixture.monitor, 'another process', '1.0.0');
   const rest = textOf(child.stdout);
   await locks.whileLocked(fixture.monitor, topology, text('Testing'), work(), async () => {
     child.stdin.end();
@@ -57,13 +57,19 @@ test('a process that cannot remove its topology ends all the same, and the next 
   });
   expect(await rest).toContain(`${name} is busy: Testing`);
   expect(await fixture.leftovers(name)).not.toEqual([]);
-  await (await startTopology(wanted)).remove();
+  await (await startTopologyInProcess(wanted)).remove();
   expect(await fixture.leftovers(name)).toEqual([]);
 });
 
 test('a test chooses the password, moves slots, restarts a node, drills and reads logs', async () => {
   const password = 'chosen by a test';
-  const redis = await startTopology({ ...wanted, shape: 'cluster', masters: 2, replicas: 0, password });
+  const redis = await startTopologyInProcess({
+    ...wanted,
+    shape: 'cluster',
+    masters: 2,
+    replicas: 0,
+    password,
+  });
   onTestFinished(() => redis.remove());
   expect(redis.password).toBe(password);
   const [first = '', second = ''] = (await redis.status()).map(({ name }) => name);
@@ -90,7 +96,7 @@ test('a test chooses the password, moves slots, restarts a node, drills and read
 test('a test changes the version under its client, and no backup outlives it', {
   tags: ['release'],
 }, async () => {
-  const redis = await startTopology({ image: 'redis:7.0', replicas: 0 });
+  const redis = await startTopologyInProcess({ image: 'redis:7.0', replicas: 0 });
   onTestFinished(() => redis.remove());
   // The server is away for a moment.
   const client = new Redis(redis.url, { maxRetriesPerRequest: null }).on('error', () => {});
@@ -106,7 +112,7 @@ test('a test changes the version under its client, and no backup outlives it', {
 });
 
 test('a start gives up a stopped master’s writes only with acceptLoss', async () => {
-  const redis = await startTopology({ image: 'redis:8.0', shape: 'sentinel', replicas: 1 });
+  const redis = await startTopologyInProcess({ image: 'redis:8.0', shape: 'sentinel', replicas: 1 });
   onTestFinished(() => redis.remove());
   const nodes = await redis.status();
   const [master, replica] = ['master', 'replica'].map((role) => nodes.find((one) => one.role === role));

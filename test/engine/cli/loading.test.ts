@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 import { shardFor } from '../../../src/topologies/failover/plan-failover';
 import { cli, start } from '../../fixtures/command-line';
 import { docker } from '../../fixtures/docker-command';
@@ -23,10 +23,10 @@ async function keepLoading(t: TopologySnapshot, replica: NodeSnapshot): Promise<
   await fixture.run(replica, 'CONFIG', 'SET', ...slowly);
   // The replica misses more than the backlog holds.
   await fixture.run(master, 'CONFIG', 'SET', 'repl-backlog-size', '16384');
-  await docker('pause', containerOf(replica).name);
+  await docker('pause', requireContainer(replica).name);
   await fixture.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
   for (let i = 0; i < 10; i++) await fixture.run(master, 'SET', '{b}large', 'x'.repeat(100_000));
-  await docker('unpause', containerOf(replica).name);
+  await docker('unpause', requireContainer(replica).name);
   await expect.poll(() => info(replica), { timeout: 30_000 }).toMatch(/^loading:1/m);
   return () => fixture.run(replica, 'CONFIG', 'SET', 'key-load-delay', '0');
 }
@@ -77,7 +77,7 @@ test('a promotion does not wait for a replica that is loading, and names it', as
   const [to, loading] = replicasOf(t) as [NodeSnapshot, NodeSnapshot];
   const finish = await keepLoading(t, loading);
   await expect.poll(() => info(to), { timeout: 30_000 }).toContain('master_link_status:up');
-  await docker('kill', containerOf(headOf(t)).name);
+  await docker('kill', requireContainer(headOf(t)).name);
   const { code, stdout } = await cli('failover', t.name, to.name, '--yes');
   await finish();
   expect(stdout).toContain(`${loading.name} was loading its data`);

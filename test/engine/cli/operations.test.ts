@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { observedRole } from '../../../src/core/model/topology';
-import { applicationOn } from '../../../src/features';
+import { createEngineApplication } from '../../../src/features';
 import { cli } from '../../fixtures/command-line';
 import { Fixture, node } from '../../fixtures/fixture';
 
@@ -78,7 +78,10 @@ test('a cluster fails over, moves slots, grows and shrinks', async () => {
 });
 
 test('to remove a master without choosing how is a failure', async () => {
-  const master = node((await fixture.monitor.askAll(shop.id)) ?? shop, (n) => observedRole(n) === 'master');
+  const master = node(
+    (await fixture.monitor.queryNodes(shop.id)) ?? shop,
+    (n) => observedRole(n) === 'master',
+  );
   expect(await cli('remove-node', shop.name, master.name, '--yes')).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('Nothing has been changed. To do it, add --yes and one --strategy.'),
@@ -86,7 +89,10 @@ test('to remove a master without choosing how is a failure', async () => {
 });
 
 test('a finding is shown with its repair, and repaired once that is agreed to', async () => {
-  const replica = node((await fixture.monitor.askAll(shop.id)) ?? shop, (n) => observedRole(n) === 'replica');
+  const replica = node(
+    (await fixture.monitor.queryNodes(shop.id)) ?? shop,
+    (n) => observedRole(n) === 'replica',
+  );
   await fixture.run(replica, 'CONFIG', 'SET', 'replica-read-only', 'no');
   const shown = await cli('repair', shop.name);
   expect(shown.stdout).toContain('CONFIG SET replica-read-only yes');
@@ -117,9 +123,9 @@ test('a drill that is not as expected fails the job, with reports that say why',
   expect(readFileSync(markdown, 'utf8')).toContain('## Impact on clients');
 
   // The editor shows it, too.
-  const { timeline } = applicationOn(fixture.monitor, 'a window', '1.1.0');
-  fixture.monitor.attention('dashboard', shop.id);
-  await expect.poll(() => timeline.latest(shop.id, 50).filter((entry) => entry.drill)).toHaveLength(1);
+  const { activity } = createEngineApplication(fixture.monitor, 'a window', '1.1.0');
+  fixture.monitor.setViewing('dashboard', shop.id);
+  await expect.poll(() => activity.latest(shop.id, 50).filter((entry) => entry.drill)).toHaveLength(1);
 
   const { comparison } = await json('drill', 'replica', '--fault', 'restart', '--compare');
   expect(comparison).toMatch(/kill.*restart/is);

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled } from '../../../src/core/model/failure';
-import { containerOf } from '../../../src/core/model/topology';
-import { applicationOn } from '../../../src/features';
+import { requireContainer } from '../../../src/core/model/topology';
+import { createEngineApplication } from '../../../src/features';
 import { proposeNodeAction } from '../../../src/topologies/start-stop/propose-node-action';
 import { ByHand } from '../../fixtures/by-hand';
 import { cli, start, succeed } from '../../fixtures/command-line';
@@ -41,7 +41,7 @@ test('start names only the nodes that it starts, and waits for one that runs but
   tags: ['release'],
 }, async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 2 });
-  const [stopped = '', silent = ''] = replicasOf(t).map((replica) => containerOf(replica).name);
+  const [stopped = '', silent = ''] = replicasOf(t).map((replica) => requireContainer(replica).name);
   await succeed('stop', t.name, stopped);
   await docker('kill', '-s', 'STOP', silent);
   expect(await succeed('start', t.name, '--dry-run')).toContain(`Starting ${stopped}\n`);
@@ -64,9 +64,9 @@ test('restart says that a server is slow to load its data', { tags: ['release'] 
 
 test('a start can be canceled while it checks whether a silent node has exited', async () => {
   const { id, nodes } = await create('replication', 'redis:8.0', { replicas: 0 });
-  const app = applicationOn(fixture.monitor, 'here', 'next');
+  const app = createEngineApplication(fixture.monitor, 'here', 'next');
   onTestFinished(() => app.sessions.dispose());
-  await docker('kill', '-s', 'STOP', ...nodes.map((node) => containerOf(node).name));
+  await docker('kill', '-s', 'STOP', ...nodes.map((node) => requireContainer(node).name));
   const silent = await fixture.monitor.query(id);
   await expect(proposeNodeAction(app, silent, 'start', [], AbortSignal.abort())).rejects.toThrow(Cancelled);
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import type { Shape } from '../../../src/core/model/spec';
-import { ofName } from '../../../src/core/monitor/known-topologies';
+import { findCreatedTopology } from '../../../src/core/monitor/known-topologies';
 import { Fixture } from '../../fixtures/fixture';
 import { dataPorts } from '../../fixtures/generated-data/round-trip';
 import { type Contents, readData } from '../../fixtures/generated-data/servers';
@@ -31,7 +31,7 @@ export class ProjectFolder {
 
   async look(name: string): Promise<TopologySnapshot> {
     await this.fixture.monitor.relist();
-    const topology = ofName(this.fixture.monitor, name);
+    const topology = findCreatedTopology(this.fixture.monitor, name);
     if (!topology) throw new Error(`no topology ${name}`);
     this.fixture.adopt(topology.id);
     return topology;

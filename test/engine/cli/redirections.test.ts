@@ -1,6 +1,6 @@
 // @module-tag release
 import { afterAll, expect, test } from 'vitest';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 import { CliSession } from '../../../src/learn/redis-cli/session';
 import { startWithInput, succeed } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
@@ -33,14 +33,14 @@ describeRows([forRelease(['redis:8.0', '--auth password']), ['valkey/valkey:9.1'
       expect(await repliesTo('GET b\nquit\nDEBUG SLEEP 0\nGET a\n')).toBe('=b\n');
 
       await fixture.monitor.refresh();
-      const topology = await fixture.monitor.askAll(id);
+      const topology = await fixture.monitor.queryNodes(id);
       const node = topology?.nodes[0];
       if (!topology || !node) throw new Error(`${name} is not listed`);
       const engine = await fixture.engine();
       let shown = '';
       let exitCode: number | undefined;
       const session = new CliSession({
-        ...{ engine, topology, node, log: testLog, entrance: undefined },
+        ...{ engine, topology, node, log: testLog, cliLogin: undefined },
         onData: (data) => {
           shown += data;
           // As a terminal does when redis-cli has started before it knew its width.
@@ -74,7 +74,7 @@ describeRows([forRelease(['redis:8.0', '--auth password']), ['valkey/valkey:9.1'
       const ofVolume = all.filter(({ Mounts }) =>
         Mounts.some(({ Name }) => Name === node.container?.volumeName),
       );
-      expect(ofVolume.map(({ Id }) => Id)).toEqual([containerOf(node).id]);
+      expect(ofVolume.map(({ Id }) => Id)).toEqual([requireContainer(node).id]);
     }, 180_000);
   },
 );

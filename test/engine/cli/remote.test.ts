@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import { runProgram } from '../../fixtures/client-programs';
 import { COMMAND, cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
@@ -36,7 +36,7 @@ test('no program is sent to its own machine for a topology on another one', asyn
   const refused = { code: 1, stdout: '', stderr: expect.stringMatching(UNREACHABLE) };
   const program = ['--image', 'redis:8.0', '--', 'echo', 'started'];
   expect(await cli('--engine', engine, 'run', ...program)).toEqual(refused);
-  await expect(startTopology({ engine, image: 'redis:8.0' })).rejects.toThrow(UNREACHABLE);
+  await expect(startTopologyInProcess({ engine, image: 'redis:8.0' })).rejects.toThrow(UNREACHABLE);
 
   const { name, firstPort } = await fixture.spec('replication', 'redis:8.0');
   const options = ['--image', 'redis:8.0', '--port', `${firstPort}`];

@@ -4,9 +4,9 @@ import { syncBuiltinESMExports } from 'node:module';
 import { createServer } from 'node:net';
 import { Cluster, Redis } from 'ioredis';
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import type { Address, TestTopology, TopologyOptions } from '../../../src/cli/library-types';
-import { readOffers, writeOffer } from '../../../src/core/docker/records/temporary-marks';
+import { readReuseOffers, writeReuseOffer } from '../../../src/core/docker/records/temporary-marks';
 import { removeVolume } from '../../../src/core/docker/volumes/volumes';
 import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
 import { cli, startWithInput, succeed } from '../../fixtures/command-line';
@@ -32,7 +32,7 @@ function runsOf(
 ): (more?: TopologyOptions) => Promise<TestTopology> {
   const extraConfig = [`slowlog-max-len ${randomInt(1e9)}`];
   return async (more) => {
-    const redis = await startTopology({
+    const redis = await startTopologyInProcess({
       image: 'redis:8.0',
       reuse: true,
       extraConfig,
@@ -196,9 +196,9 @@ test('any run removes an unused topology whose time is up, or whose port it need
   const [run, engine] = [runsOf(), await fixture.engine()];
   const [old, inTheWay, other] = [await run(), await run(), await run()];
   for (const redis of [old, inTheWay, other]) await redis.remove();
-  for (const offer of (await readOffers(engine)).filter(({ name }) => name === old.name)) {
+  for (const offer of (await readReuseOffers(engine)).filter(({ name }) => name === old.name)) {
     await removeVolume(engine, offer.volume);
-    await writeOffer(engine, { ...offer, until: Date.now() });
+    await writeReuseOffer(engine, { ...offer, until: Date.now() });
   }
   await run({ reuse: false, firstPort: Number(inTheWay.env.REDIS_PORT) });
   // The run of another test may be the one that removes it.

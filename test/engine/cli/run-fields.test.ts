@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import type { SentinelSpec } from '../../../src/core/model/spec';
 import { COMMAND, cli } from '../../fixtures/command-line';
 import { ProjectFolder } from './project-folder';
@@ -54,7 +54,7 @@ test.each(['firstPort', 'firstSentinelPort'] as const)(
       ['up', 'never-made', ...set(named)],
     ])
       expect(await cli(...words)).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(refusal) });
-    await expect(startTopology(named)).rejects.toThrow(refusal);
+    await expect(startTopologyInProcess(named)).rejects.toThrow(refusal);
 
     const { code, stdout, stderr } = await cli('run', '--file', file, ...PRINT);
     const [firstPort, , firstSentinelPort] = stdout.split(/[ :]/).map(Number);
@@ -95,6 +95,6 @@ test('a topology that is published to the network gets a warning only if it has 
     expect(await cli(...open, '--auth', auth, ...PRINT)).toMatchObject({ code: 0, stderr: '' });
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  await (await startTopology({ ...SMALL, publishOn: '0.0.0.0' })).remove();
+  await (await startTopologyInProcess({ ...SMALL, publishOn: '0.0.0.0' })).remove();
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('without a password'), 'TopologyLabWarning');
 });

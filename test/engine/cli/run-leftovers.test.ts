@@ -2,28 +2,28 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { TOOLS } from '../../../src/api/tools';
 import { removeContainer } from '../../../src/core/docker/containers/containers';
 import { LABEL } from '../../../src/core/docker/labels';
-import { writeOffer } from '../../../src/core/docker/records/temporary-marks';
+import { writeReuseOffer } from '../../../src/core/docker/records/temporary-marks';
 import {
   listLeaseVolumes,
   listTopologyVolumes,
   removeVolume,
 } from '../../../src/core/docker/volumes/volumes';
-import { readPins } from '../../../src/core/locks/run-lease';
-import { existing } from '../../../src/core/model/failure';
+import { readLeasePins } from '../../../src/core/locks/run-lease';
+import { requireExisting } from '../../../src/core/model/failure';
 import type { TemporaryState, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render, type Text } from '../../../src/core/model/text';
-import { containerOf } from '../../../src/core/model/topology';
-import { applicationOn } from '../../../src/features';
+import { requireContainer } from '../../../src/core/model/topology';
+import { createEngineApplication } from '../../../src/features';
 import { removeByLabel } from '../../../src/topologies/removal/remove-topology';
-import { keepTopology } from '../../../src/topologies/temporary/keep-topology';
+import { makeTopologyPermanent } from '../../../src/topologies/temporary/keep-topology';
 import { removeLeftovers } from '../../../src/topologies/temporary/run-cleanup';
-import { createTemporary } from '../../../src/topologies/temporary/temporary-topology';
+import { createTemporaryTopology } from '../../../src/topologies/temporary/temporary-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { Fixture, work } from '../../fixtures/fixture';
 import { Typist } from '../learn/console/typist';
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'a job', '1.4.0');
+const app = createEngineApplication(fixture.monitor, 'a job', '1.4.0');
 afterAll(() => fixture.dispose());
 
 const IMAGE = 'redis:8.0';
@@ -44,21 +44,26 @@ async function stateOf(id: string): Promise<TemporaryState | undefined> {
 }
 
 async function startRun() {
-  const temporary = await createTemporary(app, { spec: await single(), ports: {} }, work());
+  const temporary = await createTemporaryTopology(app, { spec: await single(), ports: {} }, work());
   onTestFinished(async () => removeByLabel(await fixture.engine(), temporary.id));
   return temporary;
 }
 
 async function offer({ id, name }: TopologySnapshot): Promise<void> {
   const digests = { image: 'image', request: 'request', setup: 'setup' };
-  await writeOffer(await fixture.engine(), { topology: id, name, ...digests, until: Date.now() + 3_600_000 });
+  await writeReuseOffer(await fixture.engine(), {
+    topology: id,
+    name,
+    ...digests,
+    until: Date.now() + 3_600_000,
+  });
 }
 
 /** What `docker volume prune --all` does to one topology. */
 async function pruneVolumes(id: string): Promise<void> {
   const engine = await fixture.engine();
   await fixture.monitor.relist();
-  const used = fixture.get(id).nodes.map((node) => containerOf(node).volumeName);
+  const used = fixture.get(id).nodes.map((node) => requireContainer(node).volumeName);
   const own = (await listTopologyVolumes(engine)).filter(({ labels }) => labels[LABEL.topology] === id);
   for (const { name } of [...own, ...(await listLeaseVolumes(engine, `${id}-run`))])
     if (!used.includes(name)) await removeVolume(engine, name);
@@ -79,7 +84,7 @@ test('what a run has left is removed although its containers were pruned', {
   const run = await startRun();
   await fixture.monitor.relist();
   for (const node of fixture.get(run.id).nodes)
-    await removeContainer(await fixture.engine(), containerOf(node).id);
+    await removeContainer(await fixture.engine(), requireContainer(node).id);
   await run.release();
   await expectRemoved(run.id);
 });
@@ -88,7 +93,7 @@ test('a run that has lost its pin keeps its topology as long as it renews its le
   tags: ['release'],
 }, async () => {
   const [run, engine] = [await startRun(), await fixture.engine()];
-  await removeContainer(engine, (await readPins(engine)).get(run.id)?.containerId ?? '');
+  await removeContainer(engine, (await readLeasePins(engine)).get(run.id)?.containerId ?? '');
   await cleanUp(run.id);
   expect(await fixture.leftovers(run.id)).not.toEqual([]);
   await run.remove(work());
@@ -98,12 +103,12 @@ test('a run that has lost its pin keeps its topology as long as it renews its le
 test('an operation leaves a topology to the run that uses it, and otherwise keeps it, also after a prune', async () => {
   const run = await startRun();
   await fixture.monitor.relist();
-  await keepTopology(app, fixture.get(run.id), work());
-  expect(await run.isOurs()).toBe(true);
+  await makeTopologyPermanent(app, fixture.get(run.id), work());
+  expect(await run.isStillOwned()).toBe(true);
   const stale = fixture.get(run.id);
   await offer(stale);
   await run.release();
-  await keepTopology(app, stale, work());
+  await makeTopologyPermanent(app, stale, work());
   await pruneVolumes(run.id);
   await cleanUp(run.id);
   expect(await stateOf(run.id)).toBeUndefined();
@@ -115,7 +120,7 @@ test('the offer of an earlier version marks its topology until an operation with
   const { id } = await fixture.create(await single());
   await offer(fixture.get(id));
   expect(await stateOf(id)).toBe('reusable');
-  await keepTopology(app, fixture.get(id), work());
+  await makeTopologyPermanent(app, fixture.get(id), work());
   await cleanUp(id);
   expect(await stateOf(id)).toBeUndefined();
 });
@@ -145,21 +150,21 @@ test('the console keeps a topology at the first write, and a tool says so in its
   const typed = await leftover();
   const { session } = new Typist(told, typed.id);
   onTestFinished(() => session.close());
-  await session.run(existing(typed.nodes[0]).id, 'GET mine');
+  await session.run(requireExisting(typed.nodes[0]).id, 'GET mine');
   expect([await stateOf(typed.id), notices]).toEqual(['reusable', []]);
-  await session.run(existing(typed.nodes[0]).id, 'SET mine 1');
+  await session.run(requireExisting(typed.nodes[0]).id, 'SET mine 1');
   expect([await stateOf(typed.id), notices]).toEqual([undefined, [expect.stringContaining('permanent')]]);
 
   const input = { topology: (await leftover()).name, maxmemoryMb: 64 };
   await TOOLS.apply.confirm?.(told, input);
-  const result = await TOOLS.apply.act(told, input, { operation: work(), decide: async () => 'leave' });
+  const result = await TOOLS.apply.invoke(told, input, { operation: work(), decide: async () => 'leave' });
   expect(result).toContain(`${input.topology} is now a permanent topology`);
 });
 
 test('a node that cannot start names the topology that has its port', { tags: ['release'] }, async () => {
   const stopped = await fixture.create(await single());
   await succeed('stop', stopped.name);
-  const firstPort = existing(stopped.spec).firstPort;
+  const firstPort = requireExisting(stopped.spec).firstPort;
   const holder = await fixture.create({ ...(await single()), firstPort });
   const { stderr } = await cli('start', stopped.name);
   expect(stderr).toContain(`Port ${firstPort} belongs to the topology ${holder.name}.`);

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { ofName } from '../../../src/core/monitor/known-topologies';
+import { findCreatedTopology } from '../../../src/core/monitor/known-topologies';
 import { ByHand } from '../../fixtures/by-hand';
 import { COMMAND, cli, type Started, start } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
@@ -86,7 +86,7 @@ test('what a killed run left behind is removed by the next one, but nothing whos
   process.kill(killed.pid, 'SIGKILL');
   const temporaryState = async () => {
     await fixture.monitor.relist();
-    return ofName(fixture.monitor, killed.name)?.temporary;
+    return findCreatedTopology(fixture.monitor, killed.name)?.temporary;
   };
   await expect.poll(temporaryState, { timeout: 10_000 }).toBe('abandoned');
   expect(await fixture.leftovers(killed.name)).not.toEqual([]);

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import { createBackup, deleteBackup } from '../../../src/topologies/backup/create-backup';
 import { exportBackup } from '../../../src/topologies/backup/export-backup';
 import { savedVolumes } from '../../fixtures/backup-remains';
@@ -59,7 +59,7 @@ test('the program of “run” finds the data, also behind users and TLS', { tag
 test('the library seeds the master and the replica of a Sentinel topology', {
   tags: ['release'],
 }, async () => {
-  const redis = await startTopology({
+  const redis = await startTopologyInProcess({
     shape: 'sentinel',
     image: 'redis:8.0',
     replicas: 1,

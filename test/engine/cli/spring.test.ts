@@ -1,13 +1,13 @@
 // @module-tag posix
 // @module-tag release
 import { beforeAll, expect, test } from 'vitest';
-import { shellWord } from '../../../src/core/model/quoting';
+import { quoteShellArg } from '../../../src/core/model/quoting';
 import { COMMAND, cli } from '../../fixtures/command-line';
 import { buildSpringApplication } from '../../fixtures/spring-application';
 
 let application: string;
 beforeAll(async () => {
-  application = (await buildSpringApplication()).map(shellWord).join(' ');
+  application = (await buildSpringApplication()).map(quoteShellArg).join(' ');
 }, 600_000);
 
 /** Reads the key from the servers, because the application would also find it on a wrong one. */

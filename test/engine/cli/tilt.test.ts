@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../src/cli/library/start-topology';
 import { cli, succeed } from '../../fixtures/command-line';
 import { replicasOf } from '../../fixtures/shards';
 import { topologiesPerTest } from '../../fixtures/topologies-per-test';
@@ -44,7 +44,7 @@ test('whatever brings nodes back names the sentinels that are in TILT mode, and 
 test('the library tells of TILT mode as a step', { tags: ['release'] }, async () => {
   const steps: string[] = [];
   const onStep = (step: string): void => void steps.push(step);
-  const redis = await startTopology({ shape: 'sentinel', image: serverImage('redis:8.0'), onStep });
+  const redis = await startTopologyInProcess({ shape: 'sentinel', image: serverImage('redis:8.0'), onStep });
   onTestFinished(() => redis.remove(), 60_000);
   await redis.pause('sentinel-1');
   await sleep(PAUSE_MS);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { killContainer } from '../../../src/core/docker/containers/containers';
-import { topologyFile } from '../../../src/topologies/topology-file/topology-file';
+import { formatTopologyFile } from '../../../src/topologies/topology-file/topology-file';
 import { cli } from '../../fixtures/command-line';
 import { Fixture } from '../../fixtures/fixture';
 
@@ -18,7 +18,7 @@ test('a topology from a file: up, looked at, down, and what goes wrong in betwee
   const spec = await fixture.spec('sentinel', 'redis:8.0', { auth: 'password' });
   const { name } = spec;
   const file = join(folder, 'any.redis-topology.json');
-  writeFileSync(file, topologyFile(spec));
+  writeFileSync(file, formatTopologyFile(spec));
 
   const up = await cli('up', file);
   expect(up).toMatchObject({ code: 0, stderr: '' });

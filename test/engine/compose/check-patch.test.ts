@@ -4,10 +4,10 @@ import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { objectionTo } from '../../../src/compose/projects/check-patch';
-import { Compose, namedProfiles } from '../../../src/compose/projects/compose-config';
+import { findComposeObjection } from '../../../src/compose/projects/check-patch';
+import { ComposeCli, explicitProfilesOf } from '../../../src/compose/projects/compose-config';
 import { ProjectFiles } from '../../../src/compose/projects/project-files';
-import type { Project } from '../../../src/compose/read/model';
+import type { ComposeProject } from '../../../src/compose/read/model';
 import { readProject } from '../../../src/compose/read/project';
 import { render } from '../../../src/core/model/text';
 import { composeCommand } from '../../lab/engines/compose';
@@ -43,10 +43,16 @@ async function objection(files: Files, patched: Files, seen = patched): Promise<
     ...machine,
     read: (file) => inFolder(seen).get(file) ?? machine.read(file),
   });
-  const compose = new Compose((said) => said.replaceAll('s3cret', '•••'));
-  const resolved = await compose.resolve({ ...before, profiles: namedProfiles(before) }, machine);
+  const compose = new ComposeCli((said) => said.replaceAll('s3cret', '•••'));
+  const resolved = await compose.resolve({ ...before, profiles: explicitProfilesOf(before) }, machine);
   const patch = [...inFolder(patched)].map(([path, text]) => ({ path, name: '', before: '', after: text }));
-  const result = await objectionTo(patch, { before, after }, resolved as Project, compose, machine);
+  const result = await findComposeObjection(
+    patch,
+    { before, after },
+    resolved as ComposeProject,
+    compose,
+    machine,
+  );
   expect(await readdir(temporary)).toEqual([]);
   for (const [path, content] of inFolder(files)) expect(await readFile(path, 'utf8')).toBe(content);
   return result && render(result);

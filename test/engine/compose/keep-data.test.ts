@@ -9,12 +9,12 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { lintTool } from '../../../src/api/compose/lint-tool';
 import { createApplication } from '../../../src/cli/core/application';
 import { lintProjects } from '../../../src/compose/lint/lint-run';
-import { engineOf, writeAfterBackups } from '../../../src/compose/projects/keep-data';
+import { projectEngineOf, writeAfterBackups } from '../../../src/compose/projects/keep-data';
 import { listBackups } from '../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../src/core/model/backup';
 import { Cancelled } from '../../../src/core/model/failure';
 import { silentLog } from '../../../src/core/model/log';
-import type { ServerAtStake } from '../../../src/core/model/observed/next-start';
+import type { ServerToBackUp } from '../../../src/core/model/observed/next-start';
 import { totalKeys } from '../../../src/topologies/backup/backup-layout';
 import { cli, succeed } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
@@ -62,11 +62,11 @@ async function withOwnKeys(options = '', volume = '', login: string[] = []): Pro
 const fix = (project: ComposeProject, ...options: string[]) =>
   cli('lint', project.root, '--fix', '--stop-servers', ...options);
 
-function atStakeIn({ root }: ComposeProject): ServerAtStake[] {
+function atStakeIn({ root }: ComposeProject): ServerToBackUp[] {
   return lintProjects({ paths: [root], files: [], envFiles: [] }, { log: silentLog }).projects.flatMap(
     ({ lint }) => {
-      const planned = lint.attempt('all').fix;
-      return planned ? lint.atStakeIn(planned) : [];
+      const planned = lint.planFix('all').fix;
+      return planned ? lint.serversAtStakeIn(planned) : [];
     },
   );
 }
@@ -194,14 +194,14 @@ test('canceling writes nothing and leaves no backup, and Restricted Mode mounts 
   const abort = new AbortController();
   const step = ({ key }: { key: string }): void => void (key === 'Reading back {0}' && abort.abort());
   await expect(
-    writeAfterBackups(engineOf(app), atStakeIn(project), { signal: abort.signal, step }, write, {
+    writeAfterBackups(projectEngineOf(app), atStakeIn(project), { signal: abort.signal, step }, write, {
       stopsServers: true,
     }),
   ).rejects.toThrow(Cancelled);
   expect(await project.cli('old', 'SET', 'a', '1')).toBe('OK');
 
   await project.compose('down');
-  const restricted = engineOf({ ...app, isTrusted: () => false });
+  const restricted = projectEngineOf({ ...app, isTrusted: () => false });
   await expect(writeAfterBackups(restricted, atStakeIn(project), work(), write)).rejects.toThrow(
     'Restricted Mode',
   );
@@ -213,7 +213,7 @@ test('an assistant gets the command that backs up instead of the patch, as long 
   const project = await withOwnKeys();
   const call = async () =>
     JSON.parse(
-      await lintTool.act(app, { path: project.root }, { operation: work(), decide: async () => 'leave' }),
+      await lintTool.invoke(app, { path: project.root }, { operation: work(), decide: async () => 'leave' }),
     );
   const { note, projects } = await call();
   expect([note, projects[0].fix]).toEqual([expect.stringMatching(/ lint .* --fix$/), undefined]);

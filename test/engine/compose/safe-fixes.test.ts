@@ -1,7 +1,7 @@
 // @module-tag docker
 // @module-tag release
 import { expect, test } from 'vitest';
-import { LINT_RULES, RULES } from '../../../src/compose/rules';
+import { LINT_RULE_INFO, LINT_RULES } from '../../../src/compose/rules';
 import { cli } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { run } from '../../lab/run';
@@ -20,7 +20,7 @@ const SAFE = {
 
 test('every rule with a safe fix is tried here', () => {
   const safe = LINT_RULES.filter((rule) => {
-    const { fix, safeFor } = RULES[rule];
+    const { fix, safeFor } = LINT_RULE_INFO[rule];
     return fix !== 'none' && safeFor;
   });
   expect(safe).toEqual(Object.keys(SAFE));

@@ -6,7 +6,7 @@ import {
   differingKeys,
   differingServices,
 } from '../../../src/compose/read/compare-readings';
-import type { Project, Service } from '../../../src/compose/read/model';
+import type { ComposeProject, ComposeService } from '../../../src/compose/read/model';
 import { readProject } from '../../../src/compose/read/project';
 import { Failure } from '../../../src/core/model/failure';
 import { textOf } from '../../../src/core/startup/traced';
@@ -131,7 +131,7 @@ function orFailure<T>(work: () => T): T | Failure {
   }
 }
 
-const ourService = (service: Service, { networks }: Project) => ({
+const ourService = (service: ComposeService, { networks }: ComposeProject) => ({
   image: service.image,
   build: service.build && { context: service.build.context, dockerfile: service.build.dockerfile },
   command: service.command?.map(({ value }) => value),

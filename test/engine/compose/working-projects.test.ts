@@ -1,7 +1,7 @@
 // @module-tag docker
 // redis-cli shows that each project works. Then `repair --write` must find nothing to change in it.
 import { expect, vi } from 'vitest';
-import type { PlainLint } from '../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../src/compose/lint/plain-lint';
 import { cli } from '../../fixtures/command-line';
 import { ComposeProject } from '../../fixtures/compose-project';
 import { forRelease, testRows } from '../../fixtures/variants';
@@ -70,7 +70,7 @@ testRows(rows)(
     const fixesOf = async (flag: string) => {
       const { code, stdout } = await cli('lint', project.root, flag, '--json');
       expect(code).toBe(0);
-      return (JSON.parse(stdout) as PlainLint).projects.flatMap(({ fix }) => fix ?? []);
+      return (JSON.parse(stdout) as LintJson).projects.flatMap(({ fix }) => fix ?? []);
     };
     const variables = working.files['.env'];
     for (const line of variables?.match(/^\w+=.*\n/gm) ?? []) {

@@ -1,6 +1,6 @@
 import type { SlotRange } from '../../../src/core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, OpenSlot } from '../../../src/core/model/snapshot';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { hexOf, ipOf, masterAnswer, node, replicaAnswer, server } from './nodes';
 import { snapshotOf } from './replication';
@@ -86,7 +86,7 @@ export function cluster(options: Options = {}): PageSnapshot {
         : replicaAnswer(ipOf(top), firstPort + top, OFFSET - 12, over),
     });
   });
-  const placed = nodes.map((n, i) => ({ ...n, container: { ...containerOf(n), ip: ipOf(i) } }));
+  const placed = nodes.map((n, i) => ({ ...n, container: { ...requireContainer(n), ip: ipOf(i) } }));
   return snapshotOf(name, 'cluster', placed);
 }
 

@@ -1,5 +1,5 @@
-import type { TimelineEntry } from '../../../src/core/activity/entry';
-import type { ClientImpact, DrillReport, Occurrence } from '../../../src/core/model/observed/drill-report';
+import type { ActivityEntry } from '../../../src/core/activity/entry';
+import type { ClientImpact, DrillEvent, DrillReport } from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
 import type { RunningDrill } from '../../../src/drills/drill/running-drills';
@@ -16,7 +16,7 @@ function writes(fromMs: number, forMs: number): ClientImpact['writes'] {
   return { acknowledged: counts.map((c) => c.acknowledged), failed: counts.map((c) => c.failed) };
 }
 
-const happened = (afterMs: number, what: Occurrence['what']): Occurrence => ({ afterMs, what });
+const happened = (afterMs: number, what: DrillEvent['what']): DrillEvent => ({ afterMs, what });
 
 /** A program that came back, and one that was told the master's address once. */
 export const programs: readonly ProgramImpact[] = [
@@ -84,7 +84,7 @@ export const runningDrill = (...nodes: string[]): RunningDrill => ({
 });
 
 /** A report on programs without a drill, as an entry in the activity. */
-export const watched: TimelineEntry = {
+export const watched: ActivityEntry = {
   id: 'watched',
   at: NOW - 60_000,
   kind: 'operation',
@@ -169,7 +169,7 @@ export const clusterDrill: DrillReport = {
 };
 
 /** A drill as an entry in the activity. */
-export const drilled = (drill: DrillReport): TimelineEntry => ({
+export const drilled = (drill: DrillReport): ActivityEntry => ({
   id: `drill ${drill.at}`,
   at: drill.at + 19_000,
   kind: 'operation',
@@ -185,7 +185,7 @@ export const drilled = (drill: DrillReport): TimelineEntry => ({
 });
 
 /** Three drills of the same topology, oldest first. */
-export const drills: readonly TimelineEntry[] = [
+export const drills: readonly ActivityEntry[] = [
   drilled({
     ...sentinelDrill,
     at: NOW - 50 * 3_600_000,

@@ -1,4 +1,4 @@
-import { type ExercisePlan, nameNodes } from '../../../src/core/model/exercise-plan';
+import { type ExercisePlan, mapRolesToNodeNames } from '../../../src/core/model/exercise-plan';
 import type { ExerciseNote } from '../../../src/core/model/exercise-progress';
 import type { PageSnapshot } from '../../../src/protocol';
 
@@ -11,7 +11,7 @@ export function inExercise<S extends PageSnapshot>(
   ...happened: Happened[]
 ): S {
   const { shape, nodes } = snapshot;
-  const names = nameNodes(
+  const names = mapRolesToNodeNames(
     shape,
     nodes.map(({ name, intended }) => ({ name, role: intended ?? 'master' })),
   );

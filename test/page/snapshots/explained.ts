@@ -1,19 +1,19 @@
-import type { TimelineEntry, TimelineStep } from '../../../src/core/activity/entry';
+import type { ActivityEntry, ActivityStep } from '../../../src/core/activity/entry';
 import { type Text, text } from '../../../src/core/model/text';
-import { eventWords as words } from '../../../src/core/stored/event-texts';
+import { storedEventText as words } from '../../../src/core/stored/event-texts';
 import { NOW } from './nodes';
 
 const [OLD, NEW, OTHER] = ['sessions-6379', 'sessions-6380', 'sessions-6381'];
 const by = (sentinel: number, what: Text): Text => text('{0}: {1}', `sessions-sentinel-${sentinel}`, what);
 
-type Row = readonly [offsetMs: number, severity: TimelineStep['severity'], what: Text, ...details: Text[]];
+type Row = readonly [offsetMs: number, severity: ActivityStep['severity'], what: Text, ...details: Text[]];
 
 const failover = (
   id: string,
-  severity: TimelineEntry['severity'],
+  severity: ActivityEntry['severity'],
   what: Text,
   ...rows: Row[]
-): TimelineEntry => ({
+): ActivityEntry => ({
   id,
   at: NOW - 150_000,
   kind: 'failover',
@@ -34,7 +34,7 @@ const failover = (
 const KILLED: Row = [0, 'error', words('killed', OLD, 137)];
 const SDOWN: Row = [5040, 'warning', by(1, words('downAfter', OLD, 5))];
 
-export const fullResync: TimelineEntry = {
+export const fullResync: ActivityEntry = {
   id: 'resync',
   at: NOW - 30_000,
   kind: 'role',

@@ -1,17 +1,17 @@
 import type {
-  Answer,
+  ConnectedReplica,
   ContainerFacts,
   IntendedRole,
+  NodeAnswer,
   NodeSnapshot,
-  ReplicaSeen,
   ServerFacts,
 } from '../../../src/core/model/snapshot';
 
 /** The time of all recorded answers: 2026-11-22 12:04:31 UTC. */
 export const NOW = Date.UTC(2026, 10, 22, 12, 4, 31);
 
-export type DataAnswer = Extract<Answer, { kind: 'data' }>;
-export type SentinelAnswer = Extract<Answer, { kind: 'sentinel' }>;
+export type DataAnswer = Extract<NodeAnswer, { kind: 'data' }>;
+export type SentinelAnswer = Extract<NodeAnswer, { kind: 'sentinel' }>;
 
 export interface Made {
   readonly topology: string;
@@ -21,7 +21,7 @@ export interface Made {
   readonly index: number;
   readonly port: number;
   readonly image?: string;
-  readonly answer: Answer;
+  readonly answer: NodeAnswer;
 }
 
 export const ipOf = (index: number): string => `172.30.${4 + Math.floor(index / 250)}.${11 + (index % 250)}`;
@@ -70,7 +70,7 @@ export const server = (over: Partial<ServerFacts> = {}): ServerFacts => ({
 
 export const masterAnswer = (
   offset: number,
-  replicas: readonly ReplicaSeen[],
+  replicas: readonly ConnectedReplica[],
   over: Partial<DataAnswer> = {},
 ): DataAnswer => ({
   kind: 'data',

@@ -1,5 +1,5 @@
 import type { NodeSnapshot, SentinelView } from '../../../src/core/model/snapshot';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { hexOf, ipOf, masterAnswer, NOW, node, replicaAnswer, type SentinelAnswer, server } from './nodes';
 import { replication, snapshotOf, withNode } from './replication';
@@ -59,7 +59,7 @@ export function sentinelNode(i: number, views: readonly SentinelView[]): NodeSna
     port: 26379 + i,
     answer,
   });
-  return { ...made, container: { ...containerOf(made), ip: sentinelIp(i) } };
+  return { ...made, container: { ...requireContainer(made), ip: sentinelIp(i) } };
 }
 
 /** 1 master, 2 replicas, 3 sentinels that agree. */

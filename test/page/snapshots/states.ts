@@ -1,19 +1,19 @@
-import { unaskedAnswer } from '../../../src/core/model/answers/node-answers';
+import { answerWithoutPolling } from '../../../src/core/model/answers/node-answers';
 import type { NodeSnapshot } from '../../../src/core/model/snapshot';
-import { containerOf } from '../../../src/core/model/topology';
+import { requireContainer } from '../../../src/core/model/topology';
 import type { PageSnapshot } from '../../../src/protocol';
 import { NOW } from './nodes';
 
 /** Engine state and answers of nodes that are not well. */
 export const stopped = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
-  container: { ...containerOf(n), state: 'exited', status: 'Exited (137) 6 seconds ago' },
+  container: { ...requireContainer(n), state: 'exited', status: 'Exited (137) 6 seconds ago' },
   answer: { kind: 'notRunning', since: NOW - 6400 },
 });
 
 export const paused = (n: NodeSnapshot): NodeSnapshot => ({
   ...n,
-  container: { ...containerOf(n), state: 'paused', status: 'Up 3 hours (Paused)' },
+  container: { ...requireContainer(n), state: 'paused', status: 'Up 3 hours (Paused)' },
   answer: { kind: 'notRunning', since: NOW - 6400 },
 });
 
@@ -37,12 +37,12 @@ export const locked = (n: NodeSnapshot): NodeSnapshot => ({
 
 /** Its container runs, but was disconnected from its network. */
 export const cutOff = (n: NodeSnapshot): NodeSnapshot => {
-  const { networkName = 'net' } = containerOf(n);
+  const { networkName = 'net' } = requireContainer(n);
   const lost = { ip: undefined, publishedPort: undefined, networkName: undefined, cutOffFrom: networkName };
   const cause = `disconnected from network ${networkName}`;
   return {
     ...n,
-    container: { ...containerOf(n), ...lost },
+    container: { ...requireContainer(n), ...lost },
     answer: { kind: 'unreachable', since: NOW - 6400, cause, reason: 'cutOff' },
   };
 };
@@ -52,8 +52,8 @@ export const onMachines = (snapshot: PageSnapshot, away?: string): PageSnapshot 
   ...snapshot,
   nodes: snapshot.nodes.map((n, i) => {
     const machine = `machine-${((Math.floor(i / 2) + (i % 2)) % 3) + 1}`;
-    const container = { ...containerOf(n), machine, machineIsAway: machine === away };
-    return { ...n, container, answer: unaskedAnswer(container, undefined, NOW - 6400) ?? n.answer };
+    const container = { ...requireContainer(n), machine, machineIsAway: machine === away };
+    return { ...n, container, answer: answerWithoutPolling(container, undefined, NOW - 6400) ?? n.answer };
   }),
 });
 

@@ -1,17 +1,17 @@
-import type { TimelineEntry, TimelineStep } from '../../../src/core/activity/entry';
+import type { ActivityEntry, ActivityStep } from '../../../src/core/activity/entry';
 import { text } from '../../../src/core/model/text';
 import { NOW } from './nodes';
 
 const step = (
   i: number,
   offsetMs: number,
-  kind: TimelineStep['kind'],
-  severity: TimelineStep['severity'],
-  what: TimelineStep['what'],
-): TimelineStep => ({ id: `f.${i}`, offsetMs, kind, severity, what, nodes: [] });
+  kind: ActivityStep['kind'],
+  severity: ActivityStep['severity'],
+  what: ActivityStep['what'],
+): ActivityStep => ({ id: `f.${i}`, offsetMs, kind, severity, what, nodes: [] });
 
 /** A failover by sentinels, from a recording. */
-export const failover: TimelineEntry = {
+export const failover: ActivityEntry = {
   id: 'f',
   at: NOW - 120_000,
   kind: 'failover',
@@ -34,7 +34,7 @@ export const failover: TimelineEntry = {
 };
 
 /** Oldest first, as the extension sends it. */
-export const happened: readonly TimelineEntry[] = [
+export const happened: readonly ActivityEntry[] = [
   {
     id: 'a',
     at: NOW - 26 * 3_600_000,
@@ -79,7 +79,7 @@ export const happened: readonly TimelineEntry[] = [
 ];
 
 /** This many entries, a second apart, oldest first. */
-export const many = (count: number): TimelineEntry[] =>
+export const many = (count: number): ActivityEntry[] =>
   Array.from({ length: count }, (_, i) => ({
     id: `m${i}`,
     at: NOW - (count - i) * 1000,
@@ -90,7 +90,7 @@ export const many = (count: number): TimelineEntry[] =>
   }));
 
 /** The same failover as versions store it that record who took over. */
-export const takeover: TimelineEntry = {
+export const takeover: ActivityEntry = {
   ...failover,
   takeover: { from: 'sessions/sessions-6379', to: 'sessions/sessions-6380' },
 };

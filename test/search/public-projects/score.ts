@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { PlainLint } from '../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../src/compose/lint/plain-lint';
 import { type RunResult, tryRun } from '../../lab/run';
 import { type Checkout, folderOf, hashOf, withCopy } from './checkout';
 import { describeTruth, type Truth, type TruthOptions, truthOf, truthOfChanged } from './truths';
@@ -43,7 +43,7 @@ export async function scoreOf(
 }
 
 function reportIn({ stdout, stderr, trouble }: RunResult): Pick<Score, 'problems' | 'notChecked'> {
-  const report: Partial<PlainLint> = stdout.startsWith('{') ? JSON.parse(stdout) : {};
+  const report: Partial<LintJson> = stdout.startsWith('{') ? JSON.parse(stdout) : {};
   const { projects, unreadable = [], notChecked = [] } = report;
   if (!projects) throw new Error(`lint --json: ${trouble ?? stderr + stdout}`);
   return {

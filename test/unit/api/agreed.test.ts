@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { AgreedPlans } from '../../../src/api/core/tool';
+import { PendingPlans } from '../../../src/api/core/tool';
 
 test('a plan that was shown is carried out once, for the same input in any order', () => {
-  const plans = new AgreedPlans<string>();
-  plans.keep({ topology: 'a', slots: 1 }, 'first');
-  plans.keep({ topology: 'a', slots: 1 }, 'shown again');
-  plans.keep({ topology: 'b', slots: 1 }, 'other');
+  const plans = new PendingPlans<string>();
+  plans.store({ topology: 'a', slots: 1 }, 'first');
+  plans.store({ topology: 'a', slots: 1 }, 'shown again');
+  plans.store({ topology: 'b', slots: 1 }, 'other');
   const unknown = 'The plan that was confirmed is no longer available';
   expect(() => plans.take({ topology: 'a', slots: 2 })).toThrow(unknown);
   expect(plans.take({ slots: 1, topology: 'a' })).toBe('shown again');
@@ -14,8 +14,8 @@ test('a plan that was shown is carried out once, for the same input in any order
 });
 
 test('what was never answered is forgotten in the end', () => {
-  const plans = new AgreedPlans<number>();
-  for (let i = 0; i < 100; i++) plans.keep({ i }, i);
+  const plans = new PendingPlans<number>();
+  for (let i = 0; i < 100; i++) plans.store({ i }, i);
   expect(() => plans.take({ i: 0 })).toThrow();
   expect(plans.take({ i: 99 })).toBe(99);
 });

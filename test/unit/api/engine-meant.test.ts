@@ -6,7 +6,7 @@ import { sessionsWith } from '../../fixtures/offline/unreachable-sessions';
 test('a tool works on the engine that its input names, and refuses one that is not shown', async () => {
   const sessions = sessionsWith('a');
   const at = (id: unknown) => ({ is: id });
-  const context = { sessions, at } as unknown as CommandContext;
+  const context = { sessions, forId: at } as unknown as CommandContext;
   expect(await contextForEngine(context, { name: 'x', engine: 'a' })).toEqual({ is: 'engine:a' });
   expect(await contextForEngine(context, { name: 'x' })).toBe(context);
   await expect(contextForEngine(context, { engine: 'z' })).rejects.toThrow(

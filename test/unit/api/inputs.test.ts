@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { changingTool } from '../../../src/api/core/tool';
-import { inputSchemaOf, parseInput, TOOL_INPUTS, type ToolName } from '../../../src/api/core/tool-inputs';
+import { defineChangingTool } from '../../../src/api/core/tool';
+import { inputSchemaOf, parseToolInput, TOOL_INPUTS, type ToolName } from '../../../src/api/core/tool-inputs';
 import type { Application } from '../../../src/core/application';
-import { NEVER } from '../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import { render, text } from '../../../src/core/model/text';
 import { readText } from '../../fixtures/offline/project-files';
 
@@ -26,12 +26,12 @@ test.each<[ToolName, object | undefined, string]>([
   ['failOver', { topology: 'a', acceptLoss: 'false' }, '“acceptLoss” must be of type boolean'],
   ['create', { name: 'a', shape: 'cluster', shards: 3 }, 'there is no field “shards”'],
 ])('%s refuses %j', (name, input, why) => {
-  expect(() => parseInput(name, input)).toThrow(why);
+  expect(() => parseToolInput(name, input)).toThrow(why);
 });
 
 test('null counts as omitted, and the fields of a topology are read as in a file', () => {
-  expect(parseInput('drill', { topology: 'a', node: null })).toEqual({ topology: 'a' });
-  expect(parseInput('create', { name: 'a', shape: 'Cluster', masters: '4' })).toEqual({
+  expect(parseToolInput('drill', { topology: 'a', node: null })).toEqual({ topology: 'a' });
+  expect(parseToolInput('create', { name: 'a', shape: 'Cluster', masters: '4' })).toEqual({
     name: 'a',
     shape: 'cluster',
     masters: 4,
@@ -40,7 +40,7 @@ test('null counts as omitted, and the fields of a topology are read as in a file
 
 test('a loss is accepted only if the confirmation said so', async () => {
   const title = text('Do it?');
-  const tool = changingTool(
+  const tool = defineChangingTool(
     'failOver',
     () => title,
     async () => ({
@@ -50,7 +50,7 @@ test('a loss is accepted only if the confirmation said so', async () => {
   );
   const app = {} as Application;
   const act = (input: object): Promise<string> =>
-    tool.act(app, input, { operation: { signal: NEVER, step() {} }, decide: async () => 'leave' });
+    tool.invoke(app, input, { operation: { signal: NEVER_ABORTED, step() {} }, decide: async () => 'leave' });
   const [careful, lossy] = [{ topology: 'a' }, { topology: 'a', acceptLoss: true }];
   await tool.confirm?.(app, careful);
   await expect(act(lossy)).rejects.toThrow('no longer available');
@@ -69,7 +69,7 @@ test.each<[ToolName, object, object]>([
   ['drill', { Node: 'n1', faultType: 'slow' }, { node: 'n1', fault: 'slow' }],
   ['reshard', { how: 'move', fromNode: 'n1' }, { how: 'move', from: ['n1'] }],
 ])('%s does no more than was meant by %j', (name, given, meant) => {
-  expect(parseInput(name, { topology: 'a', ...given })).toEqual({ topology: 'a', ...meant });
+  expect(parseToolInput(name, { topology: 'a', ...given })).toEqual({ topology: 'a', ...meant });
 });
 
 test.each<[ToolName, object]>([
@@ -77,19 +77,19 @@ test.each<[ToolName, object]>([
   ['drill', { note: 'as asked', mode: 'quick', nodes: 3 }],
   ['remove', { force: true, node: 'n1' }],
 ])('%s still accepts %j', (name, extra) => {
-  expect(parseInput(name, { topology: 'a', ...extra })).toEqual({ topology: 'a' });
+  expect(parseToolInput(name, { topology: 'a', ...extra })).toEqual({ topology: 'a' });
 });
 
 test('a known argument wins, and several findings do not become all', () => {
-  expect(parseInput('repair', { topology: 'a', finding: 'b', findingId: 'c' }).finding).toBe('b');
-  expect(() => parseInput('repair', { topology: 'a', findings: ['b', 'c'] })).toThrow(
+  expect(parseToolInput('repair', { topology: 'a', finding: 'b', findingId: 'c' }).finding).toBe('b');
+  expect(() => parseToolInput('repair', { topology: 'a', findings: ['b', 'c'] })).toThrow(
     'there is no field “findings”; use “finding”, which takes one value',
   );
 });
 
 test('the question and the result say what became of unknown arguments', async () => {
   const title = text('Do it?');
-  const tool = changingTool(
+  const tool = defineChangingTool(
     'failOver',
     () => title,
     async () => ({ question: { title, remarks: [], lines: [] }, run: async () => ['Done.'] }),
@@ -102,6 +102,9 @@ test('the question and the result say what became of unknown arguments', async (
   ];
   expect((await tool.confirm?.(app, input))?.remarks.map((remark) => render(remark))).toEqual(notes);
   expect(
-    await tool.act(app, input, { operation: { signal: NEVER, step() {} }, decide: async () => 'leave' }),
+    await tool.invoke(app, input, {
+      operation: { signal: NEVER_ABORTED, step() {} },
+      decide: async () => 'leave',
+    }),
   ).toBe(['Done.', ...notes].join('\n'));
 });

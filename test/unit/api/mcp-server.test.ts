@@ -1,13 +1,13 @@
 import { expect, test, vi } from 'vitest';
-import { offerMcpServer } from '../../../src/ui/core/mcp-server';
+import { registerMcpServer } from '../../../src/ui/core/mcp-server';
 import { configured, cursor } from '../../fixtures/offline/fake-vscode';
 
 test('an editor that wants an MCP server gets one for the engine in use; others get none', () => {
-  expect(offerMcpServer('/ext')).toBeUndefined();
+  expect(registerMcpServer('/ext')).toBeUndefined();
   const mcp = { registerServer: vi.fn(), unregisterServer: vi.fn() };
   cursor.mcp = mcp;
   configured.user.set('redisTopologyLab.docker.context', 'laptop');
-  const offered = offerMcpServer('/ext');
+  const offered = registerMcpServer('/ext');
   const args = ['/ext/dist/command-line.js', '--engine', 'laptop', 'mcp'];
   expect(mcp.registerServer).toHaveBeenCalledExactlyOnceWith({
     name: 'redis-topology-lab',

@@ -18,7 +18,7 @@ async function serve(listener?: RequestListener) {
 }
 
 const settingsAt = async (host: string, login?: string) =>
-  (await new RemoteImage(`${host}/redis:8`, login).describe()).config;
+  (await new RemoteImage(`${host}/redis:8`, login).fetchManifest()).config;
 
 function useProxy(variable: string, address: string) {
   for (const name of ['no_proxy', 'NO_PROXY']) vi.stubEnv(name, '');

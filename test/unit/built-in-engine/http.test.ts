@@ -3,14 +3,14 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Handler, readJson, serve } from '../../../src/built-in-engine/http';
+import { createApiServer, type RouteHandler, readJson } from '../../../src/built-in-engine/http';
 
 const BODY = '{"name":"echo"}';
 const HEAD = `POST /talk HTTP/1.1\r\nHost: engine\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: ${BODY.length}\r\n\r\n`;
 
-const echo: Handler = async (call) => {
+const echo: RouteHandler = async (call) => {
   const { name } = await readJson<{ name: string }>(call.body);
-  const { input, output } = call.converse();
+  const { input, output } = call.hijack();
   output.write(`${name}: `);
   input.pipe(output);
 };
@@ -18,8 +18,9 @@ const echo: Handler = async (call) => {
 /** A client of a new server, and the errors that the server has reported. */
 async function connected(): Promise<{ client: Socket; reported: unknown[] }> {
   const reported: unknown[] = [];
-  const server = serve([{ method: 'POST', path: /^\/talk$/, status: 200, handler: echo }], (error) =>
-    reported.push(error),
+  const server = createApiServer(
+    [{ method: 'POST', path: /^\/talk$/, status: 200, handler: echo }],
+    (error) => reported.push(error),
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());

@@ -36,7 +36,8 @@ beforeEach(() => {
   });
 });
 
-const describeImage = (reference: string) => new RemoteImage(`${host}/some/image${reference}`).describe();
+const describeImage = (reference: string) =>
+  new RemoteImage(`${host}/some/image${reference}`).fetchManifest();
 
 test('a digest decides which image it is, also beside a tag', async () => {
   for (const reference of [`@${index}`, `:8@${index}`, `:8@${manifest}`])

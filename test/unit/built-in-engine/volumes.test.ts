@@ -25,7 +25,7 @@ test('a volume goes from container to container, and home when its container is 
   const volumes = open();
   volumes.moveTo('data', place('two'), true);
   expect(dumpAt(place('two'))).toBe('keys');
-  volumes.rescueFrom(join(folder, 'two', 'root'));
+  volumes.moveOutOf(join(folder, 'two', 'root'));
   expect(existsSync(place('two'))).toBe(false);
   volumes.moveTo('data', place('three'), true);
   expect(dumpAt(place('three'))).toBe('keys');

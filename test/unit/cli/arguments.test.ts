@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ACTION_NAMES } from '../../../src/cli/core/advice';
+import { CLI_ACTION_NAMES } from '../../../src/cli/core/advice';
 import { createProgram } from '../../../src/cli/program';
 import { explainPasswordValue, readLogin } from '../../../src/cli/topologies/arguments/password';
 import { withProgramSeparator } from '../../../src/cli/topologies/run/run-arguments';
@@ -22,7 +22,7 @@ test('advice names only commands and options that exist', () => {
     command.name(),
     ...command.options.map(({ long }) => long),
   ]);
-  const named = Object.values(ACTION_NAMES).map(
+  const named = Object.values(CLI_ACTION_NAMES).map(
     (name) => name.replace(/[“”]|redis-topology-lab /g, '').split(' ')[0],
   );
   expect(named.filter((name) => !known.includes(name))).toEqual([]);

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { COMMAND_NAMES } from '../../../src/cli/core/help';
-import { withSubcommands, wordsOfCommand } from '../../../src/cli/core/options';
+import { commandPathOf, withSubcommands } from '../../../src/cli/core/options';
 import { createProgram } from '../../../src/cli/program';
 
 /** An argument or option in a help text: its term, and its description on one or more lines. */
@@ -15,7 +15,7 @@ export async function commandLinePage(): Promise<string> {
   const leavesOf = (command: Command) => withSubcommands(command).filter((one) => one.commands.length === 0);
   const helpOfOwn = (command: Command) => helpOf(command).replace(/^ {2}-h, --help .*\n/m, '');
   const shared = sharedEntries(
-    commands.flatMap(leavesOf).map((command) => [wordsOfCommand(command).join(' '), helpOfOwn(command)]),
+    commands.flatMap(leavesOf).map((command) => [commandPathOf(command).join(' '), helpOfOwn(command)]),
   );
   return `${[
     '# Command line',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { candidatesFor } from '../../../src/cli/core/completion/candidates';
+import { completionCandidates } from '../../../src/cli/core/completion/candidates';
 import { createProgram } from '../../../src/cli/program';
 
 const topology = (name: string, ...nodes: string[]) => ({ name, nodes: nodes.map((one) => ({ name: one })) });
@@ -47,7 +47,9 @@ test.each<[string, string[]]>([
   ['exercise test ', []],
 ])('after “%s” can come %j', async (line, words) => {
   const listNames = async (engine?: string) => (engine === 'far' ? [topology('remote')] : TOPOLOGIES);
-  expect(await candidatesFor(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(words);
+  expect(await completionCandidates(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(
+    words,
+  );
 });
 
 test.each([
@@ -62,5 +64,7 @@ test.each([
     { name: 'silent' },
   ] as const;
   const listNames = async () => [{ name: 't', nodes }];
-  expect(await candidatesFor(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(words);
+  expect(await completionCandidates(await createProgram(), `redis-topology-lab ${line}`, listNames)).toEqual(
+    words,
+  );
 });

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { debugLog } from '../../../src/cli/core/debug-log';
+import { createDebugLog } from '../../../src/cli/core/debug-log';
 
 function standardError(): () => string {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
@@ -18,7 +18,7 @@ test.each([
   ['* -redis-*', []],
 ])('DEBUG=%s prints %j', (patterns, levels) => {
   const printed = standardError();
-  const log = debugLog(patterns);
+  const log = createDebugLog(patterns);
   log.warn('a');
   log.debug('b');
   expect(printed().match(/WARN|DEBUG/g) ?? []).toEqual(levels);
@@ -26,7 +26,7 @@ test.each([
 
 test('the log has no passwords', () => {
   const printed = standardError();
-  debugLog('*').warn('CONFIG SET masterauth s3cret failed on redis://:s3cret@cache');
+  createDebugLog('*').warn('CONFIG SET masterauth s3cret failed on redis://:s3cret@cache');
   expect(printed()).toMatch(
     / redis-topology-lab \[WARN\] CONFIG SET masterauth ••• failed on redis:\/\/:•••@cache\n$/,
   );

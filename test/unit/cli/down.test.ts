@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Uri } from 'vscode';
 import { URI } from 'vscode-uri';
-import { fileMark } from '../../../src/topologies/topology-file/file-mark';
+import { hashFileUri } from '../../../src/topologies/topology-file/file-mark';
 import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 const folder = mkdtempSync(join(tmpdir(), 'down-'));
@@ -17,6 +17,8 @@ test('a file has the same mark in the editor, whatever its path contains', async
   const odd = join(folder, 'a@b+c=(d) é,[1]', 'orders.redis-topology.json');
   mkdirSync(dirname(odd));
   copyFileSync(file, odd);
-  expect((await loadTopologyFile(odd)).mark).toBe(fileMark(URI.file(odd) as Uri));
-  expect((await loadTopologyFile(relative(process.cwd(), odd))).mark).toBe(fileMark(URI.file(odd) as Uri));
+  expect((await loadTopologyFile(odd)).uriHash).toBe(hashFileUri(URI.file(odd) as Uri));
+  expect((await loadTopologyFile(relative(process.cwd(), odd))).uriHash).toBe(
+    hashFileUri(URI.file(odd) as Uri),
+  );
 });

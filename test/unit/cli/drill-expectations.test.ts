@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { duration } from '../../../src/cli/core/options';
-import { expectationsOf, junitReport } from '../../../src/cli/drills/drill-expectations';
-import { faultMsOf } from '../../../src/cli/drills/drill-verdict';
+import { parseDuration } from '../../../src/cli/core/options';
+import { drillExpectationsOf, junitReport } from '../../../src/cli/drills/drill-expectations';
+import { faultDurationMsOf } from '../../../src/cli/drills/drill-verdict';
 import type { ClientImpact, DrillReport } from '../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../src/core/model/observed/program-impact';
 import { text } from '../../../src/core/model/text';
-import { checkedFaultMs } from '../../../src/drills/faults/fault-options';
+import { checkedHoldMs } from '../../../src/drills/faults/fault-options';
 
 const impact = (forMs: number, lost: number | undefined): ClientImpact => ({
   master: 'shop-1',
@@ -29,8 +29,8 @@ const drill = (felt: ClientImpact[], trouble?: string): DrillReport => ({
   events: [],
 });
 
-const failures = (report: DrillReport, limits: Parameters<typeof expectationsOf>[1]) =>
-  expectationsOf(report, limits).map(({ failure }) => failure);
+const failures = (report: DrillReport, limits: Parameters<typeof drillExpectationsOf>[1]) =>
+  drillExpectationsOf(report, limits).map(({ failure }) => failure);
 
 test('a drill is judged by what any client noticed', () => {
   const report = drill([impact(900, 0), impact(4000, 2)]);
@@ -53,9 +53,14 @@ test('unknown losses and an incomplete recovery are not as expected', () => {
 
 test('the JUnit report is well-formed whatever servers say', () => {
   const report = drill([impact(0, 0)], 'a <b> & "c"\u0001');
-  const xml = junitReport('shop', report, expectationsOf(report, {}));
+  const xml = junitReport('shop', report, drillExpectationsOf(report, {}));
   expect(xml).toContain('<testsuites tests="1" failures="1">');
-  const timed = junitReport('shop', report, expectationsOf(report, { maxLost: 0 }), Date.now() - 900_000);
+  const timed = junitReport(
+    'shop',
+    report,
+    drillExpectationsOf(report, { maxLost: 0 }),
+    Date.now() - 900_000,
+  );
   expect(timed.match(/(?<= time=")\d/g)).toEqual(['9', '9', '0']);
   expect(xml).toContain('<failure message="a &#60;b&#62; &#38; &#34;c&#34; "/>');
 });
@@ -70,7 +75,7 @@ test.each([
   ['100m', '6000 s'],
   ['1000h', '1000 h'],
 ])('the limit %s is stated exactly', (given, stated) => {
-  const [, outage] = expectationsOf(drill([impact(0, 0)]), { maxOutage: duration(given) });
+  const [, outage] = drillExpectationsOf(drill([impact(0, 0)]), { maxOutage: parseDuration(given) });
   expect(outage?.what).toBe(`Clients wait for ${stated} at most`);
 });
 
@@ -79,7 +84,7 @@ test('a wait that exceeds the limit is not rounded down to it', () => {
 });
 
 test.each(['1e99', '-1', '', '9'.repeat(400)])('"%s" is refused as a duration', (given) => {
-  expect(() => duration(given)).toThrow(/^[^\n]+$/);
+  expect(() => parseDuration(given)).toThrow(/^[^\n]+$/);
 });
 
 const program = (name: string, changes: Partial<ProgramImpact> = {}): ProgramImpact => ({
@@ -111,18 +116,18 @@ test('programs fail a drill only if they were expected to survive, and then also
 });
 
 test('JUnit has one case for each program, which only passes if the program survived', () => {
-  const counts = (limits: Parameters<typeof expectationsOf>[1]) =>
+  const counts = (limits: Parameters<typeof drillExpectationsOf>[1]) =>
     /<testsuite .* (tests.*) time=/.exec(
-      junitReport('shop', withPrograms, expectationsOf(withPrograms, limits)),
+      junitReport('shop', withPrograms, drillExpectationsOf(withPrograms, limits)),
     )?.[1];
   expect(counts({})).toBe('tests="6" failures="0" errors="0" skipped="3"');
   expect(counts({ maxProgramOutage: 5000 })).toBe('tests="6" failures="3" errors="0" skipped="1"');
 });
 
 test('a fault is held for as long as programs may take, within its limit', () => {
-  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => faultMsOf({ maxProgramOutage }));
-  expect(limits.map(checkedFaultMs)).toEqual([20_000, 60_000, 600_000]);
-  expect(checkedFaultMs(faultMsOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
+  const limits = [0, 60_000, 1e99].map((maxProgramOutage) => faultDurationMsOf({ maxProgramOutage }));
+  expect(limits.map(checkedHoldMs)).toEqual([20_000, 60_000, 600_000]);
+  expect(checkedHoldMs(faultDurationMsOf({ hold: 0, maxProgramOutage: 60_000 }))).toBe(0);
   for (const wrong of [-1, 2 ** 31, Number.NaN, '5s', null])
-    expect(() => checkedFaultMs(wrong)).toThrow('between 0 and 10 min');
+    expect(() => checkedHoldMs(wrong)).toThrow('between 0 and 10 min');
 });

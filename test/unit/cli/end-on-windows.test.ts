@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { say } from '../../../src/cli/core/output';
-import { endOnWindows } from '../../../src/drills/programs/child-program';
+import { renderForCli } from '../../../src/cli/core/output';
+import { killTreeOnWindows } from '../../../src/drills/programs/child-program';
 
 /** Ends a program with a shell script in place of taskkill. @returns the warnings, once the program has exited */
 async function endWith(taskkill: string, program = 'setInterval(() => {}, 1000)'): Promise<string[]> {
@@ -21,7 +21,7 @@ async function endWith(taskkill: string, program = 'setInterval(() => {}, 1000)'
   const exited = once(child, 'exit');
   if (program === '') await exited;
   const warnings: string[] = [];
-  await endOnWindows(child, (what) => warnings.push(say(what)));
+  await killTreeOnWindows(child, (what) => warnings.push(renderForCli(what)));
   await exited;
   return warnings;
 }

@@ -7,8 +7,8 @@ import { gradeFolder } from '../../../src/cli/learn/grade-folder';
 import { createProgram } from '../../../src/cli/program';
 import type { ExercisePlan } from '../../../src/core/model/exercise-plan';
 import { render } from '../../../src/core/model/text';
-import { htmlText } from '../../../src/learn/report/exercise-html';
-import { exerciseDocument } from '../../../src/learn/report/exercise-report';
+import { renderReportHtml } from '../../../src/learn/report/exercise-html';
+import { buildExerciseReport } from '../../../src/learn/report/exercise-report';
 import { workAt } from '../../fixtures/offline/exercise-work';
 
 const step = { title: 't', text: 't', question: { text: 'q', choices: ['a', 'b'], answer: 2 } };
@@ -22,7 +22,7 @@ function page(name: string, origin = name): string {
   const answers = [2, 1, 2].map((choice, step) => ({ kind: 'answer', at: 2, step, choice }) as const);
   const help = { kind: 'help', at: 3, step: 1, help: 'doItForMe' } as const;
   const work = workAt(PLAN, 2, [...answers, help], { origin, attempts: [origin, 'earlier'] });
-  return htmlText(exerciseDocument([work], 1, name), (words) => render(words), 'en');
+  return renderReportHtml(buildExerciseReport([work], 1, name), (words) => render(words), 'en');
 }
 
 let folder: string;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { resultLines, resultOf } from '../../../src/cli/learn/exercise-test';
+import { exerciseTestLines, exerciseTestResultOf } from '../../../src/cli/learn/exercise-test';
 import type { ExercisePlan } from '../../../src/core/model/exercise-plan';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
@@ -14,8 +14,8 @@ const read = { file: 'a.json', plan, spec: exerciseSpec(plan, 'e', 'redis:8.0') 
 const step = { ms: 20 };
 
 test('each step gets a line, also after the one that failed', () => {
-  const result = resultOf(read, [step, { ...step, problem: text('No.') }]);
-  expect(resultLines(result)).toEqual([
+  const result = exerciseTestResultOf(read, [step, { ...step, problem: text('No.') }]);
+  expect(exerciseTestLines(result)).toEqual([
     '✖ Mine (a.json, redis:8.8)',
     '  ✔ 1. Stop master: 20 ms',
     '  ✖ 2. Two: No.',
@@ -24,8 +24,8 @@ test('each step gets a line, also after the one that failed', () => {
 });
 
 test('an exercise passes only if all its steps do', () => {
-  expect(resultOf(read, [step, step, step]).passed).toBe(true);
-  expect(resultOf(read, new Failure(text('Not prepared')))).toMatchObject({
+  expect(exerciseTestResultOf(read, [step, step, step]).passed).toBe(true);
+  expect(exerciseTestResultOf(read, new Failure(text('Not prepared')))).toMatchObject({
     passed: false,
     problem: 'Not prepared',
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { say } from '../../../src/cli/core/output';
+import { renderForCli } from '../../../src/cli/core/output';
 import type { Engine } from '../../../src/core/docker/engine';
 import { defaultSpec } from '../../../src/core/model/spec';
 import { swarmWarnings } from '../../../src/topologies/create/propose-creation';
@@ -14,7 +14,7 @@ test('machines with a public address cause a warning that names the option, unle
   const engine = { machines: ['one', 'two'], machineFacts } as unknown as Engine;
   const monitor = offlineMonitor({ connect: async () => engine });
   const warnings = await swarmWarnings({ monitor }, defaultSpec('cluster', 'orders', 'redis:8'));
-  expect(warnings.map(say)).toEqual([
+  expect(warnings.map(renderForCli)).toEqual([
     'Data and passwords may cross the internet unencrypted. Use --tls. Machines with a public address: two',
   ]);
 });

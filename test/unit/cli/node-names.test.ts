@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import * as application from '../../../src/cli/core/application';
 import { createProgram } from '../../../src/cli/program';
 import * as nextStart from '../../../src/compose/projects/next-start';
-import { readContainerRow } from '../../../src/core/docker/containers/container-row';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
+import { parseContainerRow } from '../../../src/core/docker/containers/container-row';
+import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { text } from '../../../src/core/model/text';
 import * as addresses from '../../../src/diagnosis/addresses/watch-address';
 import * as diagnose from '../../../src/diagnosis/findings/diagnose';
@@ -13,14 +13,14 @@ import * as logs from '../../../src/topologies/nodes/node-logs';
 import { cluster } from '../../fixtures/offline/broken';
 import { master, observed, replica, sentinel, topology } from '../../fixtures/offline/observed';
 
-type Member = readonly [name: string, answer: Answer, container: string, service?: string];
+type Member = readonly [name: string, answer: NodeAnswer, container: string, service?: string];
 
 const named = (name: string, ...members: Member[]): TopologySnapshot => ({
   ...topology(
     'sentinel',
     members.map(([node, answer, container, service], i) => {
       const Labels = service ? { 'com.docker.compose.service': service } : {};
-      const { facts } = readContainerRow({
+      const { facts } = parseContainerRow({
         Id: container,
         Names: [container],
         State: 'running',
@@ -33,7 +33,7 @@ const named = (name: string, ...members: Member[]): TopologySnapshot => ({
   name,
 });
 
-const composed = (service: string, answer: Answer, number = 1): Member => {
+const composed = (service: string, answer: NodeAnswer, number = 1): Member => {
   const container = `app-${service}-${number}`;
   return [container, answer, container, service];
 };
@@ -82,7 +82,7 @@ beforeEach(() => {
   } as never);
   vi.spyOn(logs, 'readNodeLogs').mockImplementation(async (_, nodes) => nodes as never);
   vi.spyOn(logs, 'logLines').mockImplementation((node) => [(node as unknown as NodeSnapshot).name]);
-  vi.spyOn(leftover, 'keepingOnWrite').mockImplementation(
+  vi.spyOn(leftover, 'runKeepingTopologyOnWrite').mockImplementation(
     async (_, { node, args }) => process.stdout.write(`${node.name}> ${args.join(' ')}\n`) as never,
   );
   vi.spyOn(diagnose, 'diagnoseForClients').mockImplementation(

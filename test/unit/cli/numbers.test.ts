@@ -1,18 +1,18 @@
 // @module-tag long
 import { InvalidArgumentError } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { parseInput } from '../../../src/api/core/tool-inputs';
+import { parseToolInput } from '../../../src/api/core/tool-inputs';
 import { failureMessage } from '../../../src/cli/core/advice';
 import { createProgram } from '../../../src/cli/program';
 import { Failure } from '../../../src/core/model/failure';
 import { defaultSpec, type Shape } from '../../../src/core/model/spec';
-import { nearestWhole } from '../../../src/core/model/util/whole-number';
+import { clampToInteger } from '../../../src/core/model/util/whole-number';
 import { specProblems } from '../../../src/core/model/validate-spec';
 import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
 import { linesToRead } from '../../../src/topologies/nodes/node-logs';
 import { specFromFields } from '../../../src/topologies/topology-file/topology-fields';
-import { readTopologyFile } from '../../../src/topologies/topology-file/topology-file';
-import { SHAPE_SCHEMAS, SHAPES } from '../../../src/topologies/topology-file/topology-schema';
+import { parseSpecFromFile } from '../../../src/topologies/topology-file/topology-file';
+import { SHAPE_NAMES, SHAPE_SCHEMAS } from '../../../src/topologies/topology-file/topology-schema';
 
 /** The message of a refusal; undefined if there was none. Any other error fails the test. */
 function refusalOf(act: () => unknown): string | undefined {
@@ -30,8 +30,8 @@ function refusalOf(act: () => unknown): string | undefined {
 const WAYS_IN: Readonly<Record<string, (shape: Shape, fields: object) => unknown>> = {
   'options, the library and the API': (shape, fields) => specFromFields({ shape, ...fields }, 'a'),
   'a file': (shape, fields) =>
-    readTopologyFile(JSON.stringify({ shape, ...fields }), '/a.redis-topology.json'),
-  'a tool': (shape, fields) => specFromFields(parseInput('create', { name: 'a', shape, ...fields }), 'a'),
+    parseSpecFromFile(JSON.stringify({ shape, ...fields }), '/a.redis-topology.json'),
+  'a tool': (shape, fields) => specFromFields(parseToolInput('create', { name: 'a', shape, ...fields }), 'a'),
   apply: (shape, fields) =>
     wantedSpec(defaultSpec(shape, 'a', 'redis:8'), { fields: { ...fields }, omitted: 'keep' }),
 };
@@ -52,7 +52,7 @@ const LARGEST: Readonly<Record<Shape, Readonly<Record<string, number>>>> = {
 
 const NO_COUNTS = [-1, 1.5, 1e21, 1e308, '1e3', '0x10', 'Infinity', '9'.repeat(400), '1,5', [1], {}, true];
 
-test.each(SHAPES)('the table has every number of a %s topology', (shape) => {
+test.each(SHAPE_NAMES)('the table has every number of a %s topology', (shape) => {
   const numbers = Object.entries(SHAPE_SCHEMAS[shape].shape).flatMap(([name, schema]) =>
     schema.type === 'optional' && schema.def.innerType.type === 'number' ? [name] : [],
   );
@@ -60,7 +60,7 @@ test.each(SHAPES)('the table has every number of a %s topology', (shape) => {
 });
 
 describe.each(Object.entries(WAYS_IN))('through %s', (way, read) => {
-  const rows = SHAPES.flatMap((shape) =>
+  const rows = SHAPE_NAMES.flatMap((shape) =>
     Object.entries(LARGEST[shape])
       // The ports of an existing topology stay.
       .filter(([field]) => way !== 'apply' || !field.endsWith('Port'))
@@ -101,7 +101,7 @@ test('the input boxes of the editor have the same limits', () => {
 
 test('a tool refuses a huge list of wrong names briefly', () => {
   const input = { topology: 'a', how: 'drain', from: Array(200_000).fill(1) };
-  expect(refusalOf(() => parseInput('reshard', input))).toContain('from');
+  expect(refusalOf(() => parseToolInput('reshard', input))).toContain('from');
 });
 
 test('every option that takes a number or a duration refuses what is none', async () => {
@@ -129,5 +129,5 @@ test.each<[unknown, number]>([
   [1e30, 60_000],
   ...['fast', '', null, undefined, true, [], {}].map((value): [unknown, number] => [value, 1000]),
 ])('the setting %j is read as %d', (value, read) => {
-  expect(nearestWhole(value, 1000, 250, 60_000)).toBe(read);
+  expect(clampToInteger(value, 1000, 250, 60_000)).toBe(read);
 });

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { failureLines } from '../../../src/cli/core/advice';
-import { Output, say } from '../../../src/cli/core/output';
+import { Output, renderForCli } from '../../../src/cli/core/output';
 import { Failure } from '../../../src/core/model/failure';
 import { render, text } from '../../../src/core/model/text';
 import { userAction } from '../../../src/core/model/user-actions';
@@ -11,7 +11,7 @@ import { templateCalls } from '../project/manifest/templates';
 test('advice names an action as each entry point calls it, also after it was stored', () => {
   const advice = text('{0}', text('Promote a replica with {0}', userAction('failover')));
   expect(render(advice)).toBe('Promote a replica with Failover…');
-  expect(say(JSON.parse(JSON.stringify(advice)))).toBe('Promote a replica with “failover”');
+  expect(renderForCli(JSON.parse(JSON.stringify(advice)))).toBe('Promote a replica with “failover”');
 });
 
 test('a failure says what, why, what next, and which commands help', () => {
@@ -102,12 +102,12 @@ test.each([
     vi.useRealTimers();
   });
   const out = new Output({ json, verbose: false });
-  out.breakSilence();
+  out.startHeartbeat();
   vi.advanceTimersByTime(20_000);
   out.note('a note');
   out.step(text('Starting {0}', 'a'));
   vi.advanceTimersByTime(20_000);
-  out.allowSilence();
+  out.stopHeartbeat();
   vi.advanceTimersByTime(60_000);
   expect(written).toEqual(expected);
 });

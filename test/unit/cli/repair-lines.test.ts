@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { previewLines, resultLines } from '../../../src/cli/diagnosis/repair-lines';
-import { unsavedPassword } from '../../../src/core/model/config/saving';
-import type { NextStart, NextStep, Patch } from '../../../src/core/model/observed/next-start';
-import { advise } from '../../../src/core/model/rules/remedy';
+import { repairPreviewLines, repairResultLines } from '../../../src/cli/diagnosis/repair-lines';
+import { unsavedPasswordRemark } from '../../../src/core/model/config/saving';
+import type { ComposePatch, NextStart, PatchRolloutStep } from '../../../src/core/model/observed/next-start';
+import { adviceRemedy } from '../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../src/core/model/rules/rule';
 import { text } from '../../../src/core/model/text';
 import type { RepairPreview } from '../../../src/diagnosis/repair/preview-repairs';
-import type { RepairResult } from '../../../src/diagnosis/repair/repair';
+import type { RepairOutcome } from '../../../src/diagnosis/repair/repair';
 import { changed, replication, stopped } from '../../fixtures/offline/broken';
 
 const said = (words: string) => text('{0}', words);
@@ -18,11 +18,11 @@ const exited = {
   why: said('It serves nobody.'),
   nodes: [],
   evidence: [],
-  remedy: advise(said('Start it.')),
+  remedy: adviceRemedy(said('Start it.')),
 } as unknown as Finding;
 
 /** What is printed after a patch for a finding that the running servers keep. */
-function afterPatch(findingIds: string[], step: Partial<NextStep> = {}): string[] {
+function afterPatch(findingIds: string[], step: Partial<PatchRolloutStep> = {}): string[] {
   const usual = {
     folder: '/shop',
     commands: ['docker compose up -d'],
@@ -36,21 +36,21 @@ function afterPatch(findingIds: string[], step: Partial<NextStep> = {}): string[
     files: [{ name: 'compose.yaml' }],
     result: { outlook: [], problems: [], notChecked: [] },
     review: { isConfirmed: true, steps: [{ ...usual, ...step }] },
-  } as unknown as Patch;
+  } as unknown as ComposePatch;
   const problems = [{ what: said('a mount is wrong'), isPatched: true, findingIds }];
   const next = { isRead: true, problems, patch } as unknown as NextStart;
   const result = {
     resolved: false,
     summary: said('Nothing can be repaired automatically'),
-    examined: replication(),
+    examinedTopology: replication(),
     remaining: [exited],
     repaired: [],
     unchecked: [],
     remarks: [],
     edits: [],
-  } as unknown as RepairResult;
-  const files = { data: {}, writes: true, next, written: patch, isDone: true };
-  return resultLines(result, files, { name: 'shop', isBrief: true, cutsPlans: true });
+  } as unknown as RepairOutcome;
+  const files = { data: {}, shouldWrite: true, nextStart: next, writtenPatch: patch, isDone: true };
+  return repairResultLines(result, files, { name: 'shop', isBrief: true, cutsPlans: true });
 }
 
 test('a patch that removes the cause says so without a tick, as the exit code is 1, and ends with its command', () => {
@@ -64,14 +64,14 @@ const CALL = { name: 'shop', isBrief: true, cutsPlans: true };
 
 const ran = (more: object) =>
   ({
-    examined: replication(),
+    examinedTopology: replication(),
     remaining: [],
     repaired: [],
     unchecked: [],
     remarks: [],
     edits: [],
     ...more,
-  }) as unknown as RepairResult;
+  }) as unknown as RepairOutcome;
 
 test('a repair that ran without success does not claim that nothing was changed', () => {
   const problems = [
@@ -80,15 +80,17 @@ test('a repair that ran without success does not claim that nothing was changed'
   const patch = { files: [{ name: 'compose.yaml' }], diff: 'DIFF' };
   const next = { isRead: true, problems, notChecked: [], outlook: [], patch } as unknown as NextStart;
   const result = ran({ summary: said('The repair did not solve the problem'), remaining: [exited] });
-  expect(resultLines(result, { data: {}, writes: false, next, isDone: true }, CALL)[0]).toBe(
-    '✖ The repair did not solve the problem. A patch for compose.yaml would remove the cause.',
-  );
+  expect(
+    repairResultLines(result, { data: {}, shouldWrite: false, nextStart: next, isDone: true }, CALL)[0],
+  ).toBe('✖ The repair did not solve the problem. A patch for compose.yaml would remove the cause.');
 });
 
 test('the repair of one named finding says nothing about the rest of the servers', () => {
   const result = ran({ resolved: true, repaired: [{ finding: exited }] });
-  const files = { data: {}, writes: false, next: undefined, isDone: true };
-  expect(resultLines(result, files, { ...CALL, finding: 'exited' })[0]).toBe('✔ Repaired this finding.');
+  const files = { data: {}, shouldWrite: false, nextStart: undefined, isDone: true };
+  expect(repairResultLines(result, files, { ...CALL, finding: 'exited' })[0]).toBe(
+    '✔ Repaired this finding.',
+  );
 });
 
 test('a finding that the patch is not known to cure stays, without a tick', () => {
@@ -101,21 +103,23 @@ test('if the patch would delete keys, its command stays inside that warning', ()
   );
 });
 
-const NO_FILES = { data: {}, writes: false, next: undefined, isDone: true };
+const NO_FILES = { data: {}, shouldWrite: false, nextStart: undefined, isDone: true };
 
 test('a repair whose files could not be read for --write has no tick', () => {
   const next = { isRead: false, problems: [], notChecked: [] } as unknown as NextStart;
   const result = ran({ resolved: true, repaired: [{ finding: exited }] });
-  expect(resultLines(result, { data: {}, writes: true, next, isDone: false }, CALL)[0]).toMatch(/^▲ /);
+  expect(
+    repairResultLines(result, { data: {}, shouldWrite: true, nextStart: next, isDone: false }, CALL)[0],
+  ).toMatch(/^▲ /);
 });
 
 test('a result says if the patch is no longer the one that was previewed', () => {
   const patch = { files: [{ name: 'compose.yaml' }], diff: 'DIFF' };
   const next = { isRead: true, problems: [], notChecked: [], patch } as unknown as NextStart;
   const lines = (isPatchRevised: boolean) =>
-    resultLines(
+    repairResultLines(
       ran({ resolved: true, repaired: [{ finding: exited }], isPatchRevised }),
-      { ...NO_FILES, next },
+      { ...NO_FILES, nextStart: next },
       CALL,
     ).join();
   expect([true, false].map((one) => lines(one).includes('differs from its preview'))).toEqual([true, false]);
@@ -128,10 +132,15 @@ test('a password is said to last only until a restart, unless the patch has put 
     files: [{ name: 'compose.yaml' }],
     diff: 'DIFF',
     result: checked,
-  } as unknown as Patch;
+  } as unknown as ComposePatch;
   const next = { isRead: true, ...checked, patch } as unknown as NextStart;
-  const result = ran({ resolved: true, repaired: [{ finding: exited }], remarks: [unsavedPassword('n1')] });
-  const printed = (files: object) => resultLines(result, { ...NO_FILES, next, ...files }, CALL).join();
+  const result = ran({
+    resolved: true,
+    repaired: [{ finding: exited }],
+    remarks: [unsavedPasswordRemark('n1')],
+  });
+  const printed = (files: object) =>
+    repairResultLines(result, { ...NO_FILES, nextStart: next, ...files }, CALL).join();
   expect(printed({})).toContain('until the next restart');
   expect(printed({ writes: true, written: patch })).not.toContain('until the next restart');
 });
@@ -160,16 +169,16 @@ const planFor = (name: string, more: object = {}) => ({
 });
 
 const previewOf = (plans: object[], examined = replication()) =>
-  ({ examined, plans, remaining: [], remarks: [] }) as unknown as RepairPreview;
+  ({ examinedTopology: examined, plans, remaining: [], remarks: [] }) as unknown as RepairPreview;
 
 test('a preview shows a step once if the plans of two findings both have it', () => {
   const first = planFor('n1');
   const second = planFor('n2', { steps: first.plan.steps });
-  expect(previewLines(previewOf([first, second]), NO_FILES, CALL)).toContain('  n1 is changed: PING');
+  expect(repairPreviewLines(previewOf([first, second]), NO_FILES, CALL)).toContain('  n1 is changed: PING');
 });
 
 test('a preview tells a cause once for all its nodes, and says that more may follow', () => {
-  expect(previewLines(previewOf([planFor('n1'), planFor('n2')]), NO_FILES, CALL)).toEqual([
+  expect(repairPreviewLines(previewOf([planFor('n1'), planFor('n2')]), NO_FILES, CALL)).toEqual([
     'This can be repaired. Nothing has been changed.',
     '',
     'n1 sends no password (likewise n2)',
@@ -181,7 +190,7 @@ test('a preview tells a cause once for all its nodes, and says that more may fol
     'Problems that this uncovers, also on other nodes, are repaired too if that adds no risk.',
     'To do it: redis-topology-lab repair shop --yes',
   ]);
-  const named = previewLines(previewOf([planFor('n1')]), NO_FILES, { ...CALL, finding: 'link' });
+  const named = repairPreviewLines(previewOf([planFor('n1')]), NO_FILES, { ...CALL, finding: 'link' });
   expect(named.join()).not.toContain('uncovers');
 });
 
@@ -193,7 +202,7 @@ test('a result tells a cause once for all its nodes', () => {
     remarks: [...names.map(unsaved), ...names.map((name) => text('{0} has a backup', name))],
     edits: names.map(edit),
   });
-  expect(resultLines(result, NO_FILES, CALL).slice(1)).toEqual([
+  expect(repairResultLines(result, NO_FILES, CALL).slice(1)).toEqual([
     '  Repaired: n1 sends no password (likewise n2)',
     'On n1, n2, this lasts until the next restart.',
     'n1 has a backup',
@@ -205,7 +214,7 @@ test('a result tells a cause once for all its nodes', () => {
 
 test('the last command of a preview does what it claims, if a plan needs --accept-loss', () => {
   const lossy = planFor('n1', { losses: [said('n1 loses keys')] });
-  const lines = (...plans: object[]) => previewLines(previewOf(plans), NO_FILES, CALL);
+  const lines = (...plans: object[]) => repairPreviewLines(previewOf(plans), NO_FILES, CALL);
   expect(lines(lossy).at(-1)).toBe(
     'To do it, and accept the loss: redis-topology-lab repair shop --yes --accept-loss',
   );
@@ -216,7 +225,7 @@ test('the last command of a preview does what it claims, if a plan needs --accep
 
 test('a node that stays stopped is told after the outcome, and its start is the one next command', () => {
   const examined = changed(replication(), { n1: stopped });
-  expect(previewLines(previewOf([], examined), NO_FILES, CALL)).toEqual([
+  expect(repairPreviewLines(previewOf([], examined), NO_FILES, CALL)).toEqual([
     'There is nothing to repair.',
     '▲ The node n1 is stopped',
     '',

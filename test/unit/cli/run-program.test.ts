@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { runProgram, startInBackground } from '../../../src/cli/topologies/run/run-program';
+import { runInForeground, startInBackground } from '../../../src/cli/topologies/run/run-program';
 import { Failure } from '../../../src/core/model/failure';
 
 // Every platform refuses an empty name before it starts anything, as Windows does a name with ^ or %.
 test.each([
-  ['in the foreground', () => runProgram('', [], {}, undefined)],
+  ['in the foreground', () => runInForeground('', [], {}, undefined)],
   ['in the background', () => startInBackground('', [], {})],
 ])('a program whose name is refused is reported as not started, %s', async (_, start) => {
   const failure = await start().catch((error: unknown) => error);

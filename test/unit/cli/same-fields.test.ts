@@ -3,12 +3,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, expect, test } from 'vitest';
-import type { Invocation } from '../../../src/cli/core/invocation';
-import { requestOf, specOf, withSpecOptions } from '../../../src/cli/topologies/arguments/spec-options';
+import type { CliInvocation } from '../../../src/cli/core/invocation';
+import {
+  buildUpRequest,
+  specWithDefaults,
+  withSpecOptions,
+} from '../../../src/cli/topologies/arguments/spec-options';
 import { unsetLines } from '../../../src/cli/topologies/run/env-formats';
 import { staleVariables } from '../../../src/cli/topologies/run/stale-variables';
 import { wantedSpec } from '../../../src/topologies/apply/wanted-spec';
-import { SHAPE_SCHEMAS, SHAPES, topologySchema } from '../../../src/topologies/topology-file/topology-schema';
+import {
+  SHAPE_NAMES,
+  SHAPE_SCHEMAS,
+  topologySchema,
+} from '../../../src/topologies/topology-file/topology-schema';
 import { pickOne, randomNumbers } from '../../lab/random';
 
 const folder = mkdtempSync(join(tmpdir(), 'same-fields-'));
@@ -66,12 +74,12 @@ async function ofRun(words: string[], inFile?: Fields) {
   const file = join(folder, 'unnamed.redis-topology.json');
   if (inFile) writeFileSync(file, JSON.stringify(inFile));
   const command = withSpecOptions(new Command('run')).parse(words, { from: 'user' });
-  return requestOf(command, { options: {} } as Invocation, inFile ? { file } : { name: 'unnamed' });
+  return buildUpRequest(command, { options: {} } as CliInvocation, inFile ? { file } : { name: 'unnamed' });
 }
 
 async function expectSameEverywhere(fields: Fields): Promise<void> {
   const { shape } = fields;
-  const library = specOf(fields, 'unnamed');
+  const library = specWithDefaults(fields, 'unnamed');
   const { replicas, ...others } = fields;
   const inCluster = shape === 'cluster' && replicas !== undefined;
   expect(library).toMatchObject(inCluster ? { ...others, replicasPerMaster: replicas } : fields);
@@ -97,18 +105,21 @@ test('every field has values to try', () => {
   expect([...Object.keys(VALUES), 'shape', 'seed'].sort()).toEqual(Object.keys(topologySchema.shape).sort());
 });
 
-test.each(SHAPES)('the fields of %s mean the same in flags, --set, a file and the library', async (shape) => {
-  const own = Object.entries(VALUES).filter(([field]) => field in SHAPE_SCHEMAS[shape].shape);
-  for (const [field, values] of own)
-    for (const value of values) await expectSameEverywhere(allowed({ shape, [field]: value }));
-  const random = randomNumbers(1);
-  for (let i = 0; i < 20; i++) {
-    const some = own
-      .filter(() => random() < 0.5)
-      .map(([field, values]) => [field, pickOne(values, random())]);
-    await expectSameEverywhere(allowed({ shape, ...Object.fromEntries(some) }));
-  }
-});
+test.each(SHAPE_NAMES)(
+  'the fields of %s mean the same in flags, --set, a file and the library',
+  async (shape) => {
+    const own = Object.entries(VALUES).filter(([field]) => field in SHAPE_SCHEMAS[shape].shape);
+    for (const [field, values] of own)
+      for (const value of values) await expectSameEverywhere(allowed({ shape, [field]: value }));
+    const random = randomNumbers(1);
+    for (let i = 0; i < 20; i++) {
+      const some = own
+        .filter(() => random() < 0.5)
+        .map(([field, values]) => [field, pickOne(values, random())]);
+      await expectSameEverywhere(allowed({ shape, ...Object.fromEntries(some) }));
+    }
+  },
+);
 
 test('a named port is required, and one in a file is preferred', async () => {
   const file = { shape: 'sentinel', firstPort: 7001, firstSentinelPort: 5000 };
@@ -133,7 +144,7 @@ test.each([
 
 test('a topology that 1.7 made from a file without a quorum still matches that file', () => {
   const fields = { shape: 'sentinel', sentinels: 5 };
-  const current = specOf({ ...fields, quorum: 2 }, 'shop');
+  const current = specWithDefaults({ ...fields, quorum: 2 }, 'shop');
   expect(wantedSpec(current, { fields, omitted: 'default' })).toEqual(current);
 });
 

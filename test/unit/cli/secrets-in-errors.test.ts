@@ -6,7 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Output } from '../../../src/cli/core/output';
 import { createProgram } from '../../../src/cli/program';
 import { readLogin } from '../../../src/cli/topologies/arguments/password';
-import { specOf } from '../../../src/cli/topologies/arguments/spec-options';
+import { specWithDefaults } from '../../../src/cli/topologies/arguments/spec-options';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
 
@@ -58,7 +58,7 @@ test('a password stays hidden in a URL that was taken for a path or a name', asy
     /^(?!.*s3cret).*•••@cache/s,
   );
   const refusal = await Promise.resolve()
-    .then(() => specOf({ name: given }, 'any', undefined))
+    .then(() => specWithDefaults({ name: given }, 'any', undefined))
     .catch((error: unknown) => error);
   expect(await failing(given, refusal)).toMatch(/^(?!.*s3cret).*lowercase letters/s);
 });

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { topologyWords } from '../../../src/cli/core/advice';
+import { topologyArgs } from '../../../src/cli/core/advice';
 import { UsageError } from '../../../src/cli/core/arguments/usage-error';
-import { repeatedOptions } from '../../../src/cli/core/options';
+import { optionsToRepeat } from '../../../src/cli/core/options';
 import { findingLines } from '../../../src/cli/diagnosis/finding-lines';
 import { statusLines } from '../../../src/cli/diagnosis/status-lines';
 import { diagnosedHealth } from '../../../src/core/model/health/topology-health';
@@ -38,7 +38,7 @@ test('the command that repairs a finding can be pasted into a shell, whatever it
 function printed(t: TopologySnapshot, isBrief = true, next?: NextStart): string[] {
   const findings = findingsOf(t);
   const status = {
-    next,
+    nextStart: next,
     topology: t,
     name: t.name,
     findings,
@@ -127,14 +127,14 @@ test('the conditions of a failover are listed only with --verbose, and a healthy
 test('the next command repeats the options that lead to the same servers, and no others', () => {
   const args =
     '--engine built-in status shop --password-env=PW --verbose --complete --user ops -- --engine x';
-  expect(repeatedOptions(args.split(' ')).join(' ')).toBe(
+  expect(optionsToRepeat(args.split(' ')).join(' ')).toBe(
     '--engine built-in --password-env=PW --complete --user ops',
   );
 });
 
 test.each(['--password-file -', '--password-file=-'])(
   'after %s the next command asks for the password, instead of waiting for input in silence',
-  (option) => expect(repeatedOptions(`status shop ${option}`.split(' '))).toEqual(['--ask-password']),
+  (option) => expect(optionsToRepeat(`status shop ${option}`.split(' '))).toEqual(['--ask-password']),
 );
 
 test('no suggested command shows the password of an engine’s address', () => {
@@ -144,7 +144,7 @@ test('no suggested command shows the password of an engine’s address', () => {
   });
   process.argv = ['node', 'main.js', 'reshard', 'demo', '--engine', 'ssh://me:hunter2@host'];
   const { example } = new UsageError(text('--to is missing'), { example: ['reshard', 'demo'] });
-  for (const command of [example, topologyWords('demo')]) {
+  for (const command of [example, topologyArgs('demo')]) {
     expect(command).toContain('@host');
     expect(command).not.toContain('hunter2');
   }

@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { specOf } from '../../../src/cli/topologies/arguments/spec-options';
+import { specWithDefaults } from '../../../src/cli/topologies/arguments/spec-options';
 import { loadTopologyFile } from '../../../src/topologies/topology-file/load-topology-file';
 
 test('the clients of a cluster run here, but in containers if its nodes are on several machines', () => {
-  expect(specOf({ shape: 'cluster' }, 'shop')).toMatchObject({ clients: 'host' });
-  expect(specOf({ shape: 'cluster' }, 'shop', 'swarm:default')).not.toHaveProperty('clients');
-  expect(specOf({ shape: 'cluster', clients: 'containers' }, 'shop')).toMatchObject({
+  expect(specWithDefaults({ shape: 'cluster' }, 'shop')).toMatchObject({ clients: 'host' });
+  expect(specWithDefaults({ shape: 'cluster' }, 'shop', 'swarm:default')).not.toHaveProperty('clients');
+  expect(specWithDefaults({ shape: 'cluster', clients: 'containers' }, 'shop')).toMatchObject({
     clients: 'containers',
   });
 });

@@ -12,9 +12,9 @@ function session() {
       seen.shown += output;
     },
   );
-  typist.detours = new Map([[7002, '10.0.0.4']]);
+  typist.nodeIpByPort = new Map([[7002, '10.0.0.4']]);
   const print = (output: string): void => {
-    for (const character of output) typist.fromProgram(character);
+    for (const character of output) typist.onProgramOutput(character);
   };
   return { typist, seen, print };
 }
@@ -27,7 +27,7 @@ test('a hidden command shows nothing, and what the user types meanwhile follows 
   const { typist, seen, print } = session();
   typist.runHidden('PING');
   print(PROMPT);
-  typist.fromUser('get a');
+  typist.onUserInput('get a');
   print(`PING\r\nPONG\r\n${PROMPT}`);
   expect(seen).toEqual({ typed: 'PING\rget a', shown: PROMPT });
 });
@@ -35,7 +35,7 @@ test('a hidden command shows nothing, and what the user types meanwhile follows 
 test('a suggestion waits for an empty prompt, and never presses Enter', () => {
   const { typist, seen, print } = session();
   print(PROMPT);
-  typist.fromUser('del ');
+  typist.onUserInput('del ');
   typist.suggest('MONITOR\r');
   expect(seen.typed).toBe('del ');
   print(`del \r\n(error)\r\n${PROMPT}`);

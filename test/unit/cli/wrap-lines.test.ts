@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { Output, table } from '../../../src/cli/core/output';
-import { sentenceLines, withSentences } from '../../../src/cli/core/wrap-lines';
+import { formatTable, Output } from '../../../src/cli/core/output';
+import { appendSentenceColumn, sentenceLines } from '../../../src/cli/core/wrap-lines';
 import { Failure } from '../../../src/core/model/failure';
 import { text } from '../../../src/core/model/text';
 import { inTerminal } from './terminal';
@@ -37,8 +37,9 @@ test('an error is wrapped in a terminal, and stays one line in a pipe', () => {
 test.each(['shop', 'a-project-with-such-a-long-name-that-no-room-is-left'])(
   'the sentences beside %s fit a terminal, and a pipe gets the plain table',
   (name) => {
-    const lines = () => withSentences(table(['Name', 'Shape'], [[name, 'cluster']]), ['HEALTH', PROSE]);
-    expect(lines()).toEqual(table(['Name', 'Shape', 'Health'], [[name, 'cluster', PROSE]]));
+    const lines = () =>
+      appendSentenceColumn(formatTable(['Name', 'Shape'], [[name, 'cluster']]), ['HEALTH', PROSE]);
+    expect(lines()).toEqual(formatTable(['Name', 'Shape', 'Health'], [[name, 'cluster', PROSE]]));
     inTerminal(80);
     expect(lines().filter(({ length }) => length > 80)).toEqual([]);
     expect(lines().join(' ').replace(/ +/g, ' ')).toBe(`NAME SHAPE HEALTH ${name} cluster ${PROSE}`);

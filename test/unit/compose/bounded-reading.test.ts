@@ -3,8 +3,8 @@ import { posix } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UnreadableFile } from '../../../src/compose/read/limits';
-import { Loader } from '../../../src/compose/read/load';
-import type { Machine } from '../../../src/compose/read/model';
+import { ProjectLoader } from '../../../src/compose/read/load';
+import type { ComposeMachine } from '../../../src/compose/read/model';
 import { readProject } from '../../../src/compose/read/project';
 import { readYaml } from '../../../src/compose/read/yaml-tree';
 import { Failure } from '../../../src/core/model/failure';
@@ -13,7 +13,7 @@ type Files = Record<string, string>;
 
 const LABELS = { name: 'p', folder: '/p', files: ['/p/compose.yaml'], envFiles: [] };
 
-const machineWith = (files: Files): Machine => ({
+const machineWith = (files: Files): ComposeMachine => ({
   variables: {},
   resolve: (folder, path) => posix.resolve(folder, path),
   read: (file) =>
@@ -23,7 +23,7 @@ const machineWith = (files: Files): Machine => ({
 /** Undefined if the files can be read. Any other exception is passed on. */
 function failureOf(files: Files, machine = machineWith(files)): Failure | undefined {
   try {
-    readProject(LABELS, machine).meaning();
+    readProject(LABELS, machine).resolvedValues();
     return undefined;
   } catch (error) {
     if (error instanceof Failure) return error;
@@ -194,7 +194,7 @@ describe('a small project that expands without end is refused, and the message n
 });
 
 test('a file beyond the size limit is not called missing', () => {
-  const machine: Machine = {
+  const machine: ComposeMachine = {
     ...machineWith({}),
     troubleWith: (file) => (file.endsWith('.yaml') ? 'tooLarge' : undefined),
   };
@@ -215,7 +215,7 @@ test.each<[string, (count: number) => Files]>([
   ],
 ])('the work grows in proportion to the number of %s', (_, filesWith) => {
   const [few = 0, many = 0] = [200, 2000].map((count) => {
-    const loader = new Loader(LABELS, machineWith(filesWith(count)));
+    const loader = new ProjectLoader(LABELS, machineWith(filesWith(count)));
     loader.load();
     return loader.budget.spent;
   });

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { commandLine } from '../../../src/compose/projects/compose-command';
-import { Compose, complaintIn } from '../../../src/compose/projects/compose-config';
+import { formatProjectCommand } from '../../../src/compose/projects/compose-command';
+import { ComposeCli, composeErrorIn } from '../../../src/compose/projects/compose-config';
 import type { ProjectLabels } from '../../../src/compose/read/model';
 import { readProject } from '../../../src/compose/read/project';
 
@@ -49,7 +49,12 @@ test.each<[Files, Partial<ProjectLabels>, string]>([
     },
     machine,
   );
-  const command = commandLine({ program: 'compose', args: ['up'] }, ['docker', 'compose'], project, machine);
+  const command = formatProjectCommand(
+    { program: 'compose', args: ['up'] },
+    ['docker', 'compose'],
+    project,
+    machine,
+  );
   expect(command).toBe(['docker compose', options, 'up'].filter(Boolean).join(' '));
 });
 
@@ -59,8 +64,8 @@ test.each([
   'failed to read .env: line 1: unexpected character "!" in variable name "s3cret!"',
   'time="12:00" level=warning msg="The \\"s3cret\\" variable is not set."\nfailed to read .env: Invalid template: "s3cret${"',
 ])('Compose’s complaint is passed on without the text that it quotes: %j', (stderr) => {
-  expect(complaintIn(stderr)).toMatch(/^(invalid interpolation|failed to read \.env)/);
-  expect(complaintIn(stderr)).not.toContain('s3cret');
+  expect(composeErrorIn(stderr)).toMatch(/^(invalid interpolation|failed to read \.env)/);
+  expect(composeErrorIn(stderr)).not.toContain('s3cret');
 });
 
 test.each([
@@ -76,6 +81,6 @@ test.each([
   await writeFile(join(folder, 'docker-compose'), script, { mode: 0o755 });
   vi.stubEnv('PATH', folder);
   const request = { name: 'p', folder, files: [], envFiles: [], profiles: undefined };
-  const project = await new Compose((said) => said).resolve(request, posix);
+  const project = await new ComposeCli((said) => said).resolve(request, posix);
   expect(project?.services).toMatchObject([{ name: 'a', image: 'x' }]);
 });

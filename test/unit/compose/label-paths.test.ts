@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 import { expect, test } from 'vitest';
-import { locateFiles } from '../../../src/compose/projects/project-containers';
+import { locateProjectFiles } from '../../../src/compose/projects/project-containers';
 
 test.each([
   ['as they are', posix, '/p', '/p/a.yml,/p/b.yml', ['/p', '/p/a.yml', '/p/b.yml']],
@@ -23,6 +23,9 @@ test.each([
   ['of WSL in Windows', win32, '/mnt/c/p', '/mnt/c/p/a.yml', ['C:\\p', 'C:\\p\\a.yml']],
 ])('the paths in labels are found %s', (_, path, workingDir, configFiles, existing) => {
   const exists = (file: string) => existing.includes(file);
-  const { folder, files } = locateFiles({ workingDir, configFiles, environmentFile: '' }, { path, exists });
+  const { folder, files } = locateProjectFiles(
+    { workingDir, configFiles, environmentFile: '' },
+    { path, exists },
+  );
   expect([folder, ...files]).toEqual(existing);
 });

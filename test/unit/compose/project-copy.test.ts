@@ -8,8 +8,11 @@ test('a resolved path leads back from a temporary folder behind a link', { tags:
   const folder = new Folder({ 'real/keep': '' });
   symlinkSync('real', folder.at('link'));
   vi.stubEnv('TMPDIR', folder.at('link'));
-  const path = await withScratchProject(new Map(), ['/shop/src'], silentLog, async ({ pathOf, inPlace }) =>
-    inPlace(realpathSync(pathOf('/shop/src'))),
+  const path = await withScratchProject(
+    new Map(),
+    ['/shop/src'],
+    silentLog,
+    async ({ pathInCopy, restorePaths }) => restorePaths(realpathSync(pathInCopy('/shop/src'))),
   );
   expect(path).toBe('/shop/src');
 });

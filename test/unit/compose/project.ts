@@ -2,12 +2,12 @@
 import { posix } from 'node:path';
 import { planNextStart } from '../../../src/compose/plan-patch';
 import { readProject } from '../../../src/compose/read/project';
-import { settingOf } from '../../../src/compose/read/service-start';
-import { readSetup } from '../../../src/compose/setup';
+import { effectiveSetting } from '../../../src/compose/read/service-start';
+import { readComposeSetup } from '../../../src/compose/setup';
 import type { NodeEvidence } from '../../../src/core/model/observed/evidence';
 import type { NextStart } from '../../../src/core/model/observed/next-start';
 import type { Finding } from '../../../src/core/model/rules/rule';
-import type { Answer, ClusterView, NodeSnapshot } from '../../../src/core/model/snapshot';
+import type { ClusterView, NodeAnswer, NodeSnapshot } from '../../../src/core/model/snapshot';
 import { render } from '../../../src/core/model/text';
 import { textOf } from '../../../src/core/startup/traced';
 import { config, container } from '../../fixtures/offline/broken';
@@ -73,7 +73,7 @@ const machineWith = (files: Files, variables = {}, modified: readonly string[] =
   read: (file: string): string | undefined => files[posix.relative('/p', file)],
   mayWrite: (file: string) => file.startsWith('/p/'),
   modifiedAt: (file: string) => (modified.includes(posix.relative('/p', file)) ? 2000 : 0),
-  nameOf: (file: string) => posix.relative('/p', file),
+  displayNameOf: (file: string) => posix.relative('/p', file),
 });
 
 export function nextStart(
@@ -159,10 +159,16 @@ export function nextStart(
     };
   });
   const machine = machineWith(options.createdFrom ?? files, options.createdWith ?? options.variables);
-  const { members } = readSetup({ projects: [labels], containers, nodes: snapshots, machine, resolved: [] });
+  const { members } = readComposeSetup({
+    projects: [labels],
+    containers,
+    nodes: snapshots,
+    machine,
+    resolvedServices: [],
+  });
   for (const { node, start } of members) {
     if (node?.answer.kind !== 'data') continue;
-    const written = start.kind === 'server' ? settingOf(start, 'requirepass')?.text : undefined;
+    const written = start.kind === 'server' ? effectiveSetting(start, 'requirepass')?.text : undefined;
     const { password = written } = servers.find(({ name }) => name === node.name) ?? {};
     const passwords = password ? [{ user: 'default', fingerprint: `print of ${password}` }] : [];
     const access = { unnamed: password ? 'password' : 'open', users: ['default'], passwords };
@@ -178,23 +184,26 @@ export function nextStart(
       containers,
       nodes: snapshots,
       machine: machineWith(files, options.variables, options.modified),
-      resolved: [],
+      resolvedServices: [],
     },
     {
       topology: { ...topology(shape, snapshots), origin: 'discovered' },
       findings: (options.findings ?? []).map(finding),
       repaired: (options.repaired ?? []).map(finding),
       networks: new Map(
-        created.networks.map(({ name }) => [name, { subnet: '10.0.0.0/24', gateway: '10.0.0.1', held: [] }]),
+        created.networks.map(({ name }) => [
+          name,
+          { subnet: '10.0.0.0/24', gateway: '10.0.0.1', addressesInUse: [] },
+        ]),
       ),
       hostInterfaces: [{ address: '192.168.1.5', subnet: '192.168.1.5/24' }],
       runs: new Map(
         servers.map(({ name, repaired = [], advised = [], parent }) => [
           `t/${name}`,
-          { repaired, advised, parent, isFirstRun: true },
+          { repaired, advisedSettings: advised, parentProcess: parent, isFirstRun: true },
         ]),
       ),
-      isConfirmed: true,
+      isConfirmedByCompose: true,
       hasHostAlias: options.hasHostAlias ?? true,
       fingerprint: (password) => `print of ${password}`,
     },
@@ -202,7 +211,7 @@ export function nextStart(
   );
 }
 
-function answerOf(running: Running, i: number, present: number, version = '8.0.2'): Answer {
+function answerOf(running: Running, i: number, present: number, version = '8.0.2'): NodeAnswer {
   const { role, keys = 10, appendOnly = false, processId, slotsAssigned = 16_384 } = running;
   if (role === 'stopped') return { kind: 'notRunning', since: 1 };
   const cluster = { ...view(`id${i}`, { [`id${i}`]: [[i, i]] }), slotsAssigned } as ClusterView;

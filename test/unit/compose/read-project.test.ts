@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { splitCommand } from '../../../src/compose/read/command-words';
-import type { Service } from '../../../src/compose/read/model';
+import type { ComposeService } from '../../../src/compose/read/model';
 import { readProject } from '../../../src/compose/read/project';
 import { textOf, untraced } from '../../../src/core/startup/traced';
 
@@ -13,7 +13,8 @@ function projectOf(files: Record<string, string>, existing = ['a']) {
   );
 }
 
-const firstService = (files: Record<string, string>): Service => projectOf(files).services[0] as Service;
+const firstService = (files: Record<string, string>): ComposeService =>
+  projectOf(files).services[0] as ComposeService;
 
 describe('a command in one string', () => {
   test.each([
@@ -81,9 +82,9 @@ describe('profiles', () => {
   };
 
   test('are those that explain the existing containers with the fewest other services', () => {
-    const { profiles, services, inactive } = projectOf(files);
+    const { profiles, services, inactiveServices } = projectOf(files);
     expect(profiles).toEqual(['cache']);
-    expect([services, inactive].map((all) => all.map(({ name }) => name))).toEqual([
+    expect([services, inactiveServices].map((all) => all.map(({ name }) => name))).toEqual([
       ['a', 'd'],
       ['b', 'c'],
     ]);

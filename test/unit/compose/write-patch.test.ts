@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { writePatch } from '../../../src/compose/projects/write-patch';
-import type { Patch } from '../../../src/core/model/observed/next-start';
+import type { ComposePatch } from '../../../src/core/model/observed/next-start';
 
 test('a patch is not written once another file that Compose has checked it with has changed', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'write-patch-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const path = join(folder, 'compose.yaml');
   const env = join(folder, '.env');
-  const patch: Pick<Patch, 'files' | 'review'> = {
+  const patch: Pick<ComposePatch, 'files' | 'review'> = {
     files: [{ path, name: 'compose.yaml', before: 'old', after: 'new' }],
     review: { isConfirmed: true, otherInputs: [{ path: env, before: 'A=1' }], steps: [] },
   };

@@ -3,9 +3,9 @@ import { statusLines } from '../../../src/cli/diagnosis/status-lines';
 import type { Application } from '../../../src/core/application';
 import { topologyCapabilities } from '../../../src/core/model/capabilities';
 import { refusalOf } from '../../../src/core/model/conditions';
-import { existing } from '../../../src/core/model/failure';
+import { requireExisting } from '../../../src/core/model/failure';
 import { silentLog } from '../../../src/core/model/log';
-import { NEVER } from '../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
 import { render } from '../../../src/core/model/text';
 import { Store } from '../../../src/core/monitor/store';
@@ -15,8 +15,8 @@ import { describeGaps } from '../../../src/diagnosis/findings/inputs';
 import { verifyAndDiagnose } from '../../../src/diagnosis/findings/verify';
 import { planRepairs } from '../../../src/diagnosis/repair/preview-repairs';
 import { diagnosticsReport } from '../../../src/diagnosis/reports/diagnostics-report';
-import { explainError } from '../../../src/learn/console/explain-error';
-import { followUpOf } from '../../../src/learn/console/follow-up';
+import { explainCommandError } from '../../../src/learn/console/explain-error';
+import { effectCheckFor } from '../../../src/learn/console/follow-up';
 import { COURSE } from '../../../src/learn/exercises/course';
 import { clusterWithHole, movingSlots } from '../../page/snapshots/cluster';
 import { type Happened, inExercise } from '../../page/snapshots/exercise';
@@ -24,23 +24,23 @@ import { type Happened, inExercise } from '../../page/snapshots/exercise';
 const ASKED: Happened = { kind: 'help', step: 0, help: 'findings' };
 
 const repairOf = (broken: typeof movingSlots, ...happened: Happened[]): TopologySnapshot =>
-  inExercise({ ...broken(), spec: undefined }, existing(COURSE['slot-not-served']), ...happened);
+  inExercise({ ...broken(), spec: undefined }, requireExisting(COURSE['slot-not-served']), ...happened);
 
 /** The diagnostics of a cluster with a gap in its slots, which a learner is looking at. */
 function lookedAt() {
   const topology = repairOf(clusterWithHole);
   const store = new Store();
-  store.setExercise(topology.id, existing(topology.exercise));
+  store.setExercise(topology.id, requireExisting(topology.exercise));
   store.setTopologies([topology]);
   const clock = { now: 0 };
   const diagnostics = new Diagnostics({
     store,
     log: silentLog,
     now: () => clock.now,
-    askAll: async () => {},
+    queryNodes: async () => {},
     connectionTo: () => Promise.reject(new Error('refused')),
     targetTo: () => undefined,
-    isLookedAt: () => true,
+    isViewed: () => true,
   });
   onTestFinished(() => diagnostics.dispose());
   return {
@@ -56,19 +56,19 @@ function lookedAt() {
 test('findings and the outlook appear as soon as the learner asks, however long they must have lasted', async () => {
   const { id, store, clock, diagnostics } = lookedAt();
   for (; clock.now < 30_000; clock.now += 3000) expect(await diagnostics.examine(id)).toEqual([]);
-  expect([diagnostics.of(id), diagnostics.conditions(id), diagnostics.notChecked(id)]).toEqual([
-    [],
-    [],
-    undefined,
-  ]);
-  store.setExercise(id, existing(repairOf(clusterWithHole, ASKED).exercise));
+  expect([
+    diagnostics.findingsOf(id),
+    diagnostics.failoverConditionsOf(id),
+    diagnostics.describeUnchecked(id),
+  ]).toEqual([[], [], undefined]);
+  store.setExercise(id, requireExisting(repairOf(clusterWithHole, ASKED).exercise));
   expect(
     diagnostics
-      .of(id)
+      .findingsOf(id)
       .map(({ what }) => render(what))
       .join(),
   ).toContain('unassigned');
-  expect(diagnostics.conditions(id)).not.toEqual([]);
+  expect(diagnostics.failoverConditionsOf(id)).not.toEqual([]);
 });
 
 test('status and diagnostics show the symptom, and say that findings are hidden', async () => {
@@ -80,7 +80,7 @@ test('status and diagnostics show the symptom, and say that findings are hidden'
     { ...diagnosis, name: 'orders', conditions, notChecked: describeGaps(gaps) },
     true,
   );
-  const report = diagnosticsReport(topology, findings, { now: 0, engine: '', extension: '', gaps });
+  const report = diagnosticsReport(topology, findings, { now: 0, engine: '', extensionVersion: '', gaps });
   for (const said of [status.join('\n'), report]) {
     expect(said).toMatch(/slots are not served.*hidden in this exercise/s);
     expect(said).not.toMatch(/Nothing found|unassigned|repair/i);
@@ -91,9 +91,9 @@ test('a repair and a verification are refused with the reason', async () => {
   const { id, app, topology } = lookedAt();
   const refusal = { message: 'Findings are hidden in this exercise' };
   await expect(planRepairs(app, id, {})).rejects.toMatchObject(refusal);
-  await expect(verifyAndDiagnose(app, topology, true, { signal: NEVER, step() {} })).rejects.toMatchObject(
-    refusal,
-  );
+  await expect(
+    verifyAndDiagnose(app, topology, true, { signal: NEVER_ABORTED, step() {} }),
+  ).rejects.toMatchObject(refusal);
   expect(refusalOf(repairOf(clusterWithHole, ASKED), 'repair')).toBeUndefined();
 });
 
@@ -109,14 +109,19 @@ test('the console explains a typing mistake, but not the fault', () => {
   const explanations = (topology: TopologySnapshot): boolean[] => {
     const typed = (line: string) => ({
       topology,
-      node: existing(topology.nodes[0]),
+      node: requireExisting(topology.nodes[0]),
       line,
-      words: line.split(' '),
+      args: line.split(' '),
     });
     return [
-      explainError({ ...typed('DBSIZE;'), error: 'ERR unknown command', keys: [], list: [] }),
-      explainError({ ...typed('GET a'), error: 'CLUSTERDOWN Hash slot not served', keys: [], list: [] }),
-      followUpOf(typed('CLUSTER FAILOVER')),
+      explainCommandError({ ...typed('DBSIZE;'), error: 'ERR unknown command', keys: [], commandList: [] }),
+      explainCommandError({
+        ...typed('GET a'),
+        error: 'CLUSTERDOWN Hash slot not served',
+        keys: [],
+        commandList: [],
+      }),
+      effectCheckFor(typed('CLUSTER FAILOVER')),
     ].map(Boolean);
   };
   expect(explanations(repairOf(clusterWithHole))).toEqual([true, false, false]);

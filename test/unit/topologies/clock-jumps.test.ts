@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { existing } from '../../../src/core/model/failure';
-import { NEVER } from '../../../src/core/model/operation-context';
+import { requireExisting } from '../../../src/core/model/failure';
+import { NEVER_ABORTED } from '../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { settledTopology } from '../../../src/topologies/apply/rolling-restart/hand-over';
-import { awaitLoading } from '../../../src/topologies/nodes/await-loading';
+import { waitUntilSettled } from '../../../src/topologies/apply/rolling-restart/hand-over';
+import { waitForLoading } from '../../../src/topologies/nodes/await-loading';
 import { answering, changed, replication } from '../../fixtures/offline/broken';
 import { replica } from '../../fixtures/offline/observed';
 import { offlineMonitor } from '../../fixtures/offline/offline-monitor';
@@ -12,7 +12,7 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }));
 afterEach(() => void vi.useRealTimers());
 
 const linked = replication();
-const linking = changed(linked, { [existing(linked.nodes[1]).name]: answering(replica(1, 'down')) });
+const linking = changed(linked, { [requireExisting(linked.nodes[1]).name]: answering(replica(1, 'down')) });
 
 /** The replica connects at the second look. The time of day jumps by an hour before each. */
 function monitorWithJumps() {
@@ -25,10 +25,10 @@ function monitorWithJumps() {
 }
 
 test('a rolling restart goes on waiting for a replica when the time of day jumps', async () => {
-  expect(await settledTopology(monitorWithJumps(), linking, new Set(), NEVER)).toBe(linked);
+  expect(await waitUntilSettled(monitorWithJumps(), linking, new Set(), NEVER_ABORTED)).toBe(linked);
 });
 
 test('a replica that has loaded its data gets its time to connect when the time of day jumps', async () => {
-  const operation = { signal: NEVER, step() {} };
-  expect(await awaitLoading(monitorWithJumps(), linking, linking.nodes, operation)).toBe(linked);
+  const operation = { signal: NEVER_ABORTED, step() {} };
+  expect(await waitForLoading(monitorWithJumps(), linking, linking.nodes, operation)).toBe(linked);
 });

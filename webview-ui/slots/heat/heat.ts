@@ -1,72 +1,83 @@
-import { countsPerSlot, isSlotHeat, type SlotMetric } from '../../../src/core/model/slots/slot-stats';
+import { isSlotStats, type SlotMetric, supportsSlotStats } from '../../../src/core/model/slots/slot-stats';
 import { isReadOnly } from '../../../src/core/model/sources';
 import type { CallResult } from '../../../src/protocol';
-import type { PageActions, Scene } from '../../state/scene';
-import { choices, type Heat, heatOf, type Shown, type SlotStatsState } from './metric';
-import { PAUSE_MS, Poller } from './poller';
+import type { PageActions, PageScene } from '../../state/scene';
+import {
+  availableModes,
+  heatOf,
+  type RibbonMode,
+  type SlotMetricValues,
+  type SlotStatsState,
+} from './metric';
+import { POLL_INTERVAL_MS, Poller } from './poller';
 
-const watch = new Poller(isSlotHeat);
-let chosen: Shown | undefined;
+const statsPoller = new Poller(isSlotStats);
+let chosenMode: RibbonMode | undefined;
 
 /** Delay between queries until the user chooses a metric: each answer has 16,384 rows. ms */
-const GLANCE_MS = 10_000;
+const BACKGROUND_POLL_INTERVAL_MS = 10_000;
 
 /** The same while the console has written since the last query, ms. */
-const OUTDATED_MS = 500;
+const OUTDATED_POLL_INTERVAL_MS = 500;
 
 /** How many writes the console has made, and how many of them the latest answer knows of. */
-const writes = { made: 0, counted: 0 };
+const writes = { total: 0, counted: 0 };
 
 export function countWrite(): void {
-  writes.made++;
+  writes.total++;
 }
 
-async function askForStats(ask: PageActions['ask']): Promise<CallResult> {
-  const { made } = writes;
+async function querySlotStats(ask: PageActions['ask']): Promise<CallResult> {
+  const { total } = writes;
   const result = await ask({ name: 'slotStats' });
-  writes.counted = made;
+  writes.counted = total;
   return result;
 }
 
 /** The heat shown in this render. */
 export interface HeatView {
-  readonly shown: Shown;
+  readonly mode: RibbonMode;
   /** Whether the user asked for it. Only then is it explained, and the busiest slots are listed. */
   readonly isChosen: boolean;
-  readonly choices: readonly Shown[];
-  readonly choose: (shown: Shown) => void;
+  readonly choices: readonly RibbonMode[];
+  readonly setMode: (mode: RibbonMode) => void;
   /** The chosen metric and its data; undefined while only owners are shown. */
-  readonly looked:
+  readonly metricView:
     | {
         readonly metric: SlotMetric;
-        readonly round: SlotStatsState;
-        readonly heat: Heat | undefined;
+        readonly stats: SlotStatsState;
+        readonly heat: SlotMetricValues | undefined;
         readonly isOutdated: boolean;
       }
     | undefined;
 }
 
 /** Undefined if no server has statistics per slot. Only queries the servers while a metric is shown. */
-export function heatView(scene: Scene): HeatView | undefined {
-  const offered = !isReadOnly(scene.snapshot) && countsPerSlot(scene.snapshot);
-  const { ask, redraw } = scene.act;
+export function heatView(scene: PageScene): HeatView | undefined {
+  const isOffered = !isReadOnly(scene.snapshot) && supportsSlotStats(scene.snapshot);
+  const { ask, redraw } = scene.pageActions;
   // Servers that others run get no expensive command unasked.
-  const shown = chosen ?? (scene.snapshot.origin === 'created' ? 'keys' : 'owners');
-  const isOutdated = shown === 'keys' && writes.counted < writes.made;
-  const usualMs = chosen ? PAUSE_MS : GLANCE_MS;
-  if (offered && shown !== 'owners')
-    watch.want(() => askForStats(ask), redraw, isOutdated ? OUTDATED_MS : usualMs);
-  else watch.stop();
-  if (!offered) return undefined;
-  const { round } = watch;
+  const mode = chosenMode ?? (scene.snapshot.origin === 'created' ? 'keys' : 'owners');
+  const isOutdated = mode === 'keys' && writes.counted < writes.total;
+  const intervalMs = chosenMode ? POLL_INTERVAL_MS : BACKGROUND_POLL_INTERVAL_MS;
+  if (isOffered && mode !== 'owners')
+    statsPoller.keepPolling(
+      () => querySlotStats(ask),
+      redraw,
+      isOutdated ? OUTDATED_POLL_INTERVAL_MS : intervalMs,
+    );
+  else statsPoller.stop();
+  if (!isOffered) return undefined;
+  const { state } = statsPoller;
   return {
-    shown,
-    isChosen: chosen !== undefined,
-    choices: choices(round, shown),
-    choose: (next) => {
-      chosen = next;
+    mode,
+    isChosen: chosenMode !== undefined,
+    choices: availableModes(state, mode),
+    setMode: (newMode) => {
+      chosenMode = newMode;
       redraw();
     },
-    looked: shown === 'owners' ? undefined : { metric: shown, round, heat: heatOf(round, shown), isOutdated },
+    metricView:
+      mode === 'owners' ? undefined : { metric: mode, stats: state, heat: heatOf(state, mode), isOutdated },
   };
 }

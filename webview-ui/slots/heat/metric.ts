@@ -1,70 +1,72 @@
 import { formatBytes } from '../../../src/core/model/format';
 import {
-  hottest,
-  perSecond,
+  hottestSlots,
   SLOT_METRICS,
   type SlotMetric,
   type SlotStats,
+  slotRatesPerSecond,
 } from '../../../src/core/model/slots/slot-stats';
-import { getOrCreate, oncePer } from '../../../src/core/model/util/collections';
-import { number, t } from '../../l10n';
-import type { Polled } from './poller';
+import { getOrCreate, memoizeByObject } from '../../../src/core/model/util/collections';
+import { formatNumber, t } from '../../l10n';
+import type { PollState } from './poller';
 
-export type SlotStatsState = Polled<SlotStats>;
+export type SlotStatsState = PollState<SlotStats>;
 
 /** What the ribbon shows: owners alone, or also a metric. */
-export type Shown = 'owners' | SlotMetric;
+export type RibbonMode = 'owners' | SlotMetric;
 
 /** The values of all slots for one metric. */
-export interface Heat {
+export interface SlotMetricValues {
   readonly metric: SlotMetric;
   /** By slot; negative if unknown. */
-  readonly numbers: readonly number[];
+  readonly valuesBySlot: readonly number[];
   readonly top: readonly { readonly slot: number; readonly value: number }[];
   /** Total over all slots. */
   readonly sum: number;
 }
 
 const MAX_HOT_SLOTS = 10;
-const known = oncePer((_: SlotStats) => new Map<SlotMetric, Heat | undefined>());
+const cacheOf = memoizeByObject((_: SlotStats) => new Map<SlotMetric, SlotMetricValues | undefined>());
 
 /**
  * The values for a metric. Undefined if there is no data, or if a rate cannot be computed yet because there is only one
  * sample.
  */
-export function heatOf(round: SlotStatsState, metric: SlotMetric): Heat | undefined {
-  if (round.kind !== 'told') return undefined;
-  return getOrCreate(known(round.now), metric, () => measure(round, metric));
+export function heatOf(stats: SlotStatsState, metric: SlotMetric): SlotMetricValues | undefined {
+  if (stats.kind !== 'told') return undefined;
+  return getOrCreate(cacheOf(stats.current), metric, () => computeHeat(stats, metric));
 }
 
-function measure(
-  { now, before }: Extract<SlotStatsState, { kind: 'told' }>,
+function computeHeat(
+  { current, previous }: Extract<SlotStatsState, { kind: 'told' }>,
   metric: SlotMetric,
-): Heat | undefined {
-  const counts = now.metrics[metric];
-  const earlier = before?.metrics[metric];
-  if (!counts || (metric !== 'keys' && !earlier)) return undefined;
-  const numbers =
-    metric === 'keys' || !earlier ? counts : perSecond(earlier, counts, now.at - (before?.at ?? 0));
-  const sum = numbers.reduce((all, n) => all + Math.max(n, 0), 0);
-  return { metric, numbers, sum, top: hottest(numbers, MAX_HOT_SLOTS) };
+): SlotMetricValues | undefined {
+  const counts = current.metrics[metric];
+  const previousCounts = previous?.metrics[metric];
+  if (!counts || (metric !== 'keys' && !previousCounts)) return undefined;
+  const valuesBySlot =
+    metric === 'keys' || !previousCounts
+      ? counts
+      : slotRatesPerSecond(previousCounts, counts, current.at - (previous?.at ?? 0));
+  const sum = valuesBySlot.reduce((all, n) => all + Math.max(n, 0), 0);
+  return { metric, valuesBySlot, sum, top: hottestSlots(valuesBySlot, MAX_HOT_SLOTS) };
 }
 
 /** A key or two in each slot must not look like a full cluster. */
 const MIN_KEYS_SCALE = 10;
 
 /** The value of a bar of full height. */
-export const scaleOf = ({ metric, top }: Heat): number =>
+export const heatScaleOf = ({ metric, top }: SlotMetricValues): number =>
   Math.max(top[0]?.value ?? 0, metric === 'keys' ? MIN_KEYS_SCALE : 0);
 
 /** The available choices: key counts always, other metrics only if the servers are configured to collect them. */
-export function choices(round: SlotStatsState, shown: Shown): readonly Shown[] {
-  const told = round.kind === 'told' ? round.now.metrics : {};
-  return ['owners', ...SLOT_METRICS.filter((m) => m === 'keys' || m === shown || m in told)];
+export function availableModes(stats: SlotStatsState, mode: RibbonMode): readonly RibbonMode[] {
+  const reportedMetrics = stats.kind === 'told' ? stats.current.metrics : {};
+  return ['owners', ...SLOT_METRICS.filter((m) => m === 'keys' || m === mode || m in reportedMetrics)];
 }
 
-export function shownWord(shown: Shown): string {
-  switch (shown) {
+export function modeLabel(mode: RibbonMode): string {
+  switch (mode) {
     case 'owners':
       return t('Owners');
     case 'keys':
@@ -76,11 +78,11 @@ export function shownWord(shown: Shown): string {
   }
 }
 
-export function valueWords(metric: SlotMetric, value: number): string {
+export function formatMetricValue(metric: SlotMetric, value: number): string {
   if (value < 0) return t('unknown');
   switch (metric) {
     case 'keys':
-      return value === 1 ? t('1 key') : t('{0} keys', number(value));
+      return value === 1 ? t('1 key') : t('{0} keys', formatNumber(value));
     case 'cpu':
       // Microseconds per second: a full core is a million.
       return t('{0} % of a core', (value / 10_000).toFixed(2));

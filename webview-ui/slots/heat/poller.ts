@@ -2,17 +2,17 @@ import type { CallResult } from '../../../src/protocol';
 import { t } from '../../l10n';
 
 /** Delay between an answer and the next query, ms. Rates are averages over this interval. */
-export const PAUSE_MS = 3000;
+export const POLL_INTERVAL_MS = 3000;
 
 /** What is known from the latest answer. */
-export type Polled<T> =
+export type PollState<T> =
   | { readonly kind: 'asking' }
   | { readonly kind: 'refused'; readonly why: string }
   /** `before`: the previous answer, for instance to compute rates. */
-  | { readonly kind: 'told'; readonly now: T; readonly before: T | undefined };
+  | { readonly kind: 'told'; readonly current: T; readonly previous: T | undefined };
 
-const ASKING = { kind: 'asking' } as const;
-type Ask = () => Promise<CallResult>;
+const INITIAL_STATE = { kind: 'asking' } as const;
+type Query = () => Promise<CallResult>;
 
 /**
  * Queries the extension repeatedly while the answers are shown, one query at a time. Every render that shows them must
@@ -20,62 +20,62 @@ type Ask = () => Promise<CallResult>;
  */
 export class Poller<T> {
   readonly #isAnswer: (value: unknown) => value is T;
-  #round: Polled<T> = ASKING;
-  #last: T | undefined;
-  #wanted = false;
-  #under = false;
-  #pauseMs = PAUSE_MS;
+  #state: PollState<T> = INITIAL_STATE;
+  #lastAnswer: T | undefined;
+  #isWanted = false;
+  #isQuerying = false;
+  #intervalMs = POLL_INTERVAL_MS;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(isAnswer: (value: unknown) => value is T) {
     this.#isAnswer = isAnswer;
   }
 
-  get round(): Polled<T> {
-    return this.#round;
+  get state(): PollState<T> {
+    return this.#state;
   }
 
-  want(ask: Ask, redraw: () => void, pauseMs = PAUSE_MS): void {
-    if (pauseMs < this.#pauseMs) {
+  keepPolling(query: Query, redraw: () => void, intervalMs = POLL_INTERVAL_MS): void {
+    if (intervalMs < this.#intervalMs) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
     }
-    this.#pauseMs = pauseMs;
-    this.#wanted = true;
-    if (!this.#under && this.#timer === undefined) void this.#next(ask, redraw);
+    this.#intervalMs = intervalMs;
+    this.#isWanted = true;
+    if (!this.#isQuerying && this.#timer === undefined) void this.#poll(query, redraw);
   }
 
   /** Also discards the data: it would be stale when answers are shown again. */
   stop(): void {
-    this.#wanted = false;
+    this.#isWanted = false;
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#round = ASKING;
-    this.#last = undefined;
+    this.#state = INITIAL_STATE;
+    this.#lastAnswer = undefined;
   }
 
-  async #next(ask: Ask, redraw: () => void): Promise<void> {
-    this.#under = true;
-    const result = await ask();
-    this.#under = false;
-    if (!this.#wanted) return;
-    this.#take(result);
+  async #poll(query: Query, redraw: () => void): Promise<void> {
+    this.#isQuerying = true;
+    const result = await query();
+    this.#isQuerying = false;
+    if (!this.#isWanted) return;
+    this.#onResult(result);
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      void this.#next(ask, redraw);
-    }, this.#pauseMs);
-    this.#wanted = false;
+      void this.#poll(query, redraw);
+    }, this.#intervalMs);
+    this.#isWanted = false;
     redraw();
-    if (!this.#wanted) this.stop();
+    if (!this.#isWanted) this.stop();
   }
 
-  #take(result: CallResult): void {
-    if (!result.ok) this.#round = { kind: 'refused', why: result.message };
+  #onResult(result: CallResult): void {
+    if (!result.ok) this.#state = { kind: 'refused', why: result.message };
     else if (!this.#isAnswer(result.value))
-      this.#round = { kind: 'refused', why: t('the reply is malformed') };
+      this.#state = { kind: 'refused', why: t('the reply is malformed') };
     else {
-      this.#round = { kind: 'told', now: result.value, before: this.#last };
-      this.#last = result.value;
+      this.#state = { kind: 'told', current: result.value, previous: this.#lastAnswer };
+      this.#lastAnswer = result.value;
     }
   }
 }

@@ -1,10 +1,10 @@
 import { t } from '../../l10n';
 import { el, type VNode } from '../../rendering/elements';
 import type { HeatView } from './heat';
-import { shownWord } from './metric';
+import { modeLabel } from './metric';
 
 /** Switches between owners alone and the available metrics. */
-export function heatSwitch({ choices, shown, choose }: HeatView): VNode {
+export function heatSwitch({ choices, mode, setMode }: HeatView): VNode {
   return el(
     'div',
     { class: 'filters', role: 'group', 'aria-label': t('Ribbon content'), key: 'heat-switch' },
@@ -15,10 +15,10 @@ export function heatSwitch({ choices, shown, choose }: HeatView): VNode {
           class: 'btn small',
           type: 'button',
           key: choice,
-          'aria-pressed': choice === shown ? 'true' : 'false',
-          on: { click: () => choose(choice) },
+          'aria-pressed': choice === mode ? 'true' : 'false',
+          on: { click: () => setMode(choice) },
         },
-        shownWord(choice),
+        modeLabel(choice),
       ),
     ),
   );

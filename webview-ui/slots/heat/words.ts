@@ -2,23 +2,23 @@ import { t } from '../../l10n';
 import { type Child, el, type VNode } from '../../rendering/elements';
 import { statusIcon } from '../../widgets/marks';
 import type { HeatView } from './heat';
-import { type Heat, type SlotStatsState, valueWords } from './metric';
-import { PAUSE_MS } from './poller';
+import { formatMetricValue, type SlotMetricValues, type SlotStatsState } from './metric';
+import { POLL_INTERVAL_MS } from './poller';
 
-type Looked = NonNullable<HeatView['looked']>;
+type MetricView = NonNullable<HeatView['metricView']>;
 
 /** Explains what the bars show, or why there are none. */
-export function heatWords({ round, heat, metric }: Looked): VNode {
-  const trouble = round.kind === 'told' ? silence(round) : [];
+export function heatLegend({ stats, heat, metric }: MetricView): VNode {
+  const warnings = stats.kind === 'told' ? missingStatsWarnings(stats) : [];
   return el(
     'div',
     { class: 'heat-words', key: 'heat-words' },
-    el('p', { role: 'status', key: 'status' }, waiting(round, heat)),
+    el('p', { role: 'status', key: 'status' }, statusText(stats, heat)),
     heat && el('p', { class: 'dim', key: 'legend' }, legend(heat)),
-    ...trouble,
-    round.kind === 'told' &&
-      !('cpu' in round.now.metrics) &&
-      'keys' in round.now.metrics &&
+    ...warnings,
+    stats.kind === 'told' &&
+      !('cpu' in stats.current.metrics) &&
+      'keys' in stats.current.metrics &&
       metric === 'keys' &&
       el(
         'p',
@@ -30,28 +30,28 @@ export function heatWords({ round, heat, metric }: Looked): VNode {
   );
 }
 
-function waiting(round: SlotStatsState, heat: Heat | undefined): Child {
-  if (round.kind === 'asking') return t('Reading slot statistics…');
-  if (round.kind === 'refused') return t('Slot statistics could not be read: {0}', round.why);
+function statusText(stats: SlotStatsState, heat: SlotMetricValues | undefined): Child {
+  if (stats.kind === 'asking') return t('Reading slot statistics…');
+  if (stats.kind === 'refused') return t('Slot statistics could not be read: {0}', stats.why);
   if (heat) return undefined;
-  return round.now.silent.length > 0 && Object.keys(round.now.metrics).length === 0
+  return stats.current.silent.length > 0 && Object.keys(stats.current.metrics).length === 0
     ? undefined
-    : t('Two samples are needed, so the first values appear in {0} s', PAUSE_MS / 1000);
+    : t('Two samples are needed, so the first values appear in {0} s', POLL_INTERVAL_MS / 1000);
 }
 
-function legend({ metric, top }: Heat): string {
+function legend({ metric, top }: SlotMetricValues): string {
   const [hottest] = top;
   if (!hottest) return metric === 'keys' ? t('No slot holds a key.') : t('No slot is active.');
-  const most = valueWords(metric, hottest.value);
+  const maxValue = formatMetricValue(metric, hottest.value);
   return t(
     'Each bar shows the busiest slot in its range. The tallest bar is slot {0}, with {1}.',
     hottest.slot,
-    most,
+    maxValue,
   );
 }
 
-const silence = ({ now }: Extract<SlotStatsState, { kind: 'told' }>): VNode[] =>
-  now.silent.map(({ node, why }) =>
+const missingStatsWarnings = ({ current }: Extract<SlotStatsState, { kind: 'told' }>): VNode[] =>
+  current.silent.map(({ node, why }) =>
     el(
       'p',
       { key: `silent ${node}` },

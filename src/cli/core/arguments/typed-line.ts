@@ -1,44 +1,50 @@
 /** The command as the user typed it, from which errors build a line that works. */
 import type { Command, Option } from 'commander';
-import { wordsOfCommand } from '../options';
+import { commandPathOf } from '../options';
 
 /** An option with its value, or an operand, which has only a value. */
-export interface Part {
+export interface CommandLinePart {
   readonly flag?: string;
   /** Undefined if the command has no such option. */
   readonly option?: Option | undefined;
   readonly value?: string | undefined;
 }
 
-export const isOperand = ({ flag }: Part): boolean => flag === undefined;
+export const isOperand = ({ flag }: CommandLinePart): boolean => flag === undefined;
 
 /** The words after a command's name, without the options that every command has. */
-export const typedWords = (command: Command): string[] => command.parent?.args.slice(1) ?? [];
+export const typedArgsOf = (command: Command): string[] => command.parent?.args.slice(1) ?? [];
 
-export const optionsOf = (command: Command): Option[] => [
+export const optionsWithInherited = (command: Command): Option[] => [
   ...command.options,
-  ...(command.parent ? optionsOf(command.parent) : []),
+  ...(command.parent ? optionsWithInherited(command.parent) : []),
 ];
 
-export function partsOf(command: Command, words: readonly string[] = typedWords(command)): Part[] {
-  const [word, ...rest] = words;
-  if (word === undefined) return [];
-  if (word === '--') return [{ flag: word }, ...rest.map((value) => ({ value }))];
-  if (!/^-./.test(word)) return [{ value: word }, ...partsOf(command, rest)];
-  const [, flag = word, attached] = /^(--[^=]+)=(.*)$/s.exec(word) ?? /^(-\w)(.+)$/s.exec(word) ?? [];
-  const option = optionsOf(command).find(({ short, long }) => short === flag || long === flag);
+export function parseCommandLineParts(
+  command: Command,
+  args: readonly string[] = typedArgsOf(command),
+): CommandLinePart[] {
+  const [arg, ...rest] = args;
+  if (arg === undefined) return [];
+  if (arg === '--') return [{ flag: arg }, ...rest.map((value) => ({ value }))];
+  if (!/^-./.test(arg)) return [{ value: arg }, ...parseCommandLineParts(command, rest)];
+  const [, flag = arg, attachedValue] = /^(--[^=]+)=(.*)$/s.exec(arg) ?? /^(-\w)(.+)$/s.exec(arg) ?? [];
+  const option = optionsWithInherited(command).find(({ short, long }) => short === flag || long === flag);
   if (!option?.required)
-    return [{ flag: word, option: attached ? undefined : option }, ...partsOf(command, rest)];
-  return [{ flag, option, value: attached ?? rest.shift() }, ...partsOf(command, rest)];
+    return [
+      { flag: arg, option: attachedValue ? undefined : option },
+      ...parseCommandLineParts(command, rest),
+    ];
+  return [{ flag, option, value: attachedValue ?? rest.shift() }, ...parseCommandLineParts(command, rest)];
 }
 
 /** What the user agreed to was another command. */
-const CONSENT: readonly (string | undefined)[] = ['--yes', '--accept-loss'];
+const CONSENT_FLAGS: readonly (string | undefined)[] = ['--yes', '--accept-loss'];
 
 /** The arguments of an example. */
-export const lineOf = (command: Command, parts: readonly Part[]): string[] => [
-  ...wordsOfCommand(command),
+export const exampleArgsOf = (command: Command, parts: readonly CommandLinePart[]): string[] => [
+  ...commandPathOf(command),
   ...parts
-    .filter(({ option }) => !CONSENT.includes(option?.long))
+    .filter(({ option }) => !CONSENT_FLAGS.includes(option?.long))
     .flatMap(({ flag, value }) => [flag ?? [], value ?? []].flat()),
 ];

@@ -1,11 +1,11 @@
 import { Failure, type FailureAction } from '../../../core/model/failure';
 import { maskArguments, maskSecrets } from '../../../core/model/mask';
-import { namesOf } from '../../../core/model/node-names';
-import { shellWord } from '../../../core/model/quoting';
+import { joinNames } from '../../../core/model/node-names';
+import { quoteShellArg } from '../../../core/model/quoting';
 import { type Text, text } from '../../../core/model/text';
-import { forExample, repeatedOptions } from '../options';
+import { exampleSentence, optionsToRepeat } from '../options';
 
-interface Usage {
+interface UsageErrorOptions {
   readonly why?: string | undefined;
   /** What could be given, such as the masters. */
   readonly choices?: Text | undefined;
@@ -19,21 +19,22 @@ export class UsageError extends Failure {
   /** The line that ends the error. */
   readonly example: string;
 
-  constructor(what: Text, { why, choices, example, remedies }: Usage) {
+  constructor(what: Text, { why, choices, example, remedies }: UsageErrorOptions) {
     super(what, { why, next: choices, remedies });
-    this.example = forExample(commandWords(example));
+    this.example = exampleSentence(formatCommandArgs(example));
   }
 }
 
 /** Arguments for a shell, without secrets, and with the options that lead to the same servers. */
-export function commandWords(args: readonly string[]): string {
-  const end = args.includes('--') ? args.indexOf('--') : args.length;
-  const words = maskArguments(args).toSpliced(end, 0, ...repeatedOptions());
-  return maskSecrets(words.map(shellWord).join(' '));
+export function formatCommandArgs(args: readonly string[]): string {
+  const separatorIndex = args.includes('--') ? args.indexOf('--') : args.length;
+  const allArgs = maskArguments(args).toSpliced(separatorIndex, 0, ...optionsToRepeat());
+  return maskSecrets(allArgs.map(quoteShellArg).join(' '));
 }
 
-type Named = readonly { readonly name: string }[];
+type NamedItems = readonly { readonly name: string }[];
 
-export const theMasters = (masters: Named): Text => text('The masters are {0}.', namesOf(masters));
+export const listMastersSentence = (masters: NamedItems): Text =>
+  text('The masters are {0}.', joinNames(masters));
 
-export const theNodes = (nodes: Named): Text => text('The nodes are {0}.', namesOf(nodes));
+export const listNodesSentence = (nodes: NamedItems): Text => text('The nodes are {0}.', joinNames(nodes));

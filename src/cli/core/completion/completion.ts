@@ -2,18 +2,18 @@ import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Argument, type Command, Option } from 'commander';
 import { silentLog } from '../../../core/model/log';
-import { terminalText } from '../../../core/model/quoting';
+import { stripControlChars } from '../../../core/model/quoting';
 import { observedRole } from '../../../core/model/topology';
-import { refreshAll } from '../../../core/monitor/lookup';
+import { relistAllEngines } from '../../../core/monitor/lookup';
 import { listTopologies } from '../../../topologies/find-topologies';
 import { createApplication } from '../application';
-import { candidatesFor, type ListNames } from './candidates';
-import { SCRIPTS, type Shell } from './scripts';
+import { completionCandidates, type ListTopologyNames } from './candidates';
+import { COMPLETION_SCRIPTS, type CompletionShell } from './scripts';
 
 /** How long to look for topologies that were created elsewhere. The shell is frozen meanwhile. ms */
-const DISCOVERY_MS = 2000;
+const DISCOVERY_TIMEOUT_MS = 2000;
 
-const SETUP = `
+const SETUP_HELP = `
 Add one line to your shell's profile:
   bash        eval "$(redis-topology-lab completion bash)"
   zsh         eval "$(redis-topology-lab completion zsh)"
@@ -23,29 +23,34 @@ export function addCommands(program: Command): void {
   program
     .command('completion')
     .description('print the script that completes commands, options, topologies and nodes with Tab')
-    .addArgument(new Argument('[shell]', 'your shell').choices(Object.keys(SCRIPTS)))
+    .addArgument(new Argument('[shell]', 'your shell').choices(Object.keys(COMPLETION_SCRIPTS)))
     .addOption(new Option('--candidates', 'complete the line on standard input').hideHelp())
-    .addHelpText('after', SETUP)
-    .action(async (shell: Shell | undefined, { candidates }: { candidates?: true }, command: Command) => {
-      if (candidates) return printCandidates(program);
-      if (shell) process.stdout.write(`${SCRIPTS[shell]}\n`);
-      else command.error(`error: missing required argument 'shell'${SETUP}`);
-    });
+    .addHelpText('after', SETUP_HELP)
+    .action(
+      async (shell: CompletionShell | undefined, { candidates }: { candidates?: true }, command: Command) => {
+        if (candidates) return printCandidates(program);
+        if (shell) process.stdout.write(`${COMPLETION_SCRIPTS[shell]}\n`);
+        else command.error(`error: missing required argument 'shell'${SETUP_HELP}`);
+      },
+    );
 }
 
 async function printCandidates(program: Command): Promise<void> {
   // PowerShell ends what it pipes with a line break, and may begin it with a byte order mark.
   const line = (await readText(process.stdin)).replace(/^\uFEFF|\r?\n$/g, '');
-  const words = await candidatesFor(program, line, listNames);
-  process.stdout.write(words.map((word) => `${terminalText(word)}\n`).join(''));
+  const words = await completionCandidates(program, line, listNames);
+  process.stdout.write(words.map((word) => `${stripControlChars(word)}\n`).join(''));
 }
 
 /** The scripts hide the error of an engine that is down. */
-const listNames: ListNames = async (engine, needsMasters) => {
+const listNames: ListTopologyNames = async (engine, needsMasters) => {
   const app = createApplication({ engine, discovery: true, startsEngine: false }, silentLog);
   try {
     await app.monitor.relist();
-    await Promise.race([needsMasters ? listTopologies(app) : refreshAll(app.sessions), sleep(DISCOVERY_MS)]);
+    await Promise.race([
+      needsMasters ? listTopologies(app) : relistAllEngines(app.sessions),
+      sleep(DISCOVERY_TIMEOUT_MS),
+    ]);
     return app.sessions.topologies.map(({ topology: { name, nodes } }) => ({
       name,
       nodes: nodes.map((node) => ({

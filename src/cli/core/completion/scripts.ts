@@ -33,6 +33,6 @@ const POWERSHELL = String.raw`Register-ArgumentCompleter -Native -CommandName re
   }
 }`;
 
-export const SCRIPTS = { bash: BASH, zsh: ZSH, powershell: POWERSHELL };
+export const COMPLETION_SCRIPTS = { bash: BASH, zsh: ZSH, powershell: POWERSHELL };
 
-export type Shell = keyof typeof SCRIPTS;
+export type CompletionShell = keyof typeof COMPLETION_SCRIPTS;

@@ -43,7 +43,7 @@ async function readPassword({
   passwordFile,
   askPassword,
 }: PasswordOptions): Promise<string | undefined> {
-  if (askPassword) return prompt();
+  if (askPassword) return promptForPassword();
   if (passwordEnv !== undefined) {
     const password = process.env[passwordEnv];
     if (password !== undefined) return password;
@@ -55,9 +55,9 @@ async function readPassword({
   const bytes = await readPasswordFile(passwordFile === '-' ? process.stdin : createReadStream(passwordFile));
   const content = decodeText(bytes);
   checkEncoding(content, '--password-file');
-  const [line = '', ...others] = content.split('\n');
+  const [line = '', ...otherLines] = content.split('\n');
   const password = line.replace(/\r+$/, '');
-  if (others.some((other) => other.trim() !== ''))
+  if (otherLines.some((other) => other.trim() !== ''))
     throw new Failure(text('The password file has more than one line'));
   return password;
 }
@@ -86,13 +86,13 @@ async function readPasswordFile(stream: Readable): Promise<Buffer> {
   });
 }
 
-async function prompt(): Promise<string> {
+async function promptForPassword(): Promise<string> {
   if (!process.stdin.isTTY)
     throw new Failure(text('--ask-password needs a terminal'), {
       next: text('Use --password-env or --password-file.'),
     });
-  const muted = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const terminal = createInterface({ input: process.stdin, output: muted, terminal: true });
+  const mutedOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const terminal = createInterface({ input: process.stdin, output: mutedOutput, terminal: true });
   process.stderr.write('Password: ');
   try {
     return await new Promise((resolve, reject) => {
@@ -111,14 +111,14 @@ async function prompt(): Promise<string> {
  * @throws CommanderError if the value can be nothing else; Commander's own message would repeat it
  */
 export function explainPasswordValue(program: Command, args: readonly string[]): void {
-  const own = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
+  const ourArgs = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   const advice = `To give one, use ${PASSWORD_SOURCES}.`;
-  if (own.some((word) => word.startsWith('--password=')))
+  if (ourArgs.some((word) => word.startsWith('--password=')))
     program.error(`error: --password takes no password. ${advice}`);
-  const next = own.includes('--password') ? own[own.indexOf('--password') + 1] : undefined;
-  if (next === undefined || next.startsWith('-')) return;
-  const meaning = own.includes('up')
+  const nextArg = ourArgs.includes('--password') ? ourArgs[ourArgs.indexOf('--password') + 1] : undefined;
+  if (nextArg === undefined || nextArg.startsWith('-')) return;
+  const explanation = ourArgs.includes('up')
     ? ': the next word is read as the topology’s name, and the password is generated'
     : '';
-  process.stderr.write(`▲ --password takes no password${meaning}. ${advice}\n`);
+  process.stderr.write(`▲ --password takes no password${explanation}. ${advice}\n`);
 }

@@ -12,17 +12,17 @@ export interface RequestFlags {
 }
 
 /** Fewer would take longer to show a recovery than a drill waits. */
-const RATES = { least: 0.5, most: 100 };
+const RATE_LIMITS = { min: 0.5, max: 100 };
 
-export function requestUrl(given: string): URL {
-  const url = parseRequestUrl(given);
+export function parseRequestUrlOption(input: string): URL {
+  const url = parseRequestUrl(input);
   if (url) return url;
   throw new InvalidArgumentError('Use an http or https URL without a login, such as http://localhost:3000/.');
 }
 
 /** Parses `NAME=VARIABLE`. A header often holds a token, which must not be among the arguments. */
-export function requestHeader(given: string, before: readonly Header[] = []): readonly Header[] {
-  const [, name, variable = ''] = /^([\w-]+)=([a-z_]\w*)$/i.exec(given) ?? [];
+export function collectRequestHeader(input: string, previous: readonly Header[] = []): readonly Header[] {
+  const [, name, variable = ''] = /^([\w-]+)=([a-z_]\w*)$/i.exec(input) ?? [];
   if (name === undefined)
     throw new InvalidArgumentError(
       'Name the header and the variable that has its value, as in Authorization=API_TOKEN.',
@@ -30,17 +30,17 @@ export function requestHeader(given: string, before: readonly Header[] = []): re
   const value = process.env[variable];
   if (value === undefined || !/^[\t\x20-\x7e]*$/.test(value))
     throw new InvalidArgumentError('Set that variable to one line of ASCII text.');
-  return [...before, [name, value]];
+  return [...previous, [name, value]];
 }
 
-export function requestRate(given: string): number {
-  const rate = Number(given);
-  if (rate >= RATES.least && rate <= RATES.most) return rate;
-  throw new InvalidArgumentError(`Use a number from ${RATES.least} to ${RATES.most}.`);
+export function parseRequestRate(input: string): number {
+  const rate = Number(input);
+  if (rate >= RATE_LIMITS.min && rate <= RATE_LIMITS.max) return rate;
+  throw new InvalidArgumentError(`Use a number from ${RATE_LIMITS.min} to ${RATE_LIMITS.max}.`);
 }
 
-export function requestStatuses(given: string, before: readonly number[] = []): readonly number[] {
-  if (/^[45]\d\d(?:,[45]\d\d)*$/.test(given)) return [...before, ...given.split(',').map(Number)];
+export function collectRequestStatuses(input: string, previous: readonly number[] = []): readonly number[] {
+  if (/^[45]\d\d(?:,[45]\d\d)*$/.test(input)) return [...previous, ...input.split(',').map(Number)];
   throw new InvalidArgumentError(
     'List statuses from 400 to 599, as in 401,404. Lower ones are always accepted.',
   );
@@ -51,16 +51,16 @@ export const withRequestOptions = (command: Command): Command =>
     .option(
       '--request <url>',
       'wait until this URL answers, and keep calling it during the drill',
-      requestUrl,
+      parseRequestUrlOption,
     )
     .option(
       '--request-header <name=variable>',
       'send this header, with the value of that variable; can be repeated',
-      requestHeader,
+      collectRequestHeader,
     )
-    .option('--request-rate <n>', 'how many requests to send each second (default: 4)', requestRate)
+    .option('--request-rate <n>', 'how many requests to send each second (default: 4)', parseRequestRate)
     .option(
       '--request-status <list>',
       'count these statuses as answers too, such as 401,404',
-      requestStatuses,
+      collectRequestStatuses,
     );

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { SWARM } from '../../../core/docker/connection/endpoint';
+import { SWARM_PREFIX } from '../../../core/docker/connection/endpoint';
 import type { ClientLocation } from '../../../core/model/connection-info';
 import { Failure } from '../../../core/model/failure';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
 import type { Shape, Spec } from '../../../core/model/spec';
 import { text } from '../../../core/model/text';
 import { parseJson } from '../../../core/model/util/json';
-import { changedFields } from '../../../topologies/apply/wanted-spec';
+import { withChangedFields } from '../../../topologies/apply/wanted-spec';
 import { seedOf } from '../../../topologies/backup/seed';
 import { type UpRequest, withChosenPassword } from '../../../topologies/create/propose-creation';
 import { type PortNeeds, portNeeds } from '../../../topologies/create/wanted-ports';
@@ -18,22 +18,22 @@ import {
   type TopologyFields,
 } from '../../../topologies/topology-file/topology-fields';
 import { UsageError } from '../../core/arguments/usage-error';
-import type { Invocation } from '../../core/invocation';
-import { repeated, whole } from '../../core/options';
+import type { CliInvocation } from '../../core/invocation';
+import { collectRepeated, parseWholeNumber } from '../../core/options';
 import { PASSWORD_SOURCES } from './password';
 
 /** The clients of a cluster run on this machine, or in containers if its nodes may be on several machines. */
-export const usualClients = (shape: unknown, engine = ''): TopologyFields =>
-  shape === 'cluster' && !engine.startsWith(SWARM) ? { clients: 'host' } : {};
+export const defaultClientFields = (shape: unknown, engine = ''): TopologyFields =>
+  shape === 'cluster' && !engine.startsWith(SWARM_PREFIX) ? { clients: 'host' } : {};
 
 /**
- * Reads fields into a spec, with {@link usualClients} unless they say otherwise.
+ * Reads fields into a spec, with {@link defaultClientFields} unless they say otherwise.
  * @param engine as asked for
  * @throws Failure that says which field is wrong and why
  */
-export function specOf(fields: TopologyFields, defaultName: string, engine = ''): Spec {
-  const { shape = 'replication', ...others } = normalizeFields(fields);
-  return specFromFields({ ...usualClients(shape, engine), ...others, shape }, defaultName);
+export function specWithDefaults(fields: TopologyFields, defaultName: string, engine = ''): Spec {
+  const { shape = 'replication', ...otherFields } = normalizeFields(fields);
+  return specFromFields({ ...defaultClientFields(shape, engine), ...otherFields, shape }, defaultName);
 }
 
 /** A name for a topology that nobody has to know. */
@@ -42,12 +42,12 @@ export const randomName = (prefix: string): string => `${prefix}-${randomBytes(4
 export const isRandomName = (name: string): boolean => /^(?:run|reuse|test)-[\da-f]{8}$/.test(name);
 
 /** Collects the values of `--set`. */
-export const field = (given: string, before: TopologyFields = {}): TopologyFields => {
-  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(given) ?? [];
+export const collectSetOption = (assignment: string, previous: TopologyFields = {}): TopologyFields => {
+  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(assignment) ?? [];
   if (name === undefined) throw new InvalidArgumentError('Use field=value.');
   const json = parseJson(value);
   // What is not JSON is a string, so `--set shape=cluster` works without quotes around cluster.
-  return { ...before, [name]: json === undefined ? value : json };
+  return { ...previous, [name]: json === undefined ? value : json };
 };
 
 export interface SpecOptions {
@@ -77,13 +77,13 @@ export const withSpecOptions = (command: Command): Command =>
       ]),
     )
     .option('-i, --image <image>', `Redis or Valkey image (default: ${DEFAULT_IMAGE})`)
-    .option('--masters <n>', 'masters of a cluster (default: 3)', whole)
+    .option('--masters <n>', 'masters of a cluster (default: 3)', parseWholeNumber)
     .option(
       '--replicas <n>',
       'replicas of each master; 0 gives a single server (default: 2; 1 in a cluster)',
-      whole,
+      parseWholeNumber,
     )
-    .option('--sentinels <n>', 'sentinels (default: 3)', whole)
+    .option('--sentinels <n>', 'sentinels (default: 3)', parseWholeNumber)
     .option('--master-name <name>', 'the sentinels’ name for the master (default: that of the topology)')
     .addOption(
       new Option(
@@ -91,7 +91,7 @@ export const withSpecOptions = (command: Command): Command =>
         'where the clients of sentinels or a cluster run (default: host if containers cannot be reached from here, and for a cluster without a file)',
       ).choices(['host', 'containers']),
     )
-    .option('--port <port>', 'first port of the data nodes', whole)
+    .option('--port <port>', 'first port of the data nodes', parseWholeNumber)
     .addOption(
       new Option(
         '--auth <mode>',
@@ -103,12 +103,12 @@ export const withSpecOptions = (command: Command): Command =>
     .option(
       '--seed <path>',
       'an RDB or append-only file, or a folder with them, whose data a new topology starts with; repeatable',
-      repeated,
+      collectRepeated,
     )
-    .option('--set <field=value>', 'any other field of a topology file; repeatable', field);
+    .option('--set <field=value>', 'any other field of a topology file; repeatable', collectSetOption);
 
 /** The fields that options ask for, and no others. */
-export function fieldsOf(options: SpecOptions): TopologyFields {
+export function fieldsFromOptions(options: SpecOptions): TopologyFields {
   const { shape, image, masters, replicas, sentinels, masterName, clients, port, password, auth, tls, set } =
     options;
   return normalizeFields({
@@ -127,71 +127,81 @@ export function fieldsOf(options: SpecOptions): TopologyFields {
   });
 }
 
-export interface CommandRequest extends UpRequest {
+export interface CliUpRequest extends UpRequest {
   readonly ports: PortNeeds;
   /** The topology file, if one was given, and its fields as the options have changed them. */
   readonly file?: { readonly path: string; readonly fields: TopologyFields };
 }
 
 /** The topology that a command's options describe, or that a file describes with what they change. @throws Failure */
-export async function requestOf(
+export async function buildUpRequest(
   command: Command,
-  { login, options: { engine } }: Pick<Invocation, 'login' | 'options'>,
+  { login, options: { engine } }: Pick<CliInvocation, 'login' | 'options'>,
   source: { readonly name: string } | { readonly file: string },
-): Promise<CommandRequest> {
+): Promise<CliUpRequest> {
   if (login?.user !== undefined)
     throw new Failure(text('--user is only for servers that were created elsewhere'), {
       next: text('With --auth users, programs log in as the user “app”.'),
     });
   const password = login?.password;
-  const given = fieldsOf(command.opts());
+  const optionFields = fieldsFromOptions(command.opts());
   if ('name' in source) {
-    assertShape(command, given);
-    const asked = forShape(given, given.shape);
+    assertOptionsFitShape(command, optionFields);
+    const requestedFields = adaptFieldsToShape(optionFields, optionFields.shape);
     return {
-      spec: specOf(withChosenPassword(asked, password), source.name, engine),
-      asked,
-      ports: portNeeds(asked),
+      spec: specWithDefaults(withChosenPassword(requestedFields, password), source.name, engine),
+      asked: requestedFields,
+      ports: portNeeds(requestedFields),
       password,
-      seed: seedOf(given),
+      seed: seedOf(optionFields),
     };
   }
-  const { fields, spec, mark } = await loadTopologyFile(source.file);
-  const shape = given.shape ?? spec.shape;
-  const asked = forShape(given, shape);
+  const { fields, spec, uriHash } = await loadTopologyFile(source.file);
+  const shape = optionFields.shape ?? spec.shape;
+  const asked = adaptFieldsToShape(optionFields, shape);
   // `up` creates the same as the editor does; `run` knows where its client is.
-  const clients = command.name() === 'run' ? usualClients(shape, engine) : {};
-  const all = withChosenPassword({ ...clients, ...changedFields({ spec, fields }, asked) }, password);
+  const clients = command.name() === 'run' ? defaultClientFields(shape, engine) : {};
+  const mergedFields = withChosenPassword(
+    { ...clients, ...withChangedFields({ spec, fields }, asked) },
+    password,
+  );
   return {
-    spec: specFromFields(all, spec.name),
+    spec: specFromFields(mergedFields, spec.name),
     asked,
     ports: portNeeds(asked, fields),
-    mark,
+    mark: uriHash,
     password,
-    seed: seedOf(all, 'seed' in given ? undefined : source.file),
-    file: { path: source.file, fields: all },
+    seed: seedOf(mergedFields, 'seed' in optionFields ? undefined : source.file),
+    file: { path: source.file, fields: mergedFields },
   };
 }
 
 /** The options that only one shape has. */
-const NEEDED_SHAPES = { masters: 'cluster', sentinels: 'sentinel', masterName: 'sentinel' } as const;
+const REQUIRED_SHAPE_BY_OPTION = {
+  masters: 'cluster',
+  sentinels: 'sentinel',
+  masterName: 'sentinel',
+} as const;
 
 /** @throws UsageError */
-function assertShape(command: Command, { shape }: TopologyFields): void {
+function assertOptionsFitShape(command: Command, { shape }: TopologyFields): void {
   for (const option of command.options) {
-    const needed = NEEDED_SHAPES[option.attributeName() as keyof typeof NEEDED_SHAPES];
+    const requiredShape =
+      REQUIRED_SHAPE_BY_OPTION[option.attributeName() as keyof typeof REQUIRED_SHAPE_BY_OPTION];
     const value: unknown = command.getOptionValue(option.attributeName());
-    if (!needed || value === undefined || shape === needed) continue;
-    const flags = ['--shape', needed, `${option.long}`, String(value)];
+    if (!requiredShape || value === undefined || shape === requiredShape) continue;
+    const flags = ['--shape', requiredShape, `${option.long}`, String(value)];
     // The arguments of a user's program may hold secrets.
     const example =
       command.name() === 'run' ? ['run', ...flags, '--', 'npm', 'test'] : ['up', ...command.args, ...flags];
-    throw new UsageError(text('{0} needs --shape {1}', `${option.long}`, needed), { example });
+    throw new UsageError(text('{0} needs --shape {1}', `${option.long}`, requiredShape), { example });
   }
 }
 
 /** In a cluster, --replicas replaces a file's `replicasPerMaster`. */
-export function forShape(fields: TopologyFields, shape: unknown): TopologyFields {
-  const { replicas, ...others } = fields;
-  return shape === 'cluster' && replicas !== undefined ? { replicasPerMaster: replicas, ...others } : fields;
+export function adaptFieldsToShape(fields: TopologyFields, shape: unknown): TopologyFields {
+  const { replicas, ...otherFields } = fields;
+  return shape === 'cluster' && replicas !== undefined
+    ? { replicasPerMaster: replicas, ...otherFields }
+    : fields;
 }

@@ -1,10 +1,10 @@
 import { Failure } from '../../../core/model/failure';
-import { shellWord } from '../../../core/model/quoting';
+import { quoteShellArg } from '../../../core/model/quoting';
 import { text } from '../../../core/model/text';
 
 /** How each format sets a variable; undefined if it cannot hold the value. */
-const FORMATS = {
-  sh: (name, value) => `export ${name}=${shellWord(value)}`,
+const ASSIGNMENT_FORMATTERS = {
+  sh: (name, value) => `export ${name}=${quoteShellArg(value)}`,
   powershell: (name, value) => `$env:${name} = ${asciiPowerShell(value)}`,
   // For a batch file. `set "A=b"` would not protect what follows a quote in the value.
   cmd: (name, value) => `@set ${name}=${value.replace(/[\^&|<>()"]/g, '^$&').replaceAll('%', '%%')}`,
@@ -16,9 +16,9 @@ const FORMATS = {
   },
 } satisfies Record<string, (name: string, value: string) => string | undefined>;
 
-export type EnvFormat = keyof typeof FORMATS;
+export type EnvFormat = keyof typeof ASSIGNMENT_FORMATTERS;
 
-export const ENV_FORMATS: readonly string[] = Object.keys(FORMATS);
+export const ENV_FORMATS: readonly string[] = Object.keys(ASSIGNMENT_FORMATTERS);
 
 /** In ASCII: PowerShell reads our output in the console's code page, and takes typographic quotes for quotes. */
 const asciiPowerShell = (value: string): string =>
@@ -27,7 +27,7 @@ const asciiPowerShell = (value: string): string =>
 /** The lines that set environment variables. @throws Failure if the format cannot hold one of them */
 export function envLines(variables: Readonly<Record<string, string>>, format: EnvFormat): string[] {
   return Object.entries(variables).map(([name, value]) => {
-    const line = FORMATS[format](name, value);
+    const line = ASSIGNMENT_FORMATTERS[format](name, value);
     if (line !== undefined && (format === 'sh' || !/\p{Cc}/u.test(line))) return line;
     throw new Failure(
       text('The variable {0} contains characters that cannot be written in the format {1}', name, format),

@@ -7,15 +7,16 @@ import type { Command, Option } from 'commander';
 export function withProgramSeparator(program: Command, args: readonly string[]): string[] {
   const run = program.commands.find((command) => command.name() === 'run');
   const options = [...program.options, ...(run?.options ?? [])];
-  const optionOf = (word: string): Option | undefined =>
-    options.find(({ short, long }) => short === word || long === word.split('=')[0]);
-  const firstOperand = (from: number): number => {
-    const word = args[from] ?? '';
-    if (!word.startsWith('-') || word === '--') return from;
-    return firstOperand(from + (optionOf(word)?.required && !word.includes('=') ? 2 : 1));
+  const findOption = (arg: string): Option | undefined =>
+    options.find(({ short, long }) => short === arg || long === arg.split('=')[0]);
+  const findOperandIndex = (from: number): number => {
+    const arg = args[from] ?? '';
+    if (!arg.startsWith('-') || arg === '--') return from;
+    return findOperandIndex(from + (findOption(arg)?.required && !arg.includes('=') ? 2 : 1));
   };
-  const name = firstOperand(0);
-  const start = firstOperand(name + 1);
-  if (args[name] !== 'run' || start >= args.length || args[start] === '--') return [...args];
-  return args.toSpliced(start, 0, '--');
+  const commandIndex = findOperandIndex(0);
+  const programIndex = findOperandIndex(commandIndex + 1);
+  if (args[commandIndex] !== 'run' || programIndex >= args.length || args[programIndex] === '--')
+    return [...args];
+  return args.toSpliced(programIndex, 0, '--');
 }

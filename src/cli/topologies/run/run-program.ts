@@ -2,29 +2,30 @@ import { Failure } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
 import {
   type BackgroundProgram,
-  endOnWindows,
-  exitCodeOf,
-  GRACE_MS,
   isWindows,
-  notStarted,
+  killTreeOnWindows,
+  notStartedFailure,
+  PROGRAM_EXIT_GRACE_MS,
+  shellExitCodeOf,
   startProcess,
   superviseProgram,
 } from '../../../drills/programs/child-program';
-import { SIGNS, say } from '../../core/output';
+import { renderForCli, STATUS_SYMBOLS } from '../../core/output';
 import { environmentWith } from './stale-variables';
 
 /** The signals by which people and CI systems end a job. */
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-const warn = (what: Text): void => void process.stderr.write(`${SIGNS.warning} ${say(what)}\n`);
+const warn = (message: Text): void =>
+  void process.stderr.write(`${STATUS_SYMBOLS.warning} ${renderForCli(message)}\n`);
 
-export interface OutputOptions {
+export interface ProgramOutputOptions {
   /** The open file of `--program-output`. */
   readonly outputFd?: number | undefined;
 }
 
 /** Runs a program until it ends, and passes signals on to it. @returns its exit code, as a shell would */
-export async function runProgram(
+export async function runInForeground(
   program: string,
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
@@ -40,34 +41,34 @@ export async function runProgram(
     env: environmentWith(variables),
     detached,
   });
-  let ending: Promise<void> | undefined;
-  const send = (signal: NodeJS.Signals) => {
+  let windowsTermination: Promise<void> | undefined;
+  const sendSignal = (signal: NodeJS.Signals) => {
     if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    if (isWindows) ending ??= endOnWindows(child, warn);
+    if (isWindows) windowsTermination ??= killTreeOnWindows(child, warn);
     else if (detached) process.kill(-child.pid, signal);
     else child.kill(signal);
   };
-  const forward = (signal: NodeJS.Signals) => {
-    if (signal !== 'SIGINT' || !isInTerminal) send(signal);
+  const forwardSignal = (signal: NodeJS.Signals) => {
+    if (signal !== 'SIGINT' || !isInTerminal) sendSignal(signal);
   };
-  let hardEnd: NodeJS.Timeout | undefined;
+  let killTimer: NodeJS.Timeout | undefined;
   const onDeadline = () => {
-    send('SIGTERM');
-    hardEnd = setTimeout(() => send('SIGKILL'), GRACE_MS);
+    sendSignal('SIGTERM');
+    killTimer = setTimeout(() => sendSignal('SIGKILL'), PROGRAM_EXIT_GRACE_MS);
   };
-  for (const signal of SIGNALS) process.on(signal, forward);
+  for (const signal of TERMINATION_SIGNALS) process.on(signal, forwardSignal);
   deadline?.addEventListener('abort', onDeadline);
   return new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(notStarted(program, error)));
+    child.once('error', (error) => reject(notStartedFailure(program, error)));
     child.once('exit', (code, signal) => {
       if (deadline?.aborted) reject(new Failure(text('{0} did not end in time and was stopped', program)));
-      else resolve(exitCodeOf(code, signal));
+      else resolve(shellExitCodeOf(code, signal));
     });
   }).finally(() => {
-    for (const signal of SIGNALS) process.off(signal, forward);
+    for (const signal of TERMINATION_SIGNALS) process.off(signal, forwardSignal);
     deadline?.removeEventListener('abort', onDeadline);
-    clearTimeout(hardEnd);
-    return ending;
+    clearTimeout(killTimer);
+    return windowsTermination;
   });
 }
 

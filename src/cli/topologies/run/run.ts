@@ -1,55 +1,55 @@
 import { type Command, Option } from 'commander';
 import { NAT_MAP_VARIABLE } from '../../../core/model/client-environment';
-import { existing, Failure, throwIfCancelled } from '../../../core/model/failure';
-import { NEVER } from '../../../core/model/operation-context';
+import { Failure, requireExisting, throwIfCancelled } from '../../../core/model/failure';
+import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { Spec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { FAULT_NAMES, PREFERRED_FAULT_NAMES } from '../../../drills/faults/fault-options';
 import { commandLabel } from '../../../drills/programs/child-program';
-import type { ForwardedNodes } from '../../../drills/programs/forward-nodes';
+import type { ForwardedAccess } from '../../../drills/programs/forward-nodes';
 import type { OpenEndpoint } from '../../../drills/programs/master-endpoint';
-import { OLD_CONNECTIONS, type OldConnections } from '../../../drills/programs/old-connections';
+import { OLD_CONNECTIONS_MODES, type OldConnectionsMode } from '../../../drills/programs/old-connections';
 import { prepareSeed } from '../../../topologies/backup/seed';
-import { assertReachable } from '../../../topologies/connection-code/program-access';
+import { assertNewTopologiesReachable } from '../../../topologies/connection-code/program-access';
 import {
   creationWarnings,
   proposeCreation,
   swarmWarnings,
 } from '../../../topologies/create/propose-creation';
 import type { PortNeeds } from '../../../topologies/create/wanted-ports';
-import { reuseOrCreate, UNUSED_MINUTES } from '../../../topologies/temporary/reusable-topology';
-import { createTemporary } from '../../../topologies/temporary/temporary-topology';
+import { MAX_UNUSED_MINUTES, reuseOrCreate } from '../../../topologies/temporary/reusable-topology';
+import { createTemporaryTopology } from '../../../topologies/temporary/temporary-topology';
 import { failureMessage } from '../../core/advice';
-import { FAILED, OK } from '../../core/exit-codes';
+import { EXIT_FAILED, EXIT_OK } from '../../core/exit-codes';
 import { openForWriting } from '../../core/files';
 import { groupOptions } from '../../core/help';
-import { type Invocation, perform } from '../../core/invocation';
-import { DRY_RUN, example, withChoices } from '../../core/options';
-import { say } from '../../core/output';
+import { type CliInvocation, runCliCommand } from '../../core/invocation';
+import { DRY_RUN_OPTION, exampleHelpText, withChoices } from '../../core/options';
+import { renderForCli } from '../../core/output';
 import { showPlans } from '../../core/plans';
-import { acceptedFindings } from '../../diagnosis/accepted-findings';
-import type { DrillOptions } from '../../drills/run-drill';
+import { loadAcceptedFindings } from '../../diagnosis/accepted-findings';
+import type { RunDrillOptions } from '../../drills/run-drill';
 import { PLANNED_FAILOVER, withVerdictOptions } from '../../drills/verdict-options';
 import { withRequestOptions } from '../arguments/request-options';
 import {
-  type CommandRequest,
-  fieldsOf,
+  buildUpRequest,
+  type CliUpRequest,
+  fieldsFromOptions,
   randomName,
-  requestOf,
   type SpecOptions,
   withSpecOptions,
 } from '../arguments/spec-options';
-import { runProgram } from './run-program';
-import { SPRING, withSpring } from './spring-variables';
+import { runInForeground } from './run-program';
+import { SPRING_OPTION, withSpringVariables } from './spring-variables';
 
-interface RunOptions extends SpecOptions, DrillOptions {
+interface RunOptions extends SpecOptions, RunDrillOptions {
   /** The fault. */
   readonly drill?: string;
   readonly checkCluster?: true;
   readonly strict?: true;
   readonly endpoint?: true;
   readonly endpointHost?: string;
-  readonly oldConnections?: OldConnections;
+  readonly oldConnections?: OldConnectionsMode;
   /** The file with accepted findings. */
   readonly accept?: string;
   readonly file?: string;
@@ -62,7 +62,7 @@ const loadObservers = (): Promise<typeof import('../../drills/observers')> =>
   import('../../drills/observers');
 
 /** Options that mean nothing without one of some others. */
-const NEEDS: Readonly<Record<string, readonly (keyof RunOptions)[]>> = {
+const OPTION_PREREQUISITES: Readonly<Record<string, readonly (keyof RunOptions)[]>> = {
   maxProgramOutage: ['drill'],
   hold: ['drill'],
   slowJobs: ['drill'],
@@ -80,13 +80,13 @@ const NEEDS: Readonly<Record<string, readonly (keyof RunOptions)[]>> = {
   oldConnections: ['endpoint'],
 };
 
-function checkCombination(command: Command, options: RunOptions): void {
-  const optionOf = (name: string): Option | undefined =>
+function checkOptionCombination(command: Command, options: RunOptions): void {
+  const findOption = (name: string): Option | undefined =>
     command.options.find((option) => option.attributeName() === name);
-  for (const [name, needed] of Object.entries(NEEDS)) {
-    if (!(name in options) || needed.some((other) => other in options)) continue;
-    const others = needed.map((other) => `'${optionOf(other)?.flags}'`).join(' or ');
-    command.error(`error: option '${optionOf(name)?.long}' needs ${others}`);
+  for (const [name, prerequisites] of Object.entries(OPTION_PREREQUISITES)) {
+    if (!(name in options) || prerequisites.some((other) => other in options)) continue;
+    const prerequisiteFlags = prerequisites.map((other) => `'${findOption(other)?.flags}'`).join(' or ');
+    command.error(`error: option '${findOption(name)?.long}' needs ${prerequisiteFlags}`);
   }
   if (options.drill !== PLANNED_FAILOVER) return;
   if (!options.endpoint) command.error("error: '--drill failover' needs '--endpoint'");
@@ -95,7 +95,7 @@ function checkCombination(command: Command, options: RunOptions): void {
 }
 
 /** A single server is enough for a check, unless more was asked for. @throws Failure */
-function specToCheck({ spec, asked = {}, file }: CommandRequest): Spec {
+function specForClusterCheck({ spec, asked = {}, file }: CliUpRequest): Spec {
   if (spec.shape === 'cluster')
     throw new Failure(
       text(
@@ -112,15 +112,15 @@ function specToCheck({ spec, asked = {}, file }: CommandRequest): Spec {
 
 /** Sentinels play the provider behind an endpoint, unless a single server or another shape was asked for. */
 function defaultToSentinel(command: Command, options: RunOptions): void {
-  const { shape, replicas } = fieldsOf(options);
+  const { shape, replicas } = fieldsFromOptions(options);
   if (shape === undefined && options.file === undefined && replicas !== 0)
     command.setOptionValue('shape', 'sentinel');
 }
 
 /** With an endpoint, --port is the endpoint's port, and says nothing about the nodes. */
-function portsOfNodes({ ports }: CommandRequest, { endpoint, port, set }: RunOptions): PortNeeds {
-  const { firstPort: _, ...others } = ports;
-  return endpoint && port !== undefined && set?.firstPort === undefined ? others : ports;
+function portsOfNodes({ ports }: CliUpRequest, { endpoint, port, set }: RunOptions): PortNeeds {
+  const { firstPort: _, ...otherPorts } = ports;
+  return endpoint && port !== undefined && set?.firstPort === undefined ? otherPorts : ports;
 }
 
 /** A dry run shows the ports of the spec, and does not know which are free. */
@@ -141,7 +141,7 @@ export function addCommands(program: Command): void {
       '--file <file>',
       'create the topology from a *.redis-topology.json; other options change what it says',
     )
-    .option(...SPRING)
+    .option(...SPRING_OPTION)
     .option('--program-output <file>', 'write the program’s output and errors to this file')
     .option(
       '--keep-on-failure',
@@ -149,7 +149,7 @@ export function addCommands(program: Command): void {
     )
     .option(
       '--reuse',
-      `empty the topology and keep it for the next run with the same options; any run removes one that was unused for ${UNUSED_MINUTES} minutes`,
+      `empty the topology and keep it for the next run with the same options; any run removes one that was unused for ${MAX_UNUSED_MINUTES} minutes`,
     )
     .addOption(
       withChoices(
@@ -176,7 +176,7 @@ export function addCommands(program: Command): void {
       new Option(
         '--old-connections <mode>',
         'what the endpoint does with connections to a master that was replaced (default: keep; close with --drill failover)',
-      ).choices(OLD_CONNECTIONS),
+      ).choices(OLD_CONNECTIONS_MODES),
     )
     .addOption(
       new Option(
@@ -190,40 +190,40 @@ export function addCommands(program: Command): void {
       'let --check-cluster also fail on what depends on your client, or if it is incomplete',
     );
   withVerdictOptions(runCommand)
-    .option(...DRY_RUN)
+    .option(...DRY_RUN_OPTION)
     .addHelpText(
       'after',
       `
 The program finds the topology through REDIS_URL, REDIS_HOST, REDIS_PORT, and REDIS_SENTINELS and
 REDIS_SENTINEL_MASTER or REDIS_CLUSTER_NODES. Its exit code becomes that of this command; with --drill, the verdict does.
-${example('run --shape sentinel --image redis:8.8 -- npm test')}
+${exampleHelpText('run --shape sentinel --image redis:8.8 -- npm test')}
   $ redis-topology-lab run --check-cluster --port 6379 -- npm test
   $ redis-topology-lab run --shape sentinel --drill freeze --max-program-outage 15s -- node server.js
   $ redis-topology-lab run --endpoint --drill freeze --request http://localhost:3000/ -- node server.js`,
     )
-    .action((words: string[], options: RunOptions, command: Command) => {
-      checkCombination(command, options);
+    .action((commandLine: string[], options: RunOptions, command: Command) => {
+      checkOptionCombination(command, options);
       if (options.endpoint) defaultToSentinel(command, options);
-      const work = async (invocation: Invocation): Promise<unknown> => {
+      const work = async (invocation: CliInvocation): Promise<unknown> => {
         const { file } = options;
         const name = randomName(options.reuse ? 'reuse' : 'run');
-        const request = await requestOf(command, invocation, file === undefined ? { name } : { file });
-        const wanted = options.checkCluster ? specToCheck(request) : request.spec;
+        const request = await buildUpRequest(command, invocation, file === undefined ? { name } : { file });
+        const baseSpec = options.checkCluster ? specForClusterCheck(request) : request.spec;
         // Parallel jobs share a file, and so cannot have its name.
-        const spec = request.asked?.name === undefined ? { ...wanted, name } : wanted;
+        const spec = request.asked?.name === undefined ? { ...baseSpec, name } : baseSpec;
         const ports = portsOfNodes(request, options);
         if (options.endpoint) {
           const { assertEndpointPossible } = await loadObservers();
           assertEndpointPossible(spec.shape, { host: options.endpointHost, port: options.port });
         }
-        const accepted = await acceptedFindings(options.accept);
+        const accepted = await loadAcceptedFindings(options.accept);
         if (!invocation.options.dryRun) {
           const output =
             options.programOutput === undefined ? undefined : await openForWriting(options.programOutput);
-          return run(
+          return runWithTopology(
             invocation,
             { ...request, spec, ports },
-            words,
+            commandLine,
             { ...options, outputFd: output?.fd },
             accepted,
           ).finally(() => output?.close());
@@ -232,7 +232,7 @@ ${example('run --shape sentinel --image redis:8.8 -- npm test')}
         const plan = await proposeCreation(invocation.app, spec, request.password, request.seed);
         return showPlans(invocation, { ...plan, remarks: [...plan.remarks, ...portRemarks(ports)] });
       };
-      return perform(command, undefined, work, { discovery: false, onInterrupt: 'wait' });
+      return runCliCommand(command, undefined, work, { discovery: false, onInterrupt: 'wait' });
     });
   groupOptions(runCommand, {
     'The topology:':
@@ -247,24 +247,24 @@ ${example('run --shape sentinel --image redis:8.8 -- npm test')}
 }
 
 /** @returns the program's exit code, or that of the verdict @throws Failure, Cancelled */
-async function run(
-  invocation: Invocation,
-  { spec, ports, password, seed }: CommandRequest,
-  words: readonly string[],
+async function runWithTopology(
+  invocation: CliInvocation,
+  { spec, ports, password, seed }: CliUpRequest,
+  commandLine: readonly string[],
   options: RunOptions,
   accepted: readonly string[],
 ): Promise<number> {
-  const { app, out, operation, deadline } = invocation;
+  const { app, out, operation, timeoutSignal } = invocation;
   const { keepOnFailure, drill } = options;
   const port = ports.firstPort === 'required' ? spec.firstPort : undefined;
-  const [program = '', ...args] = words;
-  await assertReachable(app.monitor);
+  const [program = '', ...args] = commandLine;
+  await assertNewTopologiesReachable(app.monitor);
   for (const warning of await swarmWarnings(app, spec)) out.warn(warning);
-  const onNote = (note: Text): void => out.note(say(note));
+  const onNote = (note: Text): void => out.note(renderForCli(note));
   // A server that is meant to be used after the run needs its port itself.
-  const mayStay = keepOnFailure === true || (options.reuse === true && Boolean(options.set?.name));
+  const mayOutliveRun = keepOnFailure === true || (options.reuse === true && Boolean(options.set?.name));
   let freesFirstPort = false;
-  if (options.checkCluster && !mayStay) {
+  if (options.checkCluster && !mayOutliveRun) {
     const { canForwardPort } = await loadObservers();
     freesFirstPort = await canForwardPort(app, spec);
   }
@@ -272,56 +272,80 @@ async function run(
   if (drill !== undefined) out.phase(text('Preparing the topology'));
   const topology = options.reuse
     ? await reuseOrCreate(app, { ...request, anyName: !options.set?.name, onNote }, operation)
-    : await createTemporary(app, request, operation);
-  let code = 0;
-  let opened: OpenEndpoint | undefined;
-  let forwarded: ForwardedNodes | undefined;
+    : await createTemporaryTopology(app, request, operation);
+  let exitCode = 0;
+  let openedEndpoint: OpenEndpoint | undefined;
+  let forwardedNodes: ForwardedAccess | undefined;
   try {
     throwIfCancelled(operation.signal);
-    out.clear();
+    out.clearProgress();
     if (topology.warning) out.warn(topology.warning);
-    for (const one of creationWarnings(existing(app.monitor.store.get(topology.id)), spec, ports))
-      out.warn(one);
+    for (const creationWarning of creationWarnings(
+      requireExisting(app.monitor.store.get(topology.id)),
+      spec,
+      ports,
+    ))
+      out.warn(creationWarning);
     if (options.endpoint) {
       const { openEndpoint } = await loadObservers();
-      const wanted = { host: options.endpointHost, port: options.port, program: commandLabel(words) };
-      opened = await openEndpoint(app, topology, wanted, operation);
-      opened.endpoint.oldConnections =
+      const endpointOptions = {
+        host: options.endpointHost,
+        port: options.port,
+        program: commandLabel(commandLine),
+      };
+      openedEndpoint = await openEndpoint(app, topology, endpointOptions, operation);
+      openedEndpoint.endpoint.oldConnections =
         options.oldConnections ?? (drill === PLANNED_FAILOVER ? 'close' : 'keep');
-      if (opened.warning) out.warn(opened.warning);
+      if (openedEndpoint.warning) out.warn(openedEndpoint.warning);
     } else if (drill !== undefined && port === undefined) {
       // With --port, the variables have to name that port, and the nodes hold it.
-      const { forwardNodes, isOnlyPublishedHere } = await loadObservers();
-      if (isOnlyPublishedHere(app, topology.id))
-        forwarded = await forwardNodes(app, topology, commandLabel(words), operation);
+      const { forwardNodes, isPublishedOnlyOnLoopback } = await loadObservers();
+      if (isPublishedOnlyOnLoopback(app, topology.id))
+        forwardedNodes = await forwardNodes(app, topology, commandLabel(commandLine), operation);
     }
-    if (topology.needsAddressMap && !opened && !forwarded)
+    if (topology.needsAddressMap && !openedEndpoint && !forwardedNodes)
       out.note(
         `The servers announce addresses that do not work here. ${NAT_MAP_VARIABLE} maps them: pass it to ioredis as natMap, or to node-redis as nodeAddressMap.`,
       );
     if (options.checkCluster) {
-      const { checkProgram } = await loadObservers();
-      code = await checkProgram(invocation, topology, { ...options, port, spec, words, accepted });
+      const { runWithClusterCheck } = await loadObservers();
+      exitCode = await runWithClusterCheck(invocation, topology, {
+        ...options,
+        port,
+        spec,
+        words: commandLine,
+        accepted,
+      });
     } else if (drill === undefined)
-      code = await runProgram(
+      exitCode = await runInForeground(
         program,
         args,
-        withSpring((opened ?? topology.access).variables, options),
-        deadline,
+        withSpringVariables((openedEndpoint ?? topology.access).variables, options),
+        timeoutSignal,
         options.outputFd,
       );
     else {
       const { runWithDrill } = await loadObservers();
       // A program that ends before the drill has failed too.
-      code = FAILED;
-      if (await runWithDrill(invocation, topology, words, drill, options, opened ?? forwarded)) code = OK;
+      exitCode = EXIT_FAILED;
+      if (
+        await runWithDrill(
+          invocation,
+          topology,
+          commandLine,
+          drill,
+          options,
+          openedEndpoint ?? forwardedNodes,
+        )
+      )
+        exitCode = EXIT_OK;
     }
-    return code;
+    return exitCode;
   } finally {
-    await opened?.endpoint.close();
-    await forwarded?.forwarders.close();
+    await openedEndpoint?.endpoint.close();
+    await forwardedNodes?.forwarders.close();
     // A program that was interrupted has not failed.
-    const hasFailed = deadline?.aborted || (code !== 0 && !operation.signal.aborted);
+    const hasFailed = timeoutSignal?.aborted || (exitCode !== 0 && !operation.signal.aborted);
     if (keepOnFailure && hasFailed) {
       await topology.keep();
       out.note(`${topology.name} was kept.`);
@@ -329,7 +353,7 @@ async function run(
       out.note(`To remove it and delete its data: redis-topology-lab down ${topology.name}`);
     } else {
       // What is left over says nothing about the program, so its result stands.
-      await topology.remove({ ...operation, signal: NEVER }).catch((error: unknown) => {
+      await topology.remove({ ...operation, signal: NEVER_ABORTED }).catch((error: unknown) => {
         if (!(error instanceof Failure)) throw error;
         out.warn(text('{0}', failureMessage(error)));
         out.note(`The next run tries again to remove the rest of ${topology.name}.`);

@@ -1,10 +1,13 @@
-type Variables = Readonly<Record<string, string>>;
+type EnvironmentVariables = Readonly<Record<string, string>>;
 
 export interface SpringOptions {
   readonly spring?: true;
 }
 
-export const SPRING = ['--spring', 'also set the SPRING_DATA_REDIS_* variables, for Spring Boot'] as const;
+export const SPRING_OPTION = [
+  '--spring',
+  'also set the SPRING_DATA_REDIS_* variables, for Spring Boot',
+] as const;
 
 /** One lowercase word, because Spring Boot derives it from the name of a variable. */
 const SSL_BUNDLE = 'topologylab';
@@ -14,10 +17,13 @@ const SSL_BUNDLE = 'topologylab';
  * shape: one in the application's own files would override host, port and login, also for Sentinel and Cluster
  * (PropertiesDataRedisConnectionDetails). Sentinels and cluster nodes in turn override its address.
  */
-export function withSpring(variables: Variables, { spring }: SpringOptions): Variables {
+export function withSpringVariables(
+  variables: EnvironmentVariables,
+  { spring }: SpringOptions,
+): EnvironmentVariables {
   if (!spring) return variables;
   const { REDIS_URL, REDIS_USERNAME, REDIS_PASSWORD, REDIS_SENTINELS, REDIS_CA_FILE } = variables;
-  const all = {
+  const springVariables = {
     SPRING_DATA_REDIS_URL: REDIS_URL,
     SPRING_DATA_REDIS_HOST: variables.REDIS_HOST,
     SPRING_DATA_REDIS_PORT: variables.REDIS_PORT,
@@ -38,6 +44,8 @@ export function withSpring(variables: Variables, { spring }: SpringOptions): Var
       [`SPRING_SSL_BUNDLE_PEM_${SSL_BUNDLE.toUpperCase()}_TRUSTSTORE_CERTIFICATE`]: `file:${REDIS_CA_FILE}`,
     }),
   };
-  const set = Object.entries(all).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
-  return { ...variables, ...Object.fromEntries(set) };
+  const definedEntries = Object.entries(springVariables).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, value]],
+  );
+  return { ...variables, ...Object.fromEntries(definedEntries) };
 }

@@ -13,13 +13,13 @@ export const builtInFolder = (env: NodeJS.ProcessEnv, home: string): string =>
 export const builtInSocket = (folder: string): string => join(folder, 'engine.sock');
 
 /** Generous: shared processors have been seen to be thirty times slower. */
-const READY_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
 
 /** The exit status of the engine's program if another engine is being started, or is running, on the same folder. */
-const ANOTHER = 2;
+const EXIT_ALREADY_RUNNING = 2;
 
 /** Allows for servers that save their data before they exit. */
-const ENDED_MS = 60_000;
+const STOP_TIMEOUT_MS = 60_000;
 
 /** The built-in engine could not be started; `why` says what is missing. */
 export class BuiltInNotStarted extends Failure {
@@ -38,7 +38,7 @@ export class BuiltInNotStarted extends Failure {
  */
 export async function startBuiltInEngine(command: readonly string[], folder: string): Promise<boolean> {
   if (process.platform !== 'linux') throw new BuiltInNotStarted('it runs on Linux only');
-  if ((await ask(folder, 'GET', '/_ping')) === 200) return false;
+  if ((await sendRequest(folder, 'GET', '/_ping')) === 200) return false;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const logFile = join(folder, 'engine.log');
   const log = openSync(logFile, 'w', 0o600);
@@ -47,29 +47,29 @@ export async function startBuiltInEngine(command: readonly string[], folder: str
   const env = { ...process.env, ELECTRON_RUN_AS_NODE: '1' };
   const engine = spawn(program, [...args, folder], { detached: true, stdio: ['ignore', log, log], env });
   closeSync(log);
-  let ended: string | undefined;
+  let exitReason: string | undefined;
   engine.once('error', (error) => {
-    ended = error.message;
+    exitReason = error.message;
   });
   engine.once('exit', (code, signal) => {
     // Windows that open together all start one. The first becomes the engine of them all.
-    if (code !== ANOTHER) ended ??= `exit status ${code ?? signal}`;
+    if (code !== EXIT_ALREADY_RUNNING) exitReason ??= `exit status ${code ?? signal}`;
   });
   engine.unref();
-  const end = performance.now() + READY_MS;
-  for (; ended === undefined && performance.now() < end; await sleep(50))
-    if ((await ask(folder, 'GET', '/_ping')) === 200) return true;
+  const deadline = performance.now() + START_TIMEOUT_MS;
+  for (; exitReason === undefined && performance.now() < deadline; await sleep(50))
+    if ((await sendRequest(folder, 'GET', '/_ping')) === 200) return true;
   const why = readFileSync(logFile, 'utf8').trim();
-  throw new BuiltInNotStarted(why || (ended ?? `no reply within ${READY_MS / 1000} s`));
+  throw new BuiltInNotStarted(why || (exitReason ?? `no reply within ${START_TIMEOUT_MS / 1000} s`));
 }
 
 /**
  * Stops the built-in engine and its containers. No error if it is not running.
- * @param everything also delete its data; otherwise it is kept for the next start
+ * @param deleteData also delete its data; otherwise it is kept for the next start
  * @throws Failure
  */
-export async function endBuiltInEngine(folder: string, everything: boolean): Promise<void> {
-  const status = await ask(folder, 'DELETE', `/engine?everything=${everything}`);
+export async function stopBuiltInEngine(folder: string, deleteData: boolean): Promise<void> {
+  const status = await sendRequest(folder, 'DELETE', `/engine?everything=${deleteData}`);
   if (status === undefined || status === 204) return;
   throw new Failure(text('The built-in engine could not be stopped'), { why: `status ${status}` });
 }
@@ -83,28 +83,30 @@ export async function endBuiltInEngine(folder: string, everything: boolean): Pro
 export async function removeBuiltInEngine(command: readonly string[], folder: string): Promise<void> {
   if (!existsSync(folder)) return;
   await startBuiltInEngine(command, folder);
-  await endBuiltInEngine(folder, true);
+  await stopBuiltInEngine(folder, true);
 }
 
 /** It is not running, or (the last two) exited during the request. */
-const GONE: readonly unknown[] = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'];
+const NOT_RUNNING_CODES: readonly unknown[] = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'];
 
 /** The status of the engine's reply, or undefined if it is not running. */
-function ask(folder: string, method: string, path: string): Promise<number | undefined> {
+function sendRequest(folder: string, method: string, path: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    const asked = request(
+    const clientRequest = request(
       // Uses a new connection, since a kept one may have closed unnoticed.
-      { socketPath: builtInSocket(folder), method, path, timeout: ENDED_MS, agent: false },
-      (answer) => {
-        answer.resume();
-        resolve(answer.statusCode);
+      { socketPath: builtInSocket(folder), method, path, timeout: STOP_TIMEOUT_MS, agent: false },
+      (response) => {
+        response.resume();
+        resolve(response.statusCode);
       },
     );
-    asked.once('timeout', () => asked.destroy(new Error(`no reply within ${ENDED_MS / 1000} s`)));
-    asked.once('error', (error) => {
-      if ('code' in error && GONE.includes(error.code)) resolve(undefined);
+    clientRequest.once('timeout', () =>
+      clientRequest.destroy(new Error(`no reply within ${STOP_TIMEOUT_MS / 1000} s`)),
+    );
+    clientRequest.once('error', (error) => {
+      if ('code' in error && NOT_RUNNING_CODES.includes(error.code)) resolve(undefined);
       else reject(new Failure(text('The built-in engine is not responding'), { why: errorMessage(error) }));
     });
-    asked.end();
+    clientRequest.end();
   });
 }

@@ -1,18 +1,18 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { causedBy, Failure, ignoring } from '../../model/failure';
+import { causedBy, Failure, ignoreErrors } from '../../model/failure';
 import { text } from '../../model/text';
 import { parseJson } from '../../model/util/json';
 import { isMissingFile } from '../engine-errors';
 
 /** What tells where a user's Docker configuration is. */
-export interface Account {
+export interface UserEnvironment {
   readonly env: NodeJS.ProcessEnv;
   readonly home: string;
 }
 
 /** A context as `docker context ls` shows it. */
-export interface ContextEntry {
+export interface DockerContext {
   readonly name: string;
   readonly host: string;
   readonly description: string;
@@ -20,7 +20,7 @@ export interface ContextEntry {
   readonly current: boolean;
 }
 
-interface StoredContext extends Omit<ContextEntry, 'current'> {
+interface StoredContext extends Omit<DockerContext, 'current'> {
   readonly id: string;
   readonly skipVerify: boolean;
 }
@@ -29,9 +29,9 @@ interface StoredContext extends Omit<ContextEntry, 'current'> {
  * The stored contexts, sorted by name. "default" is not stored and therefore not included. Contexts with invalid
  * metadata are skipped, so that a broken one does not hide the others.
  */
-export async function listContexts(env: NodeJS.ProcessEnv, home: string): Promise<ContextEntry[]> {
-  const current = env.DOCKER_HOST ? undefined : await chosenContext({ env, home });
-  const stored = await readStore(dockerConfigFolder(env, home));
+export async function listDockerContexts(env: NodeJS.ProcessEnv, home: string): Promise<DockerContext[]> {
+  const current = env.DOCKER_HOST ? undefined : await readCurrentContextName({ env, home });
+  const stored = await readStoredContexts(dockerConfigFolder(env, home));
   return stored.map(({ name, host, description }) => ({
     name,
     host,
@@ -41,12 +41,12 @@ export async function listContexts(env: NodeJS.ProcessEnv, home: string): Promis
 }
 
 /** A context with its TLS files. @throws Failure if it does not exist. */
-export async function findContext(
+export async function findDockerContext(
   name: string,
-  { env, home }: Account,
+  { env, home }: UserEnvironment,
 ): Promise<{ readonly host: string; readonly tls?: TlsFiles }> {
   const folder = dockerConfigFolder(env, home);
-  const stored = (await readStore(folder)).find((context) => context.name === name);
+  const stored = (await readStoredContexts(folder)).find((context) => context.name === name);
   if (!stored)
     throw new Failure(text('There is no Docker context "{0}"', name), {
       next: text('Choose one of the contexts that "docker context ls" shows.'),
@@ -60,8 +60,10 @@ export async function findContext(
 }
 
 /** DOCKER_CONTEXT, or else `currentContext` from config.json. @throws Failure if the file is not valid JSON. */
-export async function chosenContext({ env, home }: Account): Promise<string | undefined> {
-  return env.DOCKER_CONTEXT || stringAt(await readDockerConfig(env, home), 'currentContext') || undefined;
+export async function readCurrentContextName({ env, home }: UserEnvironment): Promise<string | undefined> {
+  return (
+    env.DOCKER_CONTEXT || getStringProperty(await readDockerConfig(env, home), 'currentContext') || undefined
+  );
 }
 
 /** The docker CLI's config.json, if it exists. @throws Failure if it is not valid JSON. */
@@ -80,30 +82,30 @@ export async function readDockerConfig(env: NodeJS.ProcessEnv, home: string): Pr
   }
 }
 
-async function readStore(configFolder: string): Promise<StoredContext[]> {
+async function readStoredContexts(configFolder: string): Promise<StoredContext[]> {
   const folder = join(configFolder, 'contexts', 'meta');
-  const ids = (await readdir(folder).catch(ignoring(isMissingFile))) ?? [];
-  const contexts = await Promise.all(ids.map((id) => readStored(folder, id)));
+  const ids = (await readdir(folder).catch(ignoreErrors(isMissingFile))) ?? [];
+  const contexts = await Promise.all(ids.map((id) => readStoredContext(folder, id)));
   return contexts.filter((c) => c !== undefined).sort((a, b) => a.name.localeCompare(b.name));
 }
 
-async function readStored(folder: string, id: string): Promise<StoredContext | undefined> {
+async function readStoredContext(folder: string, id: string): Promise<StoredContext | undefined> {
   // It may be no context, or only partly written. Callers show only usable ones.
   const meta = parseJson(await readFile(join(folder, id, 'meta.json'), 'utf8').catch(() => undefined));
-  const name = stringAt(meta, 'Name');
-  const docker = valueAt(valueAt(meta, 'Endpoints'), 'docker');
-  const host = stringAt(docker, 'Host');
+  const name = getStringProperty(meta, 'Name');
+  const docker = getProperty(getProperty(meta, 'Endpoints'), 'docker');
+  const host = getStringProperty(docker, 'Host');
   if (!name || !host) return undefined;
-  const description = stringAt(valueAt(meta, 'Metadata'), 'Description') ?? '';
-  return { id, name, host, description, skipVerify: valueAt(docker, 'SkipTLSVerify') === true };
+  const description = getStringProperty(getProperty(meta, 'Metadata'), 'Description') ?? '';
+  return { id, name, host, description, skipVerify: getProperty(docker, 'SkipTLSVerify') === true };
 }
 
-export function valueAt(from: unknown, key: string): unknown {
-  return typeof from === 'object' && from !== null ? (from as Record<string, unknown>)[key] : undefined;
+export function getProperty(source: unknown, key: string): unknown {
+  return typeof source === 'object' && source !== null ? (source as Record<string, unknown>)[key] : undefined;
 }
 
-export function stringAt(from: unknown, key: string): string | undefined {
-  const value = valueAt(from, key);
+export function getStringProperty(source: unknown, key: string): string | undefined {
+  const value = getProperty(source, key);
   return typeof value === 'string' ? value : undefined;
 }
 
@@ -122,7 +124,7 @@ export interface TlsFiles {
 }
 
 /** The TLS options set by DOCKER_TLS_VERIFY, DOCKER_TLS, and DOCKER_CERT_PATH; undefined if TLS is not enabled. */
-export async function readEnvironmentTls({ env, home }: Account): Promise<TlsFiles | undefined> {
+export async function readEnvironmentTls({ env, home }: UserEnvironment): Promise<TlsFiles | undefined> {
   if (!env.DOCKER_TLS_VERIFY && !env.DOCKER_TLS) return undefined;
   const files = await readTlsFolder(env.DOCKER_CERT_PATH || dockerConfigFolder(env, home));
   return { ...files, ...(env.DOCKER_TLS_VERIFY ? {} : { skipVerify: true }) };
@@ -132,7 +134,7 @@ export async function readEnvironmentTls({ env, home }: Account): Promise<TlsFil
 async function readTlsFolder(folder: string): Promise<TlsFiles> {
   const [ca, cert, key] = await Promise.all(
     ['ca.pem', 'cert.pem', 'key.pem'].map((name) =>
-      readFile(join(folder, name)).catch(ignoring(isMissingFile)),
+      readFile(join(folder, name)).catch(ignoreErrors(isMissingFile)),
     ),
   );
   return { ...(ca ? { ca } : {}), ...(cert ? { cert } : {}), ...(key ? { key } : {}) };

@@ -24,7 +24,7 @@ const CONNECT_TIMEOUT_S = 8;
 const ALIVE_INTERVAL_S = 15;
 
 /** How much of ssh's error output to keep, characters. */
-const WORDS_KEPT = 4000;
+const MAX_STDERR_LENGTH = 4000;
 
 /**
  * The arguments for running a command over ssh on the machine of `ssh://user@host:port`.
@@ -60,7 +60,7 @@ export function sshArguments(
  */
 export class SshStream extends SocketLike {
   private readonly child: ChildProcess;
-  private words = '';
+  private stderrTail = '';
 
   constructor(args: readonly string[]) {
     super();
@@ -69,7 +69,8 @@ export class SshStream extends SocketLike {
     this.child.once('error', (error) => this.destroy(new SshError(`ssh: ${error.message}`)));
     this.child.once('close', (code, signal) => {
       // The reason may follow warnings or a whole page about a host key.
-      const reason = this.words.trim().split('\n').at(-1) || `ssh ended with ${signal ?? `status ${code}`}`;
+      const reason =
+        this.stderrTail.trim().split('\n').at(-1) || `ssh ended with ${signal ?? `status ${code}`}`;
       if (code === 0) this.push(null);
       else this.destroy(new SshError(reason, code));
     });
@@ -81,7 +82,7 @@ export class SshStream extends SocketLike {
       if (!this.push(chunk)) stdout.pause();
     });
     stderr?.on('data', (chunk: Buffer) => {
-      this.words = (this.words + chunk.toString()).slice(-WORDS_KEPT);
+      this.stderrTail = (this.stderrTail + chunk.toString()).slice(-MAX_STDERR_LENGTH);
     });
   }
 

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import type Dockerode from 'dockerode';
-import { type ContainerPlace, HOST_NAME } from '../../model/addresses/addresses';
-import { serviceOf } from '../../model/compose-labels';
+import { ANNOUNCED_LOOPBACK, type ContainerNetworking } from '../../model/addresses/addresses';
+import { composeServiceOf } from '../../model/compose-labels';
 import { shortContainerId } from '../../model/format';
 import type { ContainerFacts, ContainerState } from '../../model/snapshot';
-import { holderName, sharesNetwork } from '../../model/spec';
+import { networkHolderName, sharesNetwork } from '../../model/spec';
 import { imageProblem } from '../../model/validate-spec';
 import { LABEL, type NodeLabels, readNodeLabels } from '../labels';
 
@@ -19,7 +19,7 @@ export interface ListedContainer extends Dockerode.ContainerInfo {
 }
 
 /** A container from the engine's list. */
-export interface ContainerRow extends ContainerPlace {
+export interface ContainerRow extends ContainerNetworking {
   readonly imageId?: string | undefined;
   /** Undefined if it is not a node of ours, or if its labels are invalid. */
   readonly labels: NodeLabels | undefined;
@@ -31,7 +31,7 @@ export interface ContainerRow extends ContainerPlace {
   readonly createdAt: number;
 }
 
-const STATES: readonly ContainerState[] = [
+const CONTAINER_STATES: readonly ContainerState[] = [
   'created',
   'running',
   'paused',
@@ -56,30 +56,31 @@ const PODMAN_STATES: ReadonlyMap<string, ContainerState> = new Map([
  * Reads an entry from the engine's container list. Missing fields (engines differ) become undefined. Names, images, and
  * addresses end up in paths and commands, so values that no real engine would return are discarded.
  */
-export function readContainerRow(info: ListedContainer): ContainerRow {
+export function parseContainerRow(info: ListedContainer): ContainerRow {
   const rawLabels = info.Labels ?? {};
   const labels = readNodeLabels(rawLabels);
   const [networkName, network] = chooseNetwork(info);
   const volumes = (info.Mounts ?? []).filter((mount) => mount.Type === 'volume' && mount.Name);
-  const published = publishedPort(info, labels?.port);
-  const lostNetwork = cutOffFrom(info);
+  const published = findPublishedPort(info, labels?.port);
+  const lostNetwork = lostNetworkOf(info);
   const volume = volumes.find((mount) => mount.Destination === '/data') ?? volumes[0];
   // Our own nodes can have that label only from an image that Compose has built.
-  const service = labels ? undefined : serviceOf({ rawLabels });
+  const service = labels ? undefined : composeServiceOf({ rawLabels });
   return {
     facts: {
       id: info.Id,
-      name: ownName(info) ?? shortContainerId(info.Id),
+      name: primaryNameOf(info) ?? shortContainerId(info.Id),
       ...(service && { service }),
       image: imageProblem(info.Image ?? '') === undefined ? info.Image : (info.ImageID ?? ''),
-      state: STATES.find((state) => state === info.State) ?? PODMAN_STATES.get(info.State) ?? 'dead',
+      state:
+        CONTAINER_STATES.find((state) => state === info.State) ?? PODMAN_STATES.get(info.State) ?? 'dead',
       status: info.Status,
-      ip: [network?.IPAddress, network?.IPAMConfig?.IPv4Address].find(isAddress),
+      ip: [network?.IPAddress, network?.IPAMConfig?.IPv4Address].find(isIp),
       publishedPort: published?.PublicPort,
-      publishedOn: [published?.IP].find(isAddress),
+      publishedOn: [published?.IP].find(isIp),
       networkName,
       networkId: network?.NetworkID || undefined,
-      gateways: addresses(info).flatMap(({ gateway }) => gateway ?? []),
+      gateways: addressesOf(info).flatMap(({ gateway }) => gateway ?? []),
       subnets: Object.values(info.NetworkSettings?.Networks ?? {}).flatMap(({ IPAddress, IPPrefixLen }) =>
         IPAddress && IPPrefixLen ? `${IPAddress}/${IPPrefixLen}` : [],
       ),
@@ -90,10 +91,10 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
     imageId: info.ImageID,
     labels,
     rawLabels,
-    addresses: addresses(info),
+    addresses: addressesOf(info),
     // A server that is cut off still belongs with those that it will meet again.
     networks: lostNetwork ? [lostNetwork] : Object.keys(info.NetworkSettings?.Networks ?? {}),
-    ports: ports(info),
+    ports: portsOf(info),
     // Podman lists no network mode.
     hostNetwork:
       info.HostConfig?.NetworkMode === 'host' || info.NetworkSettings?.Networks?.host !== undefined,
@@ -104,11 +105,14 @@ export function readContainerRow(info: ListedContainer): ContainerRow {
   };
 }
 
-export const isRowUp = ({ facts }: ContainerRow): boolean =>
+export const isRunningOrPaused = ({ facts }: ContainerRow): boolean =>
   facts.state === 'running' || facts.state === 'paused';
 
 /** The container whose network the nodes of a topology share (shared-network.ts). */
-export const holderIn = (rows: readonly ContainerRow[], topologyId: string): ContainerRow | undefined =>
+export const findNetworkHolder = (
+  rows: readonly ContainerRow[],
+  topologyId: string,
+): ContainerRow | undefined =>
   rows.find(
     ({ labels, rawLabels }) =>
       !labels && rawLabels[LABEL.topology] === topologyId && LABEL.dataPorts in rawLabels,
@@ -127,62 +131,67 @@ export const isInFormerNetwork = (
 export function withSharedNetwork(row: ContainerRow, rows: readonly ContainerRow[]): ContainerRow {
   const { labels, facts } = row;
   if (!labels || !sharesNetwork(labels.spec)) return row;
-  const holder = holderIn(rows, labels.topology);
-  const published = isRowUp(row) ? holder?.ports.find(({ inside }) => inside === labels.port) : undefined;
+  const holder = findNetworkHolder(rows, labels.topology);
+  const published = isRunningOrPaused(row)
+    ? holder?.ports.find(({ inside }) => inside === labels.port)
+    : undefined;
   return {
     ...row,
     facts: {
       ...facts,
-      ip: HOST_NAME,
+      ip: ANNOUNCED_LOOPBACK,
       publishedPort: published?.outside,
       publishedOn: published && holder?.facts.publishedOn,
       networkName: holder?.facts.networkName,
       networkId: holder?.facts.networkId,
       gateways: holder?.facts.gateways ?? [],
-      sharedNetwork: { holder: holder?.facts.name ?? holderName(labels.name), ip: holder?.facts.ip },
+      sharedNetwork: { holder: holder?.facts.name ?? networkHolderName(labels.name), ip: holder?.facts.ip },
     },
   };
 }
 
-const isAddress = (value: string | undefined): value is string => isIP(value ?? '') !== 0;
+const isIp = (value: string | undefined): value is string => isIP(value ?? '') !== 0;
 
 /** The list also contains the names by which linked containers know this one, such as `/other/alias`. */
-const ownName = ({ Names }: Dockerode.ContainerInfo): string | undefined =>
+const primaryNameOf = ({ Names }: Dockerode.ContainerInfo): string | undefined =>
   Names?.map((name) => name.replace(/^\//, '')).find((name) => /^[a-z0-9][\w.-]*$/i.test(name));
 
 /** The network it was created in. A fault may have disconnected it from that one or connected it to another. */
 function chooseNetwork(info: Dockerode.ContainerInfo): [name?: string, network?: Dockerode.NetworkInfo] {
   const networks = info.NetworkSettings?.Networks ?? {};
   const mode = info.HostConfig?.NetworkMode ?? '';
-  const made = networks[mode];
-  return made ? [mode, made] : (Object.entries(networks)[0] ?? []);
+  const initialNetwork = networks[mode];
+  return initialNetwork ? [mode, initialNetwork] : (Object.entries(networks)[0] ?? []);
 }
 
 /** Containers that have no network of their own, and so cannot be disconnected from it. */
-const NO_NETWORK = /^(host|none|container:.*)?$/;
+const MODE_WITHOUT_OWN_NETWORK = /^(host|none|container:.*)?$/;
 
-function cutOffFrom({ State, HostConfig, NetworkSettings }: Dockerode.ContainerInfo): string | undefined {
+function lostNetworkOf({ State, HostConfig, NetworkSettings }: Dockerode.ContainerInfo): string | undefined {
   const mode = HostConfig?.NetworkMode ?? '';
   const isCutOff =
     State === 'running' && Object.keys(NetworkSettings?.Networks ?? { unknown: {} }).length === 0;
-  if (!isCutOff || NO_NETWORK.test(mode)) return undefined;
+  if (!isCutOff || MODE_WITHOUT_OWN_NETWORK.test(mode)) return undefined;
   return mode === 'default' ? 'bridge' : mode;
 }
 
-function addresses(info: Dockerode.ContainerInfo): ContainerRow['addresses'] {
+function addressesOf(info: Dockerode.ContainerInfo): ContainerRow['addresses'] {
   return Object.entries(info.NetworkSettings?.Networks ?? {}).flatMap(([network, { IPAddress, Gateway }]) =>
     IPAddress ? [{ network, ip: IPAddress, gateway: Gateway || undefined }] : [],
   );
 }
 
-function ports(info: Dockerode.ContainerInfo): ContainerRow['ports'] {
+function portsOf(info: Dockerode.ContainerInfo): ContainerRow['ports'] {
   return (info.Ports ?? [])
     .filter((port) => port.Type === 'tcp')
     .map((port) => ({ inside: port.PrivatePort, outside: port.PublicPort || undefined }));
 }
 
 /** Without labels, the published port with the lowest container port, which is usually the server's. */
-function publishedPort(info: Dockerode.ContainerInfo, port: number | undefined): Dockerode.Port | undefined {
+function findPublishedPort(
+  info: Dockerode.ContainerInfo,
+  port: number | undefined,
+): Dockerode.Port | undefined {
   const published = (info.Ports ?? []).filter((p) => p.PublicPort && p.Type === 'tcp');
   if (port !== undefined) return published.find((p) => p.PrivatePort === port);
   return published.sort((a, b) => a.PrivatePort - b.PrivatePort)[0];
@@ -192,9 +201,9 @@ function publishedPort(info: Dockerode.ContainerInfo, port: number | undefined):
 export const setAsideName = (name: string, id: string): string => `${name}-before-${shortContainerId(id)}`;
 
 /** A container's name before it was set aside, or undefined if it was not. */
-export function nameBefore(name: string, id: string): string | undefined {
-  const end = setAsideName('', id);
-  return name.endsWith(end) ? name.slice(0, -end.length) : undefined;
+export function nameBeforeSetAside(name: string, id: string): string | undefined {
+  const suffix = setAsideName('', id);
+  return name.endsWith(suffix) ? name.slice(0, -suffix.length) : undefined;
 }
 
 /**
@@ -212,13 +221,17 @@ export const isReplacementFor = ({ name, state }: ContainerFacts, oldId: string)
  * Whether to ignore a container because another one represents it: while a container is being recreated, two exist. The
  * one that was set aside counts until the new one has started.
  */
-export function isDouble({ facts }: ContainerRow, rows: readonly ContainerRow[]): boolean {
-  const name = nameBefore(facts.name, facts.id);
+export function isDuplicateDuringReplacement(
+  { facts }: ContainerRow,
+  rows: readonly ContainerRow[],
+): boolean {
+  const name = nameBeforeSetAside(facts.name, facts.id);
   if (name !== undefined) return rows.some((r) => r.facts.name === name && r.facts.state !== 'created');
   return (
     facts.state === 'created' &&
     rows.some(
-      (r) => nameBefore(r.facts.name, r.facts.id) === facts.name || isReplacementFor(facts, r.facts.id),
+      (r) =>
+        nameBeforeSetAside(r.facts.name, r.facts.id) === facts.name || isReplacementFor(facts, r.facts.id),
     )
   );
 }

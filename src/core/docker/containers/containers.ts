@@ -1,13 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { errorMessage, Failure, ignoring, throwIfCancelled } from '../../model/failure';
+import { errorMessage, Failure, ignoreErrors, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { timeLimits } from '../../time-limits';
-import { MAX_TIMER_MS } from '../../wait';
-import { isPodman, recordFixedAddresses, removeAtOnce, withFixedAddresses } from '../connection/podman';
-import { type Engine, request } from '../engine';
-import { engineWords, ignoreNotFound, isAlreadyDone, isConflict } from '../engine-errors';
+import { MAX_TIMER_DELAY_MS } from '../../wait';
+import {
+  forceRemoveOnPodman,
+  isPodman,
+  recordFixedAddresses,
+  withFixedAddresses,
+} from '../connection/podman';
+import { type Engine, requestEngine } from '../engine';
+import { engineErrorMessage, ignoreNotFound, isConflict, isNotModified } from '../engine-errors';
 import { withPortHolder } from '../networks/port-holders';
 import { createVolume, removeVolume } from '../volumes/volumes';
 
@@ -64,12 +69,15 @@ export async function createContainer(
   // found again by its labels.
   if (volume && engine.dockerVersion === undefined)
     await createVolume(engine, { name: volume.name, labels: volume.labels ?? {} }, signal);
-  const id = await requestContainer(engine, what, describe(options), timeLimits.slowEngine).catch(
-    async (error: unknown) => {
-      if (volume) await removeVolume(engine, volume.name);
-      throw error;
-    },
-  );
+  const id = await requestCreateContainer(
+    engine,
+    what,
+    toCreateOptions(options),
+    timeLimits.slowEngine,
+  ).catch(async (error: unknown) => {
+    if (volume) await removeVolume(engine, volume.name);
+    throw error;
+  });
   if (signal?.aborted) {
     await removeContainer(engine, id);
     if (volume) await removeVolume(engine, volume.name);
@@ -83,20 +91,20 @@ export async function createContainer(
  * @returns its id
  * @throws Failure
  */
-export function requestContainer(
+export function requestCreateContainer(
   engine: Engine,
   what: Text,
   options: Dockerode.ContainerCreateOptions,
   timeoutMs = timeLimits.engine,
 ): Promise<string> {
-  const ask = async (abortSignal: AbortSignal): Promise<string> => {
-    const recorded = await recordFixedAddresses(engine, options, abortSignal);
-    return (await engine.docker.createContainer({ ...recorded, abortSignal })).id;
+  const send = async (abortSignal: AbortSignal): Promise<string> => {
+    const createOptions = await recordFixedAddresses(engine, options, abortSignal);
+    return (await engine.docker.createContainer({ ...createOptions, abortSignal })).id;
   };
-  return request(engine, what, ask, { timeoutMs });
+  return requestEngine(engine, what, send, { timeoutMs });
 }
 
-function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
+function toCreateOptions(options: ContainerOptions): Dockerode.ContainerCreateOptions {
   const { network, volume } = options;
   const published = options.publish ?? [];
   const networkMode = options.joinNetworkOf ? `container:${options.joinNetworkOf}` : network?.name;
@@ -124,7 +132,7 @@ function describe(options: ContainerOptions): Dockerode.ContainerCreateOptions {
       ),
       ...(networkMode ? { NetworkMode: networkMode } : {}),
       ...(options.capabilities ? { CapAdd: [...options.capabilities] } : {}),
-      ...(volume ? { Mounts: [mount(volume)] } : {}),
+      ...(volume ? { Mounts: [toMountSettings(volume)] } : {}),
     },
     ...(network && {
       NetworkingConfig: {
@@ -143,7 +151,11 @@ export const endpointSettings = (
   ...(address && { IPAMConfig: { IPv4Address: address } }),
 });
 
-function mount({ name, target, labels }: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
+function toMountSettings({
+  name,
+  target,
+  labels,
+}: NonNullable<ContainerOptions['volume']>): Dockerode.MountSettings {
   const options = labels && { NoCopy: false, Labels: { ...labels }, DriverConfig: { Name: '', Options: {} } };
   return { Type: 'volume', Source: name, Target: target, ...(options && { VolumeOptions: options }) };
 }
@@ -152,7 +164,14 @@ function mount({ name, target, labels }: NonNullable<ContainerOptions['volume']>
 export async function startContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
   const what = text('Container {0} could not be started', shortContainerId(id));
   try {
-    await act(engine, id, what, (c, abortSignal) => c.start({ abortSignal }), signal, 60_000);
+    await runContainerAction(
+      engine,
+      id,
+      what,
+      (container, abortSignal) => container.start({ abortSignal }),
+      signal,
+      60_000,
+    );
   } catch (error) {
     throw error instanceof Failure && error.remedies.includes('choosePorts')
       ? await withPortHolder(engine, id, error)
@@ -161,7 +180,7 @@ export async function startContainer(engine: Engine, id: string, signal?: AbortS
 }
 
 /** Seconds the server gets to exit before it is killed. */
-export interface StopOptions {
+export interface StopContainerOptions {
   readonly timeoutSeconds?: number;
 }
 
@@ -169,35 +188,43 @@ export interface StopOptions {
 export function stopContainer(
   engine: Engine,
   id: string,
-  { timeoutSeconds = 5 }: StopOptions = {},
+  { timeoutSeconds = 5 }: StopContainerOptions = {},
   signal?: AbortSignal,
 ): Promise<void> {
   const what = text('Container {0} could not be stopped', shortContainerId(id));
-  const stop = async (c: Dockerode.Container, abortSignal: AbortSignal): Promise<void> => {
+  const stop = async (container: Dockerode.Container, abortSignal: AbortSignal): Promise<void> => {
     try {
-      await c.stop({ t: timeoutSeconds, abortSignal });
+      await container.stop({ t: timeoutSeconds, abortSignal });
     } catch (error) {
       // Docker resumes a paused container to stop it, and Podman refuses.
-      if (!isConflict(error) || !(await c.inspect({ abortSignal })).State.Paused) throw error;
-      await c.unpause({ abortSignal });
-      await c.stop({ t: timeoutSeconds, abortSignal });
+      if (!isConflict(error) || !(await container.inspect({ abortSignal })).State.Paused) throw error;
+      await container.unpause({ abortSignal });
+      await container.stop({ t: timeoutSeconds, abortSignal });
     }
   };
-  const timeoutMs = Math.min(timeLimits.engine + timeoutSeconds * 1000, MAX_TIMER_MS);
-  return act(engine, id, what, stop, signal, timeoutMs);
+  const timeoutMs = Math.min(timeLimits.engine + timeoutSeconds * 1000, MAX_TIMER_DELAY_MS);
+  return runContainerAction(engine, id, what, stop, signal, timeoutMs);
 }
 
 /** Freezes a container's processes; its connections stay open but silent. @throws Failure, Cancelled. */
 export function pauseContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
   const what = text('Container {0} could not be paused', shortContainerId(id));
-  return act(engine, id, what, (c, abortSignal) => c.pause({ abortSignal }), signal);
+  return runContainerAction(
+    engine,
+    id,
+    what,
+    (container, abortSignal) => container.pause({ abortSignal }),
+    signal,
+  );
 }
 
 /** Resumes a paused container. No error if it is running already. @throws Failure */
 export async function unpauseContainer(engine: Engine, id: string): Promise<void> {
   const what = text('Container {0} could not be unpaused', shortContainerId(id));
   try {
-    await act(engine, id, what, (c, abortSignal) => c.unpause({ abortSignal }));
+    await runContainerAction(engine, id, what, (container, abortSignal) =>
+      container.unpause({ abortSignal }),
+    );
   } catch (error) {
     // Engines refuse that with different codes and words.
     if (!/not paused|must be paused/i.test(errorMessage(error))) throw error;
@@ -214,18 +241,20 @@ export function killContainer(
   signal?: AbortSignal,
 ): Promise<void> {
   const what = text('{0} could not be sent to container {1}', signalName, shortContainerId(id));
-  const kill = (c: Dockerode.Container, abortSignal: AbortSignal): Promise<unknown> =>
-    c.kill({ signal: signalName, abortSignal });
-  return act(engine, id, what, kill, signal);
+  const kill = (container: Dockerode.Container, abortSignal: AbortSignal): Promise<unknown> =>
+    container.kill({ signal: signalName, abortSignal });
+  return runContainerAction(engine, id, what, kill, signal);
 }
 
 /** @throws Failure */
 export function renameContainer(engine: Engine, id: string, name: string): Promise<void> {
   const what = text('Container {0} could not be renamed to {1}', shortContainerId(id), name);
-  return act(engine, id, what, (c, abortSignal) => c.rename({ name, abortSignal }));
+  return runContainerAction(engine, id, what, (container, abortSignal) =>
+    container.rename({ name, abortSignal }),
+  );
 }
 
-async function act(
+async function runContainerAction(
   engine: Engine,
   id: string,
   what: Text,
@@ -234,8 +263,8 @@ async function act(
   timeoutMs = timeLimits.engine,
 ): Promise<void> {
   const container = engine.docker.getContainer(id);
-  const ask = (abortSignal: AbortSignal): Promise<unknown> => run(container, abortSignal);
-  await request(engine, what, ask, { signal, timeoutMs }).catch(ignoring(isAlreadyDone));
+  const send = (abortSignal: AbortSignal): Promise<unknown> => run(container, abortSignal);
+  await requestEngine(engine, what, send, { signal, timeoutMs }).catch(ignoreErrors(isNotModified));
 }
 
 /** Everything the engine knows about a container. @throws Failure, Cancelled. */
@@ -245,18 +274,18 @@ export function inspectContainer(
   signal?: AbortSignal,
 ): Promise<Dockerode.ContainerInspectInfo> {
   const what = text('Container {0} could not be inspected', shortContainerId(id));
-  const ask = async (abortSignal: AbortSignal): Promise<Dockerode.ContainerInspectInfo> => {
+  const send = async (abortSignal: AbortSignal): Promise<Dockerode.ContainerInspectInfo> => {
     const info = await engine.docker.getContainer(id).inspect({ abortSignal });
     return withFixedAddresses(info, info.Config?.Labels);
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
 /**
  * Checks that a container will still be there after it has stopped, so that it can be started again or copied from.
  * @throws Failure if the engine would delete it then, with its anonymous volumes
  */
-export function assertOutlivesStop({ Name, HostConfig }: Dockerode.ContainerInspectInfo): void {
+export function assertNotAutoRemoved({ Name, HostConfig }: Dockerode.ContainerInspectInfo): void {
   if (!HostConfig.AutoRemove) return;
   throw new Failure(
     text(
@@ -268,21 +297,23 @@ export function assertOutlivesStop({ Name, HostConfig }: Dockerode.ContainerInsp
 }
 
 /** How many processes and threads a container may have; -1: any number. @throws Failure */
-export async function processLimit(engine: Engine, id: string): Promise<number> {
+export async function readProcessLimit(engine: Engine, id: string): Promise<number> {
   return (await inspectContainer(engine, id)).HostConfig.PidsLimit || -1;
 }
 
 /** Changes how many processes and threads a container may have. It keeps those that it already has. @throws Failure */
-export function limitProcesses(engine: Engine, id: string, limit: number): Promise<void> {
+export function setProcessLimit(engine: Engine, id: string, limit: number): Promise<void> {
   const what = text('The number of processes in container {0} could not be limited', shortContainerId(id));
-  return act(engine, id, what, (c, abortSignal) => c.update({ PidsLimit: limit, abortSignal }));
+  return runContainerAction(engine, id, what, (container, abortSignal) =>
+    container.update({ PidsLimit: limit, abortSignal }),
+  );
 }
 
 /** Engines occasionally fail to remove files that a process was still writing, and succeed a moment later. */
-const BUSY =
+const BUSY_ERROR =
   /failed to remove root filesystem|device or resource busy|directory not empty|already in progress/;
 
-const BUSY_ATTEMPTS = 6;
+const MAX_REMOVE_ATTEMPTS = 6;
 
 /**
  * Kills a container if it runs, and removes it along with its anonymous volumes unless `keepVolumes` is set. No error if
@@ -296,21 +327,21 @@ export async function removeContainer(
   keepVolumes = false,
 ): Promise<void> {
   const what = text('Container {0} could not be removed', shortContainerId(id));
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+  const send = async (abortSignal: AbortSignal): Promise<void> => {
     const options = { force: true, v: !keepVolumes, abortSignal };
     const onPodman = await isPodman(engine, abortSignal);
     for (let attempt = 1; ; attempt++) {
       try {
-        if (onPodman) await removeAtOnce(engine, id, options.v, abortSignal);
+        if (onPodman) await forceRemoveOnPodman(engine, id, options.v, abortSignal);
         else await engine.docker.getContainer(id).remove(options);
         return;
       } catch (error) {
-        if (attempt === BUSY_ATTEMPTS || !BUSY.test(engineWords(error))) throw error;
+        if (attempt === MAX_REMOVE_ATTEMPTS || !BUSY_ERROR.test(engineErrorMessage(error))) throw error;
       }
       await sleep(attempt * 150, undefined, { signal: abortSignal });
     }
   };
-  await request(engine, what, ask, { signal, timeoutMs: timeLimits.slowEngine }).catch(ignoreNotFound);
+  await requestEngine(engine, what, send, { signal, timeoutMs: timeLimits.slowEngine }).catch(ignoreNotFound);
 }
 
 /**
@@ -318,16 +349,16 @@ export async function removeContainer(
  * Undefined if the engine does not report it. (Engine API, GET /containers/{id}/stats with stream=false.)
  * @throws Failure
  */
-export async function cpuUsage(engine: Engine, id: string): Promise<number | undefined> {
+export async function readCpuUsage(engine: Engine, id: string): Promise<number | undefined> {
   const what = text('The CPU usage of container {0} could not be read', shortContainerId(id));
-  const { cpu_stats, precpu_stats, read, preread } = await request(engine, what, (abortSignal) => {
-    const asked = { stream: false as const, abortSignal };
-    return engine.docker.getContainer(id).stats(asked);
+  const { cpu_stats, precpu_stats, read, preread } = await requestEngine(engine, what, (abortSignal) => {
+    const options = { stream: false as const, abortSignal };
+    return engine.docker.getContainer(id).stats(options);
   });
   const usedNs = cpu_stats.cpu_usage.total_usage - precpu_stats.cpu_usage.total_usage;
-  const ms = Date.parse(read) - Date.parse(preread);
+  const elapsedMs = Date.parse(read) - Date.parse(preread);
   // If there was no previous reading, its time is in the year 1.
-  return usedNs >= 0 && ms > 0 && ms < 60_000 ? usedNs / 1e6 / ms : undefined;
+  return usedNs >= 0 && elapsedMs > 0 && elapsedMs < 60_000 ? usedNs / 1e6 / elapsedMs : undefined;
 }
 
 /** User settings that apply to every container created. */
@@ -343,10 +374,14 @@ export interface ContainerSettings {
 }
 
 /** Defaults: no limits, and ports reachable only from the engine's host. */
-export const USUAL_CONTAINERS: ContainerSettings = { memoryMb: 0, pidsLimit: 0, publishOn: '127.0.0.1' };
+export const DEFAULT_CONTAINER_SETTINGS: ContainerSettings = {
+  memoryMb: 0,
+  pidsLimit: 0,
+  publishOn: '127.0.0.1',
+};
 
 /** Swap is not available on top of the memory. */
-export function limitsFrom({ memoryMb, pidsLimit }: ContainerSettings): ContainerLimits {
+export function toContainerLimits({ memoryMb, pidsLimit }: ContainerSettings): ContainerLimits {
   return {
     ...(memoryMb > 0 && { Memory: memoryMb * 2 ** 20, MemorySwap: memoryMb * 2 ** 20 }),
     ...(pidsLimit > 0 && { PidsLimit: pidsLimit }),

@@ -3,15 +3,15 @@ import type { Duplex, Readable } from 'node:stream';
 import { buffer, json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DATA_DIR } from '../../model/config/node-paths';
-import { ignoring, throwIfCancelled } from '../../model/failure';
+import { ignoreErrors, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
-import { dial } from '../connection/podman';
-import { type Engine, request } from '../engine';
-import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
+import { dialModem } from '../connection/podman';
+import { type Engine, requestEngine } from '../engine';
+import { isEngineErrorResponse, isNotFound, isNotModified } from '../engine-errors';
 import { combinedOutput, Demultiplexer } from '../exec/demux';
 import { LABEL } from '../labels';
-import { removeContainer, requestContainer, startContainer } from './containers';
+import { removeContainer, requestCreateContainer, startContainer } from './containers';
 import { listHelperContainers, requestContainerList } from './list-containers';
 
 /**
@@ -19,7 +19,7 @@ import { listHelperContainers, requestContainerList } from './list-containers';
  * @returns its exit code and all of its output
  * @throws Failure, Cancelled
  */
-export async function runOnce(
+export async function runInTemporaryContainer(
   engine: Engine,
   image: string,
   program: {
@@ -30,7 +30,7 @@ export async function runOnce(
     /** A running container whose network it may configure. */
     readonly network?: {
       /** The container's id. */
-      readonly of: string;
+      readonly containerId: string;
       /** What it is called if that fails. */
       readonly what: Text;
       /** They stay set in that network until the container stops. */
@@ -42,7 +42,7 @@ export async function runOnce(
   const { network } = program;
   const what = network?.what ?? text('Image {0} could not be tested', image);
   throwIfCancelled(signal);
-  const id = await requestContainer(engine, what, {
+  const id = await requestCreateContainer(engine, what, {
     Image: image,
     Entrypoint: [...program.entrypoint],
     Cmd: [],
@@ -58,7 +58,7 @@ export async function runOnce(
       // Replaces the volume that the image may declare, which Podman would leave behind.
       Tmpfs: { [DATA_DIR]: '' },
       ...(network && {
-        NetworkMode: `container:${network.of}`,
+        NetworkMode: `container:${network.containerId}`,
         CapAdd: ['NET_ADMIN'],
         Sysctls: { ...network.sysctls },
       }),
@@ -74,22 +74,30 @@ export async function runOnce(
     AttachStderr: true,
   });
   try {
-    return await request(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), { signal });
+    return await requestEngine(engine, what, (abortSignal) => runToEnd(engine, id, abortSignal), { signal });
   } finally {
     await removeContainer(engine, id);
   }
 }
 
-async function runToEnd(engine: Engine, id: string, abortSignal: AbortSignal): ReturnType<typeof runOnce> {
+async function runToEnd(
+  engine: Engine,
+  id: string,
+  abortSignal: AbortSignal,
+): ReturnType<typeof runInTemporaryContainer> {
   const container = engine.docker.getContainer(id);
   const stream = await container.attach({ stream: true, stdout: true, stderr: true, abortSignal });
-  const printed = buffer(stream);
+  const outputPromise = buffer(stream);
   // Only the headers of its response show that the engine waits, and would not miss the exit of a short program.
-  const wait = { method: 'POST', path: `/containers/${id}/wait?`, options: { condition: 'next-exit' } };
-  const untilHeaders = { isStream: true, statusCodes: { 200: true }, abortSignal };
-  const waiting = dial<Readable>(engine.docker.modem, { ...wait, ...untilHeaders });
-  const ended = waiting.then((reply) => Promise.all([json(reply), container.start({ abortSignal })]));
-  const [[exit], output] = await Promise.all([ended, printed]);
+  const waitRequest = {
+    method: 'POST',
+    path: `/containers/${id}/wait?`,
+    options: { condition: 'next-exit' },
+  };
+  const streamOptions = { isStream: true, statusCodes: { 200: true }, abortSignal };
+  const waitResponse = dialModem<Readable>(engine.docker.modem, { ...waitRequest, ...streamOptions });
+  const exited = waitResponse.then((reply) => Promise.all([json(reply), container.start({ abortSignal })]));
+  const [[exit], output] = await Promise.all([exited, outputPromise]);
   return { exitCode: (exit as { StatusCode: number }).StatusCode, output: combinedOutput(output) };
 }
 
@@ -108,25 +116,25 @@ export async function allowsFixedAddress(
 ): Promise<boolean> {
   const what = text('Network {0} could not be tested', name);
   const Labels = { [LABEL.held]: randomUUID() };
-  const id = await requestContainer(engine, what, {
+  const id = await requestCreateContainer(engine, what, {
     Image: image,
     Labels,
     HostConfig: { NetworkMode: name },
   });
-  const connects = (EndpointConfig: object): Promise<true | undefined> =>
-    request(engine, what, (abortSignal) => {
+  const canConnect = (EndpointConfig: object): Promise<true | undefined> =>
+    requestEngine(engine, what, (abortSignal) => {
       const options = { Container: id, EndpointConfig, abortSignal };
       return engine.docker.getNetwork(name).connect(options);
-    }).then(() => true, ignoring(isRefusal));
+    }).then(() => true, ignoreErrors(isEngineErrorResponse));
   try {
     // Podman refuses both, because the container is connected already. That says nothing against the address.
-    return (await connects({ IPAMConfig: { IPv4Address: address } })) || !(await connects({}));
+    return (await canConnect({ IPAMConfig: { IPv4Address: address } })) || !(await canConnect({}));
   } finally {
     await removeContainer(engine, id);
   }
 }
 
-export interface AttachedOptions {
+export interface HelperContainerOptions {
   /** The engine refuses a second container of this name, so only one process can hold it. */
   readonly name?: string | undefined;
   readonly image: string;
@@ -138,7 +146,7 @@ export interface AttachedOptions {
   readonly hostNetwork?: boolean;
   /** Whether it needs not even a loopback address. The engine then starts it in half the time. */
   readonly networkDisabled?: boolean;
-  /** Lets {@link removeUnstarted} find the container. */
+  /** Lets {@link removeUnstartedHelpers} find the container. */
   readonly purpose?: string;
   readonly volume?: { readonly name: string; readonly target: string; readonly readOnly: boolean };
   /** Existing volumes, and paths on the engine's host. Ignored beside a `volume`. */
@@ -171,22 +179,22 @@ const MAX_OUTPUT_LENGTH = 8000;
  * Runs a script from an image in a container tied to this process. Its standard input is our connection to the engine,
  * which breaks if this process dies. The container then exits, and the engine removes it unless it has labels. By
  * default, it has no network access.
- * @param fill adds the files that the script needs, before the container starts
+ * @param addFiles adds the files that the script needs, before the container starts
  * @throws Failure, Cancelled; nothing is left behind then
  */
-export async function attachContainer(
+export async function startHelperContainer(
   engine: Engine,
-  options: AttachedOptions,
-  fill: (id: string) => Promise<void> = async () => {},
+  options: HelperContainerOptions,
+  addFiles: (id: string) => Promise<void> = async () => {},
   signal?: AbortSignal,
 ): Promise<HelperContainer> {
   throwIfCancelled(signal);
   const what = text('A temporary container with image {0} could not be started', options.image);
-  const id = await requestContainer(engine, what, describe(options));
+  const id = await requestCreateContainer(engine, what, toCreateOptions(options));
   try {
-    await fill(id);
-    const held = await startHeld(engine, id, signal);
-    return options.labels ? keepHolding(engine, held) : held;
+    await addFiles(id);
+    const helper = await attachAndStart(engine, id, signal);
+    return options.labels ? withAutoRestart(engine, helper) : helper;
   } catch (error) {
     await removeContainer(engine, id);
     throw error;
@@ -198,17 +206,17 @@ export async function attachContainer(
  * starting them, and the engine removes only containers that have run.
  * @throws Failure
  */
-export async function removeNeverStarted(engine: Engine, volume: string): Promise<void> {
+export async function removeUnstartedHelpersOfVolume(engine: Engine, volume: string): Promise<void> {
   const what = text('The containers of "{0}" could not be listed', engine.name);
-  const made = await request(engine, what, (abortSignal) =>
+  const helpers = await requestEngine(engine, what, (abortSignal) =>
     requestContainerList(engine, { filters: { label: [LABEL.held] }, abortSignal }),
   );
-  for (const { Id, State, Mounts } of made)
+  for (const { Id, State, Mounts } of helpers)
     if (State === 'created' && Mounts.some(({ Name }) => Name === volume)) await removeContainer(engine, Id);
 }
 
-/** Like {@link removeNeverStarted}, for the helper containers with a purpose. @throws Failure */
-export async function removeUnstarted(engine: Engine, purpose: string): Promise<void> {
+/** Like {@link removeUnstartedHelpersOfVolume}, for the helper containers with a purpose. @throws Failure */
+export async function removeUnstartedHelpers(engine: Engine, purpose: string): Promise<void> {
   for (const { facts, rawLabels } of await listHelperContainers(engine, LABEL.held))
     if (facts.state === 'created' && rawLabels[LABEL.held]?.startsWith(purpose))
       await removeContainer(engine, facts.id);
@@ -221,30 +229,33 @@ export async function removeUnstarted(engine: Engine, purpose: string): Promise<
  * @returns undefined if another caller has it, or if it was released
  * @throws Failure
  */
-export async function takeOverAttached(engine: Engine, id: string): Promise<HelperContainer | undefined> {
+export async function takeOverHelperContainer(
+  engine: Engine,
+  id: string,
+): Promise<HelperContainer | undefined> {
   const what = text('Container {0} could not be started', shortContainerId(id));
   try {
-    await request(engine, what, (abortSignal) => engine.docker.getContainer(id).start({ abortSignal }));
+    await requestEngine(engine, what, (abortSignal) => engine.docker.getContainer(id).start({ abortSignal }));
   } catch (error) {
-    if (isAlreadyDone(error) || isNotFound(error)) return undefined;
+    if (isNotModified(error) || isNotFound(error)) return undefined;
     throw error;
   }
-  return keepHolding(engine, holding(engine, id, await attach(engine, id)));
+  return withAutoRestart(engine, createAttachedHelper(engine, id, await attach(engine, id)));
 }
 
 /** A helper container that runs as long as one connection to it. */
-interface Held extends HelperContainer {
+interface AttachedHelper extends HelperContainer {
   /** Resolves when the connection has closed. */
   readonly closed: Promise<void>;
 }
 
 /** Attaches to a container before it starts, so that none of its output is missed. @throws Failure, Cancelled */
-async function startHeld(engine: Engine, id: string, signal?: AbortSignal): Promise<Held> {
+async function attachAndStart(engine: Engine, id: string, signal?: AbortSignal): Promise<AttachedHelper> {
   const connection = await attach(engine, id, signal);
-  const held = holding(engine, id, connection);
+  const helper = createAttachedHelper(engine, id, connection);
   try {
     await startContainer(engine, id, signal);
-    return held;
+    return helper;
   } catch (error) {
     connection.destroy();
     throw error;
@@ -252,42 +263,42 @@ async function startHeld(engine: Engine, id: string, signal?: AbortSignal): Prom
 }
 
 /** How long to wait before trying to reach an engine again, ms. */
-const RETRY_MS = 250;
+const RETRY_DELAY_MS = 250;
 
 /**
  * Starts a container with labels again whenever its connection breaks before it is released, as soon as the engine
  * responds. Otherwise one interruption would make its owner look gone.
  */
-function keepHolding(engine: Engine, first: Held): HelperContainer {
-  let held = first;
-  let isOver = false;
-  const keep = async (): Promise<void> => {
-    await held.closed;
-    while (!isOver) {
+function withAutoRestart(engine: Engine, first: AttachedHelper): HelperContainer {
+  let helper = first;
+  let isReleased = false;
+  const restartLoop = async (): Promise<void> => {
+    await helper.closed;
+    while (!isReleased) {
       try {
-        held = await startHeld(engine, held.id);
+        helper = await attachAndStart(engine, helper.id);
         // It may have been given up while the engine was starting it.
-        if (isOver) held.abandon();
-        await held.closed;
+        if (isReleased) helper.abandon();
+        await helper.closed;
       } catch (error) {
         if (isNotFound(error)) return;
-        await sleep(RETRY_MS, undefined, { ref: false });
+        await sleep(RETRY_DELAY_MS, undefined, { ref: false });
       }
     }
   };
-  void keep();
+  void restartLoop();
   const release = (): Promise<void> => {
-    isOver = true;
-    return held.release();
+    isReleased = true;
+    return helper.release();
   };
   const abandon = (): void => {
-    isOver = true;
-    held.abandon();
+    isReleased = true;
+    helper.abandon();
   };
   return { ...first, release, abandon };
 }
 
-function describe(options: AttachedOptions) {
+function toCreateOptions(options: HelperContainerOptions) {
   const { name, image, script, volume, labels, user, hostNetwork, networkDisabled, purpose = '' } = options;
   const readOnlyMounts = options.readOnlyMounts?.map(({ type, source, target }) => ({
     Type: type,
@@ -330,28 +341,30 @@ function describe(options: AttachedOptions) {
 
 function attach(engine: Engine, id: string, signal?: AbortSignal): Promise<Duplex> {
   const what = text('Container {0} could not be started', shortContainerId(id));
-  const ask = async (abortSignal: AbortSignal): Promise<Duplex> => {
-    const asked = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true, abortSignal };
-    return (await engine.docker.getContainer(id).attach(asked)) as Duplex;
+  const send = async (abortSignal: AbortSignal): Promise<Duplex> => {
+    const options = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true, abortSignal };
+    return (await engine.docker.getContainer(id).attach(options)) as Duplex;
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
 /** Keeps the end of the program's output, and notes when the connection closes. */
-function holding(engine: Engine, id: string, connection: Duplex): Held {
-  let printed = '';
-  let ended = false;
+function createAttachedHelper(engine: Engine, id: string, connection: Duplex): AttachedHelper {
+  let output = '';
+  let isClosed = false;
   const demultiplexer = new Demultiplexer((_, piece) => {
-    const all = printed + piece.toString();
+    const combined = output + piece.toString();
     // A server's crash report is longer than what is kept, and begins with the cause.
-    const crash = all.indexOf('BUG REPORT START');
-    printed = (crash < 0 ? all : all.slice(0, crash + MAX_OUTPUT_LENGTH / 2)).slice(-MAX_OUTPUT_LENGTH);
+    const crashIndex = combined.indexOf('BUG REPORT START');
+    output = (crashIndex < 0 ? combined : combined.slice(0, crashIndex + MAX_OUTPUT_LENGTH / 2)).slice(
+      -MAX_OUTPUT_LENGTH,
+    );
   });
   connection.on('data', (chunk: Buffer) => demultiplexer.write(chunk));
   const closed = new Promise<void>((resolve) => {
     for (const event of ['end', 'close', 'error'] as const)
       connection.on(event, () => {
-        ended = true;
+        isClosed = true;
         resolve();
       });
   });
@@ -362,8 +375,8 @@ function holding(engine: Engine, id: string, connection: Duplex): Held {
   };
   return {
     id,
-    output: () => printed,
-    hasEnded: () => ended,
+    output: () => output,
+    hasEnded: () => isClosed,
     closed,
     release,
     abandon: () => connection.destroy(),

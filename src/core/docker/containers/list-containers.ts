@@ -2,12 +2,12 @@ import type Dockerode from 'dockerode';
 import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
 import { withFixedAddresses } from '../connection/podman';
-import { type Engine, request } from '../engine';
+import { type Engine, requestEngine } from '../engine';
 import { hasContainerVanished, isNotFound } from '../engine-errors';
-import { hasOurLabels, LABEL, ownLabels } from '../labels';
-import { type ContainerRow, readContainerRow, withSharedNetwork } from './container-row';
+import { hasOurLabels, LABEL, withoutInheritedLabels } from '../labels';
+import { type ContainerRow, parseContainerRow, withSharedNetwork } from './container-row';
 
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 /**
  * Lists running and stopped containers. Podman fails the whole list if one of them is removed meanwhile, so it is then asked
@@ -21,70 +21,72 @@ export async function requestContainerList(
     try {
       return await engine.docker.listContainers({ ...options, all: true });
     } catch (error) {
-      if (attempt === ATTEMPTS || !hasContainerVanished(error)) throw error;
+      if (attempt === MAX_ATTEMPTS || !hasContainerVanished(error)) throw error;
     }
   }
 }
 
 /** The containers that carry our topology label themselves, running or not. @throws Failure, Cancelled. */
 export async function listTopologyContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerRow[]> {
-  const rows = await list(engine, { label: [LABEL.topology] }, signal);
+  const rows = await listContainers(engine, { label: [LABEL.topology] }, signal);
   return rows.filter(({ rawLabels }) => LABEL.topology in rawLabels);
 }
 
 /** Every container on the engine, running or not. @throws Failure, Cancelled. */
 export function listAllContainers(engine: Engine, signal?: AbortSignal): Promise<ContainerRow[]> {
-  return list(engine, {}, signal);
+  return listContainers(engine, {}, signal);
 }
 
 /** The helper containers (helper-container.ts) that carry this label themselves. @throws Failure, Cancelled. */
 export async function listHelperContainers(engine: Engine, label: string): Promise<ContainerRow[]> {
-  const rows = await list(engine, { label: [LABEL.held, label] });
+  const rows = await listContainers(engine, { label: [LABEL.held, label] });
   return rows.filter(({ rawLabels }) => LABEL.held in rawLabels && label in rawLabels);
 }
 
-function list(
+function listContainers(
   engine: Engine,
   filters: Record<string, string[]>,
   signal?: AbortSignal,
 ): Promise<ContainerRow[]> {
   const what = text('The containers of "{0}" could not be listed', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<ContainerRow[]> => {
+  const send = async (abortSignal: AbortSignal): Promise<ContainerRow[]> => {
     const listed = await requestContainerList(engine, { filters, abortSignal });
     const rows = await Promise.all(
       listed.map(async (info) => {
-        const row = readContainerRow(await withOwnLabels(engine, withFixedAddresses(info, info.Labels)));
-        return { ...row, createdAt: engine.onOurClock(row.createdAt) };
+        const row = parseContainerRow(
+          await dropInheritedLabels(engine, withFixedAddresses(info, info.Labels)),
+        );
+        return { ...row, createdAt: engine.toLocalTime(row.createdAt) };
       }),
     );
     return rows.map((row) => withSharedNetwork(row, rows));
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
 type Labels = Readonly<Record<string, string>>;
 
 /** Keyed by image id: an image's labels never change. */
-const labelsOfImages = new Map<string, Promise<Labels>>();
+const labelsByImageId = new Map<string, Promise<Labels>>();
 
 /**
  * Containers inherit their image's labels. One that has our labels only from its image was created by someone else. It
  * must be neither shown as a node nor removed as ours.
  */
-async function withOwnLabels(
+async function dropInheritedLabels(
   engine: Engine,
   info: Dockerode.ContainerInfo,
 ): Promise<Dockerode.ContainerInfo> {
   if (!hasOurLabels(info.Labels ?? {})) return info;
-  const known = getOrCreate(labelsOfImages, info.ImageID, () => labelsOfImage(engine, info.ImageID));
-  return { ...info, Labels: ownLabels(info.Labels, await known) };
+  const imageLabels = getOrCreate(labelsByImageId, info.ImageID, () => readImageLabels(engine, info.ImageID));
+  return { ...info, Labels: withoutInheritedLabels(info.Labels, await imageLabels) };
 }
 
-async function labelsOfImage(engine: Engine, id: string): Promise<Labels> {
+async function readImageLabels(engine: Engine, id: string): Promise<Labels> {
   try {
     return (await engine.docker.getImage(id).inspect()).Config.Labels ?? {};
   } catch (error) {
-    labelsOfImages.delete(id);
+    labelsByImageId.delete(id);
     // The image was removed by force while its container was stopped.
     if (isNotFound(error)) return {};
     throw error;

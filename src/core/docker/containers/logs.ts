@@ -1,8 +1,8 @@
-import { maskedEntries } from '../../known-passwords';
-import { lastRun } from '../../logs/parse-log';
+import { parseMaskedLog } from '../../known-passwords';
+import { lastRunEntries } from '../../logs/parse-log';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
-import { type Engine, isBuiltIn, request, requestStream } from '../engine';
+import { type Engine, isBuiltInEngine, requestEngine, requestEngineStream } from '../engine';
 import { combinedOutput, Demultiplexer } from '../exec/demux';
 import { inspectContainer } from './containers';
 
@@ -25,26 +25,27 @@ interface LogOptions {
 export async function followLogs(engine: Engine, id: string, options: LogOptions): Promise<void> {
   const { tail, signal } = options;
   const what = text('The log of container {0} could not be read', shortContainerId(id));
-  const asked = { follow: true as const, stdout: true, stderr: true, tail };
+  const logOptions = { follow: true as const, stdout: true, stderr: true, tail };
   const open = (abortSignal: AbortSignal): Promise<NodeJS.ReadableStream> =>
-    engine.docker.getContainer(id).logs({ ...asked, abortSignal });
-  const stream = await requestStream(engine, what, open, { signal });
+    engine.docker.getContainer(id).logs({ ...logOptions, abortSignal });
+  const stream = await requestEngineStream(engine, what, open, { signal });
   // A character may be split between two chunks, independently in each stream.
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder(), plain: new TextDecoder() };
-  const begun = { stdout: '', stderr: '', plain: '' };
+  const partialLines = { stdout: '', stderr: '', plain: '' };
   const demultiplexer = new Demultiplexer((source, piece) => {
     // Only the new piece is searched: a long line comes in hundreds of them.
-    const said = decoders[source].decode(piece, { stream: true });
-    const end = said.lastIndexOf('\n') + 1;
-    if (end > 0) options.onData(begun[source] + said.slice(0, end));
-    begun[source] = end > 0 ? said.slice(end) : begun[source] + said;
+    const decoded = decoders[source].decode(piece, { stream: true });
+    const end = decoded.lastIndexOf('\n') + 1;
+    if (end > 0) options.onData(partialLines[source] + decoded.slice(0, end));
+    partialLines[source] = end > 0 ? decoded.slice(end) : partialLines[source] + decoded;
   });
   try {
     for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
     demultiplexer.end();
-    for (const rest of Object.values(begun)) if (rest !== '') options.onData(rest);
+    for (const partialLine of Object.values(partialLines))
+      if (partialLine !== '') options.onData(partialLine);
   } catch (error) {
-    if (!signal?.aborted) throw await engine.failure(what, error);
+    if (!signal?.aborted) throw await engine.toFailure(what, error);
   }
   options.onEnd();
 }
@@ -58,48 +59,48 @@ export async function readLogTail(
   { timestamps = false } = {},
 ): Promise<string> {
   const what = text('The log of container {0} could not be read', shortContainerId(id));
-  const asked = {
+  const logOptions = {
     stdout: true,
     stderr: true,
     follow: false as const,
     tail: lines,
-    ...(timestamps && !(await isBuiltIn(engine)) && { timestamps }),
+    ...(timestamps && !(await isBuiltInEngine(engine)) && { timestamps }),
   };
-  const ask = (abortSignal: AbortSignal): Promise<Buffer> =>
-    engine.docker.getContainer(id).logs({ ...asked, abortSignal });
-  return combinedOutput(Buffer.from(await request(engine, what, ask, { signal })));
+  const send = (abortSignal: AbortSignal): Promise<Buffer> =>
+    engine.docker.getContainer(id).logs({ ...logOptions, abortSignal });
+  return combinedOutput(Buffer.from(await requestEngine(engine, what, send, { signal })));
 }
 
-const LAST_LINES = 6;
+const MAX_REPORTED_LINES = 6;
 
 /** The report about a server that was killed from outside. Its log and its options are not the cause. */
-export const WAS_KILLED = 'it was killed (exit code 137)';
+export const KILLED_REPORT = 'it was killed (exit code 137)';
 
 /**
  * Why a container's server exited, with the last lines of its log. Undefined while it is running.
  * @throws Failure, Cancelled
  */
-export async function exitReport(
+export async function readExitReport(
   engine: Engine,
   id: string,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   const { State } = await inspectContainer(engine, id, signal);
   if ((State.Running && !State.Restarting) || State.Status === 'created') return undefined;
-  if (State.ExitCode === 137 && !State.OOMKilled) return WAS_KILLED;
-  const said = await readLogTail(engine, id, 20, signal);
+  if (State.ExitCode === 137 && !State.OOMKilled) return KILLED_REPORT;
+  const logTail = await readLogTail(engine, id, 20, signal);
   const oom = State.OOMKilled ? ', out of memory' : '';
-  return `ended with code ${State.ExitCode}${oom}: ${lastWords(said)}`;
+  return `ended with code ${State.ExitCode}${oom}: ${summarizeLogTail(logTail)}`;
 }
 
 /** The end of a server's log without timestamps. Only the warnings (marked #) if there are any. */
-function lastWords(log: string): string {
-  const all = maskedEntries(log);
-  const run = lastRun(all);
-  const entries = run.length > 0 ? run : all.slice(-1);
+function summarizeLogTail(log: string): string {
+  const allEntries = parseMaskedLog(log);
+  const run = lastRunEntries(allEntries);
+  const entries = run.length > 0 ? run : allEntries.slice(-1);
   const warnings = entries.filter(({ level }) => level === 'warning');
   return (warnings.length > 0 ? warnings : entries)
-    .slice(-LAST_LINES)
+    .slice(-MAX_REPORTED_LINES)
     .map(({ message }) => message)
     .join(' / ');
 }

@@ -1,5 +1,5 @@
 import type Dockerode from 'dockerode';
-import { cleaningEntryPoint } from '../../model/config/bundled-modules';
+import { moduleCleanupEntryPoint } from '../../model/config/bundled-modules';
 import { errorMessage, Failure, throwIfCancelled } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence';
 import { LockLost } from '../../model/operation-context';
@@ -9,42 +9,42 @@ import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { hasOurLabels, writeTopologyLabels } from '../labels';
 import { createVolume, hasVolume, removeVolume } from '../volumes/volumes';
-import { isReplacementFor, nameBefore, replacementName, setAsideName } from './container-row';
+import { isReplacementFor, nameBeforeSetAside, replacementName, setAsideName } from './container-row';
 import {
-  assertOutlivesStop,
+  assertNotAutoRemoved,
   endpointSettings,
   inspectContainer,
   removeContainer,
   renameContainer,
-  requestContainer,
+  requestCreateContainer,
   stopContainer,
 } from './containers';
 import { listAllContainers, listTopologyContainers } from './list-containers';
-import { startServer } from './start-server';
+import { startServerContainer } from './start-server';
 
 /** A container that took the place of another. The old one is kept, stopped, until `commit` or `rollback`. */
-export interface Replacement {
+export interface ContainerReplacement {
   readonly id: string;
   /** Removes the old container and leftovers of earlier attempts. Their volumes are kept. @throws Failure */
   commit(): Promise<void>;
   /**
    * Removes the new container, and restores the old one under its own name.
-   * @param because why the new container cannot stay
+   * @param reason why the new container cannot stay
    * @throws Failure with both reasons if that is not possible
    */
-  rollback(because: unknown): Promise<void>;
+  rollback(reason: unknown): Promise<void>;
 }
 
 /** Time for a server that saves before it exits, s. */
-const STOP_SECONDS = 30;
+const STOP_TIMEOUT_SECONDS = 30;
 
 /**
  * Replaces a container with a new one that has the same name, image, options, volumes, and networks, except for the
  * given differences. The old container is stopped, and keeps its name until the new one has its data. If the new one does not start, or the
  * signal is aborted before it does, everything is restored.
  * @param beforeStop called right before the old container is stopped; if it throws, nothing has been changed
- * @param fill copies what the new container needs from the old one, before it starts
- * @param undo reverts what `fill` did to shared volumes, before the old container starts again
+ * @param copyData copies what the new container needs from the old one, before it starts
+ * @param undoCopy reverts what `fill` did to shared volumes, before the old container starts again
  * @throws Failure, Cancelled
  */
 export async function replaceContainer(
@@ -52,29 +52,29 @@ export async function replaceContainer(
   oldId: string,
   difference: ContainerDifference,
   beforeStop: () => Promise<void>,
-  fill: (newId: string, signal: AbortSignal) => Promise<void>,
+  copyData: (newId: string, signal: AbortSignal) => Promise<void>,
   signal: AbortSignal,
-  undo?: () => Promise<void>,
-): Promise<Replacement> {
-  const old = await inspectContainer(engine, oldId, signal);
-  assertOutlivesStop(old);
-  const present = old.Name.replace(/^\//, '');
+  undoCopy?: () => Promise<void>,
+): Promise<ContainerReplacement> {
+  const oldContainer = await inspectContainer(engine, oldId, signal);
+  assertNotAutoRemoved(oldContainer);
+  const currentName = oldContainer.Name.replace(/^\//, '');
   // A container that was set aside by an interrupted attempt gets its name back.
-  const name = nameBefore(present, oldId) ?? present;
-  await removeUnborn(engine, oldId, name);
+  const name = nameBeforeSetAside(currentName, oldId) ?? currentName;
+  await removeUnstartedReplacements(engine, oldId, name);
   const { volume } = difference;
-  const brings = volume && !(await hasVolume(engine, volume.name, signal)) ? volume.name : undefined;
-  let isAside = name !== present;
-  let made: string | undefined;
-  const rollback = async (because: unknown) => {
+  const newVolumeName = volume && !(await hasVolume(engine, volume.name, signal)) ? volume.name : undefined;
+  let isSetAside = name !== currentName;
+  let createdId: string | undefined;
+  const rollback = async (reason: unknown) => {
     try {
-      if (made !== undefined) await removeContainer(engine, made, undefined, true);
-      await undo?.();
-      if (isAside) await renameContainer(engine, oldId, name);
-      if (old.State.Running) await startServer(engine, oldId);
-      if (brings !== undefined) await removeVolume(engine, brings);
+      if (createdId !== undefined) await removeContainer(engine, createdId, undefined, true);
+      await undoCopy?.();
+      if (isSetAside) await renameContainer(engine, oldId, name);
+      if (oldContainer.State.Running) await startServerContainer(engine, oldId);
+      if (newVolumeName !== undefined) await removeVolume(engine, newVolumeName);
     } catch (error) {
-      throw notAsBefore(name, because, error);
+      throw rollbackFailure(name, reason, error);
     }
   };
   throwIfCancelled(signal);
@@ -82,26 +82,26 @@ export async function replaceContainer(
   try {
     // The engine completes a request even if the client stops waiting. So the signal is checked between requests
     // instead.
-    await stopContainer(engine, oldId, { timeoutSeconds: STOP_SECONDS });
+    await stopContainer(engine, oldId, { timeoutSeconds: STOP_TIMEOUT_SECONDS });
     throwIfCancelled(signal);
     // A volume for one of our nodes gets the topology's labels, so that it is removed along with the topology.
-    const ours = volume && (await listTopologyContainers(engine)).find(({ facts }) => facts.id === oldId);
-    if (volume && ours?.labels)
-      await createVolume(engine, { name: volume.name, labels: writeTopologyLabels(ours.labels) });
+    const nodeRow = volume && (await listTopologyContainers(engine)).find(({ facts }) => facts.id === oldId);
+    if (volume && nodeRow?.labels)
+      await createVolume(engine, { name: volume.name, labels: writeTopologyLabels(nodeRow.labels) });
     const what = text('Container {0} could not be recreated', name);
-    const options = { name: replacementName(name, oldId), ...sameOptions(old, difference) };
-    made = await requestContainer(engine, what, options);
-    await fill(made, signal);
+    const options = { name: replacementName(name, oldId), ...cloneCreateOptions(oldContainer, difference) };
+    createdId = await requestCreateContainer(engine, what, options);
+    await copyData(createdId, signal);
     throwIfCancelled(signal);
-    if (!isAside) await renameContainer(engine, oldId, setAsideName(name, oldId));
-    isAside = true;
-    await renameContainer(engine, made, name);
-    await startServer(engine, made);
+    if (!isSetAside) await renameContainer(engine, oldId, setAsideName(name, oldId));
+    isSetAside = true;
+    await renameContainer(engine, createdId, name);
+    await startServerContainer(engine, createdId);
   } catch (error) {
     if (!(error instanceof LockLost)) await rollback(error);
     throw error;
   }
-  return { id: made, rollback, commit: () => removeSetAside(engine, name) };
+  return { id: createdId, rollback, commit: () => removeSetAsideContainers(engine, name) };
 }
 
 /**
@@ -109,43 +109,47 @@ export async function replaceContainer(
  * node is left with its volume, from which it is rebuilt.
  * @throws Failure
  */
-export async function rejoinHolder(engine: Engine, id: string, holderId: string): Promise<void> {
-  const old = await inspectContainer(engine, id);
-  const name = old.Name.replace(/^\//, '');
-  const same = sameOptions(old, {});
+export async function recreateInHolderNetwork(engine: Engine, id: string, holderId: string): Promise<void> {
+  const oldContainer = await inspectContainer(engine, id);
+  const name = oldContainer.Name.replace(/^\//, '');
+  const baseOptions = cloneCreateOptions(oldContainer, {});
   const isTagMoved =
-    !(await hasImage(engine, old.Config.Image)) ||
-    (await inspectImage(engine, old.Config.Image)).id !== old.Image;
+    !(await hasImage(engine, oldContainer.Config.Image)) ||
+    (await inspectImage(engine, oldContainer.Config.Image)).id !== oldContainer.Image;
   const options = {
-    ...same,
+    ...baseOptions,
     name,
-    Image: isTagMoved ? old.Image : old.Config.Image,
-    HostConfig: { ...same.HostConfig, NetworkMode: `container:${holderId}` },
+    Image: isTagMoved ? oldContainer.Image : oldContainer.Config.Image,
+    HostConfig: { ...baseOptions.HostConfig, NetworkMode: `container:${holderId}` },
   };
   await removeContainer(engine, id, undefined, true);
-  await requestContainer(engine, text('Container {0} could not be recreated', name), options);
+  await requestCreateContainer(engine, text('Container {0} could not be recreated', name), options);
 }
 
-const notAsBefore = (name: string, because: unknown, error: unknown): Failure =>
+const rollbackFailure = (name: string, reason: unknown, error: unknown): Failure =>
   new Failure(text('Container {0} could be neither recreated nor restored', name), {
-    why: `${errorMessage(because)}; ${errorMessage(error)}`,
+    why: `${errorMessage(reason)}; ${errorMessage(error)}`,
     next: text('Its data is intact. Use {0} again to continue.', userAction('repair')),
     remedies: ['retry', 'showLog'],
-    cause: new AggregateError([because, error]),
+    cause: new AggregateError([reason, error]),
   });
 
 /** Removes all containers that were set aside for one with this name. @throws Failure */
-export async function removeSetAside(engine: Engine, name: string): Promise<void> {
+export async function removeSetAsideContainers(engine: Engine, name: string): Promise<void> {
   const rows = await listAllContainers(engine);
-  for (const { facts } of rows.filter((row) => nameBefore(row.facts.name, row.facts.id) === name))
+  for (const { facts } of rows.filter((row) => nameBeforeSetAside(row.facts.name, row.facts.id) === name))
     await removeContainer(engine, facts.id, undefined, true);
 }
 
 /** Removes the replacements of a container that were created but never started. @throws Failure */
-export async function removeUnborn(engine: Engine, oldId: string, name: string): Promise<void> {
+export async function removeUnstartedReplacements(
+  engine: Engine,
+  oldId: string,
+  name: string,
+): Promise<void> {
   for (const { facts } of await listAllContainers(engine)) {
-    const hasItsName = facts.name === name && facts.id !== oldId && facts.state === 'created';
-    if (hasItsName || isReplacementFor(facts, oldId))
+    const hasSameName = facts.name === name && facts.id !== oldId && facts.state === 'created';
+    if (hasSameName || isReplacementFor(facts, oldId))
       await removeContainer(engine, facts.id, undefined, true);
   }
 }
@@ -175,52 +179,56 @@ export interface ContainerDifference {
 }
 
 /** Of `source:target:options`. On Windows, the source has a colon too, as in `C:/data:/data`. */
-const targetOf = (bind: string): string =>
+const bindTargetOf = (bind: string): string =>
   bind
     .split(':')
     .slice(1)
     .findLast((part) => part.startsWith('/')) ?? '';
 
 /** The options that create a copy of a container with the given differences. */
-export function sameOptions(
-  old: Dockerode.ContainerInspectInfo,
+export function cloneCreateOptions(
+  oldContainer: Dockerode.ContainerInspectInfo,
   difference: ContainerDifference,
 ): Dockerode.ContainerCreateOptions {
-  const { Config, HostConfig } = old;
-  const changed = (words: string[] | null | undefined) =>
-    words?.map((word) => difference.replaceArguments?.get(word) ?? word);
-  const stays = (destination: string) =>
+  const { Config, HostConfig } = oldContainer;
+  const withReplacedArgs = (args: string[] | null | undefined) =>
+    args?.map((word) => difference.replaceArguments?.get(word) ?? word);
+  const isMountKept = (destination: string) =>
     destination !== difference.unmount && destination !== difference.volume?.target;
-  const binds = (HostConfig.Binds ?? []).filter((bind) => stays(targetOf(bind)));
-  const mounts = (HostConfig.Mounts ?? []).filter((mount) => stays(mount.Target));
-  const stated = new Set([...binds.map(targetOf), ...mounts.map((m) => m.Target)]);
+  const binds = (HostConfig.Binds ?? []).filter((bind) => isMountKept(bindTargetOf(bind)));
+  const mounts = (HostConfig.Mounts ?? []).filter((mount) => isMountKept(mount.Target));
+  const explicitTargets = new Set([...binds.map(bindTargetOf), ...mounts.map((m) => m.Target)]);
   // Volumes declared by the image are not in the options by name. Without this, the new container would get empty ones.
-  const unnamed = (old.Mounts ?? []).flatMap(({ Type, Name, Destination }) =>
-    Type === 'volume' && Name && stays(Destination) && !stated.has(Destination)
+  const anonymousVolumes = (oldContainer.Mounts ?? []).flatMap(({ Type, Name, Destination }) =>
+    Type === 'volume' && Name && isMountKept(Destination) && !explicitTargets.has(Destination)
       ? [{ Type: 'volume' as const, Source: Name, Target: Destination }]
       : [],
   );
-  const entryPoint = changed(typeof Config.Entrypoint === 'string' ? [Config.Entrypoint] : Config.Entrypoint);
+  const entryPoint = withReplacedArgs(
+    typeof Config.Entrypoint === 'string' ? [Config.Entrypoint] : Config.Entrypoint,
+  );
   const { volume, publish, modules } = difference;
-  const added = volume ? [{ Type: 'volume' as const, Source: volume.name, Target: volume.target }] : [];
-  const tcp = publish ? `${publish.port}/tcp` : '';
-  const binding = publish && { [tcp]: [{ HostIp: publish.hostIp, HostPort: String(publish.port) }] };
+  const addedMounts = volume ? [{ Type: 'volume' as const, Source: volume.name, Target: volume.target }] : [];
+  const portKey = publish ? `${publish.port}/tcp` : '';
+  const binding = publish && { [portKey]: [{ HostIp: publish.hostIp, HostPort: String(publish.port) }] };
   // The engine rejects a host name and ports for a container that uses another one's network.
   const sharesNetwork = HostConfig.NetworkMode?.startsWith('container:');
   const options: Dockerode.ContainerCreateOptions = {
     ...Config,
     // A container without an explicit host name uses its id.
-    Hostname: sharesNetwork || old.Id.startsWith(Config.Hostname) ? undefined : Config.Hostname,
-    Cmd: changed(Config.Cmd) ?? [],
-    Entrypoint: modules ? cleaningEntryPoint(entryPoint ?? [], modules) : entryPoint,
-    ExposedPorts: sharesNetwork ? undefined : { ...Config.ExposedPorts, ...(publish ? { [tcp]: {} } : {}) },
+    Hostname: sharesNetwork || oldContainer.Id.startsWith(Config.Hostname) ? undefined : Config.Hostname,
+    Cmd: withReplacedArgs(Config.Cmd) ?? [],
+    Entrypoint: modules ? moduleCleanupEntryPoint(entryPoint ?? [], modules) : entryPoint,
+    ExposedPorts: sharesNetwork
+      ? undefined
+      : { ...Config.ExposedPorts, ...(publish ? { [portKey]: {} } : {}) },
     HostConfig: {
       ...HostConfig,
       Binds: binds,
-      Mounts: [...mounts, ...unnamed, ...added],
+      Mounts: [...mounts, ...anonymousVolumes, ...addedMounts],
       ...(binding && { PortBindings: { ...HostConfig.PortBindings, ...binding } }),
     },
-    NetworkingConfig: { EndpointsConfig: endpoints(old, difference.fixedAddress === true) },
+    NetworkingConfig: { EndpointsConfig: endpointsOf(oldContainer, difference.fixedAddress === true) },
   };
   return difference.image ? withImage(options, difference.image) : options;
 }
@@ -246,16 +254,19 @@ function withImage(
 }
 
 /** Its networks, with the addresses and aliases that were explicitly assigned, not those the engine adds by itself. */
-function endpoints(old: Dockerode.ContainerInspectInfo, fixed: boolean): Dockerode.EndpointsConfig {
-  const mode = old.HostConfig.NetworkMode ?? '';
-  const named = Object.entries(old.NetworkSettings.Networks ?? {}).filter(
+function endpointsOf(
+  oldContainer: Dockerode.ContainerInspectInfo,
+  fixAddress: boolean,
+): Dockerode.EndpointsConfig {
+  const mode = oldContainer.HostConfig.NetworkMode ?? '';
+  const userNetworks = Object.entries(oldContainer.NetworkSettings.Networks ?? {}).filter(
     ([name]) => !['host', 'none', 'bridge'].includes(name) && !mode.startsWith('container:'),
   );
   return Object.fromEntries(
-    named.map(([name, network]) => {
-      const given = network.IPAMConfig as { IPv4Address?: string } | null | undefined;
-      const address = given?.IPv4Address ?? (fixed ? network.IPAddress : undefined);
-      const aliases = (network.Aliases ?? []).filter((alias: string) => !old.Id.startsWith(alias));
+    userNetworks.map(([name, network]) => {
+      const ipamConfig = network.IPAMConfig as { IPv4Address?: string } | null | undefined;
+      const address = ipamConfig?.IPv4Address ?? (fixAddress ? network.IPAddress : undefined);
+      const aliases = (network.Aliases ?? []).filter((alias: string) => !oldContainer.Id.startsWith(alias));
       return [name, endpointSettings(aliases, address)];
     }),
   );

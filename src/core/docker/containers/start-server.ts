@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
 import type Dockerode from 'dockerode';
 import {
-  avoidsDuplicates,
-  loadedBy,
-  scriptedStart,
-  withoutBundled,
+  handlesDuplicateModules,
+  modulePathsIn,
+  parseScriptedStart,
+  withoutBundledModules,
 } from '../../model/config/bundled-modules';
-import { DATA_CONF } from '../../model/config/node-paths';
+import { DATA_CONF_PATH } from '../../model/config/node-paths';
 import { withMastersShardIds } from '../../model/config/shard-ids';
 import { Failure, withAdvice } from '../../model/failure';
 import type { BundledModules } from '../../model/observed/evidence';
@@ -15,13 +15,13 @@ import { text } from '../../model/text';
 import { getOrCreate } from '../../model/util/collections';
 import { withLoaderRights } from '../../stored/node-files';
 import type { Engine } from '../engine';
-import { isNotFound, isRefusal } from '../engine-errors';
-import { replaceFile } from '../files/file-owners';
+import { isEngineErrorResponse, isNotFound } from '../engine-errors';
+import { replaceContainerFile } from '../files/file-owners';
 import { readPlainFile } from '../files/files';
 import { readNodeLabels } from '../labels';
-import { attachedNetworks, connectNetwork } from '../networks/networks';
+import { connectNetwork, readAttachedNetworks } from '../networks/networks';
 import { PortTaken } from '../networks/port-holders';
-import { assertHolder } from '../networks/shared-network';
+import { requireNetworkHolder } from '../networks/shared-network';
 import { inspectContainer, startContainer } from './containers';
 
 /** Where our cluster nodes keep this file, and by default those of the official images. */
@@ -35,22 +35,28 @@ const NODES_CONF = '/data/nodes.conf';
  * If it is a node that shares a network, the holder of that network is started first.
  * @throws Failure, Cancelled
  */
-export async function startServer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
+export async function startServerContainer(engine: Engine, id: string, signal?: AbortSignal): Promise<void> {
   const container = await inspectContainer(engine, id, signal);
-  const modules = container.State.Running ? undefined : await bundledModulesOf(engine, container, signal);
+  const modules = container.State.Running ? undefined : await readBundledModules(engine, container, signal);
   if (modules)
-    await editFile(engine, id, modules.configFile, (conf) => withoutBundled(conf, modules.from), signal);
+    await editContainerFile(
+      engine,
+      id,
+      modules.configFile,
+      (conf) => withoutBundledModules(conf, modules.from),
+      signal,
+    );
   const node = readNodeLabels(container.Config.Labels ?? {});
   // A new container of ours may have the volume of an earlier one.
   if (container.State.Status === 'exited' || (node?.shape === 'cluster' && !container.State.Running))
-    await editFile(engine, id, NODES_CONF, withMastersShardIds, signal);
+    await editContainerFile(engine, id, NODES_CONF, withMastersShardIds, signal);
   if (node?.spec?.auth === 'users' && node.role !== 'sentinel' && !container.State.Running)
-    await editFile(engine, id, DATA_CONF, withLoaderRights, signal);
+    await editContainerFile(engine, id, DATA_CONF_PATH, withLoaderRights, signal);
   if (node && sharesNetwork(node.spec) && container.HostConfig.NetworkMode?.startsWith('container:')) {
-    const { facts: holder } = await assertHolder(engine, node, signal);
+    const { facts: holder } = await requireNetworkHolder(engine, node, signal);
     if (holder.state !== 'paused') await startHolder(engine, holder.id);
   }
-  await startOnItsPorts(engine, container, signal);
+  await startExistingContainer(engine, container, signal);
 }
 
 /** By container id. An engine may reply "already started" to a second request before the container is running. */
@@ -60,7 +66,7 @@ const startingHolders = new Map<string, Promise<void>>();
 function startHolder(engine: Engine, id: string): Promise<void> {
   return getOrCreate(startingHolders, id, () =>
     inspectContainer(engine, id)
-      .then((holder) => startOnItsPorts(engine, holder))
+      .then((holder) => startExistingContainer(engine, holder))
       .finally(() => startingHolders.delete(id)),
   );
 }
@@ -70,31 +76,31 @@ async function restoreNetworks(
   engine: Engine,
   { Id, NetworkSettings }: Dockerode.ContainerInspectInfo,
 ): Promise<void> {
-  const left = await attachedNetworks(engine, Id);
+  const stillAttached = await readAttachedNetworks(engine, Id);
   for (const [name, { IPAMConfig, Aliases }] of Object.entries(NetworkSettings.Networks ?? {}))
-    if (!left.has(name))
+    if (!stillAttached.has(name))
       await connectNetwork(engine, Id, name, {
         address: IPAMConfig?.IPv4Address || undefined,
         aliases: Aliases ?? [],
       });
 }
 
-async function startOnItsPorts(
+async function startExistingContainer(
   engine: Engine,
   container: Dockerode.ContainerInspectInfo,
   signal?: AbortSignal,
 ): Promise<void> {
   await startContainer(engine, container.Id, signal).catch(async (error: unknown) => {
-    if (isRefusal(error) && !isNotFound(error)) await restoreNetworks(engine, container);
+    if (isEngineErrorResponse(error) && !isNotFound(error)) await restoreNetworks(engine, container);
     if (!(error instanceof Failure && error.remedies.includes('choosePorts'))) throw error;
     // The ports of an existing container cannot be changed.
-    const stopIt = text('Another program uses this port. Stop that program, then try again.');
-    throw withAdvice(error, error instanceof PortTaken ? error.next : stopIt, ['retry']);
+    const stopProgramAdvice = text('Another program uses this port. Stop that program, then try again.');
+    throw withAdvice(error, error instanceof PortTaken ? error.next : stopProgramAdvice, ['retry']);
   });
 }
 
 /** Changes a file, if it exists. @throws Failure, Cancelled */
-export async function editFile(
+export async function editContainerFile(
   engine: Engine,
   id: string,
   path: string,
@@ -103,32 +109,32 @@ export async function editFile(
 ): Promise<void> {
   const file = await readPlainFile(engine, id, path, signal);
   // Latin-1 preserves every byte: a password may not be valid text.
-  const conf = file?.content.toString('latin1') ?? '';
-  const clean = edit(conf);
-  if (!file || clean === conf) return;
-  await replaceFile(engine, id, path, file, Buffer.from(clean, 'latin1'), signal);
+  const content = file?.content.toString('latin1') ?? '';
+  const edited = edit(content);
+  if (!file || edited === content) return;
+  await replaceContainerFile(engine, id, path, file, Buffer.from(edited, 'latin1'), signal);
 }
 
 /** A script that hands over to another one. */
-const GOES_ON = /\bexec\s+([\w./-]+\.sh)\s+"\$@"/;
+const EXEC_NEXT_SCRIPT = /\bexec\s+([\w./-]+\.sh)\s+"\$@"/;
 
 /** The engine's default search path if the image does not set one. */
-const USUAL_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
  * The modules that a container's entry point loads, as read from its scripts. Undefined if the configuration file
  * cannot load any of them a second time. The container need not be running.
  * @throws Failure, Cancelled
  */
-export async function bundledModulesOf(
+export async function readBundledModules(
   engine: Engine,
   container: Dockerode.ContainerInspectInfo,
   signal?: AbortSignal,
 ): Promise<BundledModules | undefined> {
-  const start = scriptedStart([container.Path, ...container.Args]);
-  if (!start || start.scripts.some(avoidsDuplicates)) return undefined;
+  const start = parseScriptedStart([container.Path, ...container.Args]);
+  if (!start || start.scripts.some(handlesDuplicateModules)) return undefined;
   const scripts = await readScripts(engine, container, start.scripts, signal);
-  const from = scripts.some(avoidsDuplicates) ? [] : scripts.flatMap(loadedBy);
+  const from = scripts.some(handlesDuplicateModules) ? [] : scripts.flatMap(modulePathsIn);
   const configFile = posix.resolve(container.Config.WorkingDir || '/', start.configFile);
   return from.length === 0 ? undefined : { from, configFile };
 }
@@ -141,33 +147,35 @@ export async function bundledModulesOf(
 export async function readScripts(
   engine: Engine,
   { Id, Config }: Dockerode.ContainerInspectInfo,
-  words: readonly string[],
+  args: readonly string[],
   signal?: AbortSignal,
 ): Promise<string[]> {
   const folder = Config.WorkingDir || '/';
-  const searched = (/^PATH=(.*)$/m.exec((Config.Env ?? []).join('\n'))?.[1] ?? USUAL_PATH).split(':');
+  const searchPath = (/^PATH=(.*)$/m.exec((Config.Env ?? []).join('\n'))?.[1] ?? DEFAULT_PATH).split(':');
   const scripts: string[] = [];
-  const names = new Set(words.filter((word) => word.endsWith('.sh')));
+  const names = new Set(args.filter((word) => word.endsWith('.sh')));
   for (const name of names) {
-    const paths = (name.includes('/') ? [folder] : searched).map((place) => posix.resolve(place, name));
-    const script = await firstFile(engine, Id, paths, signal);
+    const paths = (name.includes('/') ? [folder] : searchPath).map((directory) =>
+      posix.resolve(directory, name),
+    );
+    const script = await readFirstExistingFile(engine, Id, paths, signal);
     scripts.push(script);
-    const next = GOES_ON.exec(script)?.[1];
-    if (next) names.add(next);
+    const nextScript = EXEC_NEXT_SCRIPT.exec(script)?.[1];
+    if (nextScript) names.add(nextScript);
   }
   return scripts;
 }
 
 /** The content of the first of these files that exists, or an empty string. */
-async function firstFile(
+async function readFirstExistingFile(
   engine: Engine,
   containerId: string,
   paths: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<string> {
   for (const path of paths) {
-    const found = await readPlainFile(engine, containerId, path, signal);
-    if (found) return found.content.toString('utf8');
+    const file = await readPlainFile(engine, containerId, path, signal);
+    if (file) return file.content.toString('utf8');
   }
   return '';
 }

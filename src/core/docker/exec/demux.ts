@@ -1,16 +1,16 @@
 /** The stream that a chunk belongs to. `plain` means the engine's own message, sent where a frame was expected. */
-export type Source = 'stdout' | 'stderr' | 'plain';
+export type OutputSource = 'stdout' | 'stderr' | 'plain';
 
-const HEADER = 8;
+const HEADER_BYTES = 8;
 
 /**
  * How the messages of runtimes (runc, crun) begin if a program could not be run. They arrive on the program's output.
  */
-const NOT_RUN = /^(OCI runtime exec failed|OCI runtime error|crun: |runc: )/;
+const RUNTIME_ERROR_PREFIX = /^(OCI runtime exec failed|OCI runtime error|crun: |runc: )/;
 
 /** Whether output that should be the program's is really a message that it could not be run. */
-export function saysNotRun(output: Buffer | string): boolean {
-  return NOT_RUN.test(output.slice(0, 40).toString());
+export function isRuntimeError(output: Buffer | string): boolean {
+  return RUNTIME_ERROR_PREFIX.test(output.slice(0, 40).toString());
 }
 
 /**
@@ -20,13 +20,13 @@ export function saysNotRun(output: Buffer | string): boolean {
  * that a program could not be run.
  */
 export class Demultiplexer {
-  private head = Buffer.alloc(0);
-  private source: Source | undefined;
+  private header = Buffer.alloc(0);
+  private source: OutputSource | undefined;
   /** Bytes of the current frame still to come. */
   private remaining = 0;
-  private framed = false;
+  private isFramed = false;
 
-  constructor(private readonly onPiece: (source: Source, piece: Buffer) => void) {}
+  constructor(private readonly onPiece: (source: OutputSource, piece: Buffer) => void) {}
 
   /** Processes the next bytes of the stream. @throws Error if it was framed and no longer is. */
   write(chunk: Buffer): void {
@@ -51,27 +51,27 @@ export class Demultiplexer {
 
   /** The stream has ended. Anything too short for a frame is plain text. */
   end(): void {
-    if (this.head.length > 0 && !this.framed) this.onPiece('plain', this.head);
-    this.head = Buffer.alloc(0);
+    if (this.header.length > 0 && !this.isFramed) this.onPiece('plain', this.header);
+    this.header = Buffer.alloc(0);
   }
 
   private readHeader(chunk: Buffer): Buffer {
-    const missing = HEADER - this.head.length;
-    this.head = Buffer.concat([this.head, chunk.subarray(0, missing)]);
+    const missing = HEADER_BYTES - this.header.length;
+    this.header = Buffer.concat([this.header, chunk.subarray(0, missing)]);
     const rest = chunk.subarray(missing);
-    if (!looksFramed(this.head)) {
-      if (this.framed) throw new Error('the engine sent a malformed stream');
+    if (!looksFramed(this.header)) {
+      if (this.isFramed) throw new Error('the engine sent a malformed stream');
       this.source = 'plain';
-      const head = this.head;
-      this.head = Buffer.alloc(0);
-      this.onPiece('plain', head);
+      const header = this.header;
+      this.header = Buffer.alloc(0);
+      this.onPiece('plain', header);
       return rest;
     }
-    if (this.head.length < HEADER) return rest;
-    this.framed = true;
-    this.remaining = this.head.readUInt32BE(4);
-    this.source = this.remaining === 0 ? undefined : this.head[0] === 2 ? 'stderr' : 'stdout';
-    this.head = Buffer.alloc(0);
+    if (this.header.length < HEADER_BYTES) return rest;
+    this.isFramed = true;
+    this.remaining = this.header.readUInt32BE(4);
+    this.source = this.remaining === 0 ? undefined : this.header[0] === 2 ? 'stderr' : 'stdout';
+    this.header = Buffer.alloc(0);
     return rest;
   }
 }
@@ -84,7 +84,7 @@ export function combinedOutput(stream: Buffer): string {
 }
 
 /** Checks the part of a header that has arrived so far. */
-function looksFramed(head: Buffer): boolean {
-  const [kind = 0, ...zeros] = head.subarray(0, 4);
+function looksFramed(header: Buffer): boolean {
+  const [kind = 0, ...zeros] = header.subarray(0, 4);
   return kind <= 2 && zeros.every((byte) => byte === 0);
 }

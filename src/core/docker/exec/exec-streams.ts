@@ -1,14 +1,14 @@
 import { addAbortSignal, type Readable, Writable } from 'node:stream';
 import { throwIfCancelled } from '../../model/failure';
-import { type Engine, request } from '../engine';
+import { type Engine, requestEngine } from '../engine';
 import { Demultiplexer } from './demux';
-import { notRunIn, startExec, waitForExitCode } from './exec';
+import { execFailedText, startExec, waitForExitCode } from './exec';
 
 /**
  * Copies frames from its input: each is a line with its length, and that many bytes. The length 0 ends the input. Unlike
  * `head` in BusyBox, `dd` never reads ahead. Without `fullblock`, only blocks of one byte are sure to be read whole.
  */
-const UNFRAME = `
+const UNFRAME_SCRIPT = `
 trap exit TERM
 echo $$
 dd iflag=fullblock count=0 </dev/null && whole=yes || whole=
@@ -17,7 +17,7 @@ while read -r size && [ "$size" != 0 ]; do
 done`;
 
 /** The program may exit before its input ends. The shell would then wait for the copying, so that is ended too. */
-const RUN = `
+const RUN_SCRIPT = `
 command -v dd >/dev/null || { echo "This image lacks dd, which is needed to pass on the input." >&2; exit 127; }
 sh -c "$0" 2>/dev/null | { read -r copying; "$@"; code=$?; kill "$copying" 2>/dev/null; exit $code; }`;
 
@@ -25,8 +25,8 @@ sh -c "$0" 2>/dev/null | { read -r copying; "$@"; code=$?; kill "$copying" 2>/de
 export const withFramedInput = (command: readonly string[]): string[] => [
   'sh',
   '-c',
-  RUN,
-  UNFRAME,
+  RUN_SCRIPT,
+  UNFRAME_SCRIPT,
   ...command,
 ];
 
@@ -84,28 +84,28 @@ export async function execWithStreams(
   { stdin, stdout, stderr, signal }: ExecStreams,
   firstInput?: string,
 ): Promise<number> {
-  const what = notRunIn(id, command);
-  const started = stdin ? withFramedInput(command) : command;
-  const open = (abortSignal: AbortSignal) => startExec(engine, id, started, abortSignal);
-  const { exec, stream } = await request(engine, what, open, { signal });
+  const what = execFailedText(id, command);
+  const fullCommand = stdin ? withFramedInput(command) : command;
+  const open = (abortSignal: AbortSignal) => startExec(engine, id, fullCommand, abortSignal);
+  const { exec, stream } = await requestEngine(engine, what, open, { signal });
   addAbortSignal(signal, stream);
   const input = stdin ? new FramedInput(stream) : stream;
   if (firstInput !== undefined) input.write(firstInput);
   stdin?.pipe(input);
-  let written: Promise<unknown> | undefined;
+  let lastWrite: Promise<unknown> | undefined;
   const demultiplexer = new Demultiplexer((source, piece) => {
-    written = new Promise((resolve) => (source === 'stdout' ? stdout : stderr).write(piece, resolve));
+    lastWrite = new Promise((resolve) => (source === 'stdout' ? stdout : stderr).write(piece, resolve));
   });
   try {
     for await (const chunk of stream) {
       demultiplexer.write(Buffer.from(chunk));
       // A slow reader must not fill our memory.
-      await written;
+      await lastWrite;
     }
     demultiplexer.end();
   } catch (error) {
     throwIfCancelled(signal);
-    throw await engine.failure(what, error);
+    throw await engine.toFailure(what, error);
   }
-  return request(engine, what, (abortSignal) => waitForExitCode(exec, abortSignal), { signal });
+  return requestEngine(engine, what, (abortSignal) => waitForExitCode(exec, abortSignal), { signal });
 }

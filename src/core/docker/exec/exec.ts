@@ -8,9 +8,9 @@ import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { SocketLike } from '../../socket-like';
 import { withTimeout } from '../../time-limits';
-import { type Engine, notResponding, type RequestOptions, request } from '../engine';
-import { engineWords, ignoreNotFound } from '../engine-errors';
-import { Demultiplexer, type Source, saysNotRun } from './demux';
+import { type Engine, type EngineRequestOptions, engineNotResponding, requestEngine } from '../engine';
+import { engineErrorMessage, ignoreNotFound } from '../engine-errors';
+import { Demultiplexer, isRuntimeError, type OutputSource } from './demux';
 
 interface ExecResult {
   /** 126 or 127 if the program could not be run; `stderr` then has the engine's message. */
@@ -19,7 +19,7 @@ interface ExecResult {
   readonly stderr: string;
 }
 
-export const notRunIn = (id: string, cmd: readonly string[]): Text =>
+export const execFailedText = (id: string, cmd: readonly string[]): Text =>
   text('"{0}" could not be run in container {1}', cmd[0] ?? '', shortContainerId(id));
 
 /** Starts a program in a container and connects to it, by default to its input too. Call it within a request. */
@@ -30,16 +30,21 @@ export async function startExec(
   abortSignal: AbortSignal,
   options: Dockerode.ExecCreateOptions = {},
 ): Promise<{ exec: Dockerode.Exec; stream: Duplex }> {
-  const asked = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: false, ...options };
+  const execOptions = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: false, ...options };
   const exec = await engine.docker
     .getContainer(id)
-    .exec({ ...asked, Cmd: [...cmd], abortSignal })
+    .exec({ ...execOptions, Cmd: [...cmd], abortSignal })
     .catch((error: unknown) => {
       // Podman's message names neither the container nor its state.
-      if (!/only create exec sessions on running containers/.test(engineWords(error))) throw error;
+      if (!/only create exec sessions on running containers/.test(engineErrorMessage(error))) throw error;
       throw new Error(`container ${id} is not running`, { cause: error });
     });
-  const stream = await exec.start({ hijack: true, stdin: asked.AttachStdin, Tty: asked.Tty, abortSignal });
+  const stream = await exec.start({
+    hijack: true,
+    stdin: execOptions.AttachStdin,
+    Tty: execOptions.Tty,
+    abortSignal,
+  });
   if (abortSignal.aborted) stream.destroy();
   return { exec, stream };
 }
@@ -49,29 +54,29 @@ export async function startExec(
  * cancellation we only stop listening: the engine has no way to end the program.
  * @throws Failure, Cancelled.
  */
-export function exec(
+export function execInContainer(
   engine: Engine,
   id: string,
   cmd: readonly string[],
-  options: RequestOptions & { readonly user?: string } = {},
+  options: EngineRequestOptions & { readonly user?: string } = {},
 ): Promise<ExecResult> {
   const run = async (abortSignal: AbortSignal): Promise<ExecResult> => {
-    const asked = { AttachStdin: false, ...(options.user && { User: options.user }) };
-    const { exec: made, stream } = await startExec(engine, id, cmd, abortSignal, asked);
+    const execOptions = { AttachStdin: false, ...(options.user && { User: options.user }) };
+    const { exec: createdExec, stream } = await startExec(engine, id, cmd, abortSignal, execOptions);
     abortSignal.addEventListener('abort', () => stream.destroy(), { once: true });
-    const said: Record<'stdout' | 'stderr', Buffer[]> = { stdout: [], stderr: [] };
+    const chunks: Record<'stdout' | 'stderr', Buffer[]> = { stdout: [], stderr: [] };
     const demultiplexer = new Demultiplexer((source, piece) => {
-      said[source === 'stdout' ? 'stdout' : 'stderr'].push(piece);
+      chunks[source === 'stdout' ? 'stdout' : 'stderr'].push(piece);
     });
     for await (const chunk of stream) demultiplexer.write(Buffer.from(chunk));
     demultiplexer.end();
-    const exitCode = await waitForExitCode(made, abortSignal);
-    const stdout = Buffer.concat(said.stdout).toString();
-    const stderr = Buffer.concat(said.stderr).toString();
-    const notRun = exitCode >= 126 && saysNotRun(stdout);
-    return notRun ? { exitCode, stdout: '', stderr: stderr + stdout } : { exitCode, stdout, stderr };
+    const exitCode = await waitForExitCode(createdExec, abortSignal);
+    const stdout = Buffer.concat(chunks.stdout).toString();
+    const stderr = Buffer.concat(chunks.stderr).toString();
+    const failedToStart = exitCode >= 126 && isRuntimeError(stdout);
+    return failedToStart ? { exitCode, stdout: '', stderr: stderr + stdout } : { exitCode, stdout, stderr };
   };
-  return request(engine, notRunIn(id, cmd), run, options);
+  return requestEngine(engine, execFailedText(id, cmd), run, options);
 }
 
 /**
@@ -92,22 +97,22 @@ class ExecError extends Error {
 }
 
 /** How much of a program's standard error to keep, characters. */
-const WORDS_KEPT = 4000;
+const MAX_STDERR_LENGTH = 4000;
 
 /** A program in a container, with its standard input and output combined into one binary-safe stream. */
 class ExecStream extends SocketLike {
   private readonly demultiplexer: Demultiplexer;
   /** The end of the program's standard error. */
   stderr = '';
-  private plain = '';
-  private answered = false;
+  private engineMessage = '';
+  private hasOutput = false;
 
   constructor(
     private readonly connection: Duplex,
     readonly execId: string,
   ) {
     super();
-    this.demultiplexer = new Demultiplexer((source, piece) => this.accept(source, piece));
+    this.demultiplexer = new Demultiplexer((source, piece) => this.onPiece(source, piece));
     connection.on('data', (chunk: Buffer) => {
       try {
         this.demultiplexer.write(chunk);
@@ -122,13 +127,13 @@ class ExecStream extends SocketLike {
     });
   }
 
-  private accept(source: Source, piece: Buffer): void {
+  private onPiece(source: OutputSource, piece: Buffer): void {
     if (source === 'stderr') {
-      this.stderr = (this.stderr + piece.toString()).slice(-WORDS_KEPT);
-    } else if (source === 'plain' || this.plain || (!this.answered && saysNotRun(piece))) {
-      this.plain = (this.plain + piece.toString()).slice(-WORDS_KEPT);
+      this.stderr = (this.stderr + piece.toString()).slice(-MAX_STDERR_LENGTH);
+    } else if (source === 'plain' || this.engineMessage || (!this.hasOutput && isRuntimeError(piece))) {
+      this.engineMessage = (this.engineMessage + piece.toString()).slice(-MAX_STDERR_LENGTH);
     } else {
-      this.answered = true;
+      this.hasOutput = true;
       if (!this.push(piece)) this.connection.pause();
     }
   }
@@ -136,8 +141,8 @@ class ExecStream extends SocketLike {
   private finish(): void {
     if (this.destroyed) return;
     this.demultiplexer.end();
-    const said = (this.plain || (this.answered ? '' : this.stderr)).trim();
-    if (said) this.destroy(new ExecError(said));
+    const errorOutput = (this.engineMessage || (this.hasOutput ? '' : this.stderr)).trim();
+    if (errorOutput) this.destroy(new ExecError(errorOutput));
     else this.push(null);
   }
 
@@ -170,17 +175,19 @@ export async function openExec(
   engine: Engine,
   id: string,
   cmd: readonly string[],
-  options: RequestOptions = {},
+  options: EngineRequestOptions = {},
 ): Promise<ExecStream> {
   const open = (abortSignal: AbortSignal) => startExec(engine, id, cmd, abortSignal);
-  const { stream, exec: made } = await request(engine, notRunIn(id, cmd), open, options);
-  return new ExecStream(stream, made.id);
+  const { stream, exec: createdExec } = await requestEngine(engine, execFailedText(id, cmd), open, options);
+  return new ExecStream(stream, createdExec.id);
 }
 
 /** Whether a program in a container has not exited yet. The engine forgets it some minutes after it has. @throws Failure */
 export async function isExecRunning(engine: Engine, execId: string): Promise<boolean> {
-  const ask = (abortSignal: AbortSignal) => engine.docker.getExec(execId).inspect({ abortSignal });
-  return (await request(engine, notResponding(engine), ask).catch(ignoreNotFound))?.Running === true;
+  const send = (abortSignal: AbortSignal) => engine.docker.getExec(execId).inspect({ abortSignal });
+  return (
+    (await requestEngine(engine, engineNotResponding(engine), send).catch(ignoreNotFound))?.Running === true
+  );
 }
 
 /**
@@ -218,7 +225,7 @@ export function openTunnel(
 }
 
 /** How long a probe waits for a connection, s. */
-const PROBE_S = 2;
+const PROBE_TIMEOUT_SECONDS = 2;
 
 /**
  * Tries to connect from inside a container to an address, without sending anything.
@@ -233,12 +240,17 @@ export async function probePort(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const script = [
-    `command -v bash >/dev/null && exec timeout ${PROBE_S} bash -c ': </dev/tcp/$0/$1' "$0" "$1"`,
-    `exec nc -vz -w ${PROBE_S} "$0" "$1"`,
+    `command -v bash >/dev/null && exec timeout ${PROBE_TIMEOUT_SECONDS} bash -c ': </dev/tcp/$0/$1' "$0" "$1"`,
+    `exec nc -vz -w ${PROBE_TIMEOUT_SECONDS} "$0" "$1"`,
   ].join('; ');
-  const { exitCode, stderr } = await exec(engine, containerId, ['sh', '-c', script, host, `${port}`], {
-    signal,
-  });
+  const { exitCode, stderr } = await execInContainer(
+    engine,
+    containerId,
+    ['sh', '-c', script, host, `${port}`],
+    {
+      signal,
+    },
+  );
   // A BusyBox nc without -z prints its usage, and has tried nothing.
   if ([0, 126, 127].includes(exitCode) || /refused|usage:/i.test(stderr)) return undefined;
   return `${host}:${port}: ${stderr.trim().split(': ').at(-1) || 'no response'}`;
@@ -263,5 +275,5 @@ export function tunnelScript(port: number, host = '127.0.0.1'): string {
  * container is paused meanwhile, it stays open for a second after that. BusyBox's `cat` would lock the pipe while it waits
  * for input (sendfile), so `dd` copies.
  */
-export const lingeringTunnel = (port: number, host: string | undefined, seconds: number): string =>
+export const lingeringTunnelScript = (port: number, host: string | undefined, seconds: number): string =>
   `{ sleep ${seconds} & dd bs=65536 2>/dev/null; wait; sleep 1; } | { ${tunnelScript(port, host)}; }`;

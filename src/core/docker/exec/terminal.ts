@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { errorMessage } from '../../model/failure';
 import { text } from '../../model/text';
-import { type Engine, request } from '../engine';
-import { notRunIn, exec as run, startExec, waitForExitCode } from './exec';
+import { type Engine, requestEngine } from '../engine';
+import { execFailedText, execInContainer as run, startExec, waitForExitCode } from './exec';
 
 /** A program in a container, attached to a terminal. */
 export interface ContainerTerminal {
@@ -24,10 +24,10 @@ interface TerminalOptions {
 }
 
 /** The output also ends if the connection breaks. The program then keeps running, so no exit code will come. ms */
-const EXIT_CODE_MS = 3000;
+const EXIT_CODE_TIMEOUT_MS = 3000;
 
 /** Ends the processes that have a variable in their environment. The engine has no request for ending an exec. */
-const END_MARKED = 'for p in $(grep -ls "$0" /proc/[0-9]*/environ | cut -d/ -f3); do kill "$p"; done';
+const KILL_MARKED_SCRIPT = 'for p in $(grep -ls "$0" /proc/[0-9]*/environ | cut -d/ -f3); do kill "$p"; done';
 
 /**
  * Runs a program in a running container with a terminal, as `docker exec -it` does.
@@ -39,16 +39,16 @@ export async function openTerminal(
   command: readonly string[],
   options: TerminalOptions,
 ): Promise<ContainerTerminal> {
-  const what = notRunIn(id, command);
-  const mark = `TOPOLOGY_LAB_TERMINAL=${randomUUID()}`;
-  const Env = ['TERM=xterm-256color', 'LANG=C.UTF-8', mark];
+  const what = execFailedText(id, command);
+  const markerVariable = `TOPOLOGY_LAB_TERMINAL=${randomUUID()}`;
+  const Env = ['TERM=xterm-256color', 'LANG=C.UTF-8', markerVariable];
   const open = (abortSignal: AbortSignal) => startExec(engine, id, command, abortSignal, { Tty: true, Env });
-  const { exec, stream } = await request(engine, what, open, { signal: options.signal });
-  let over = false;
-  const end = async () => {
-    if (over) return;
-    over = true;
-    const abortSignal = AbortSignal.timeout(EXIT_CODE_MS);
+  const { exec, stream } = await requestEngine(engine, what, open, { signal: options.signal });
+  let hasEnded = false;
+  const onStreamEnd = async () => {
+    if (hasEnded) return;
+    hasEnded = true;
+    const abortSignal = AbortSignal.timeout(EXIT_CODE_TIMEOUT_MS);
     await waitForExitCode(exec, abortSignal).then(
       (code) => options.onEnd(code),
       (error: unknown) =>
@@ -58,27 +58,27 @@ export async function openTerminal(
   // A character may be split between two chunks.
   const decoder = new TextDecoder();
   stream.on('data', (piece: Buffer) => {
-    if (!over) options.onData(decoder.decode(piece, { stream: true }));
+    if (!hasEnded) options.onData(decoder.decode(piece, { stream: true }));
   });
   stream.once('error', (error) => {
-    if (!over) options.onData(`\r\n${errorMessage(error)}\r\n`);
+    if (!hasEnded) options.onData(`\r\n${errorMessage(error)}\r\n`);
   });
-  stream.once('close', end);
-  stream.once('end', end);
+  stream.once('close', onStreamEnd);
+  stream.once('end', onStreamEnd);
   return {
     write: (data) => {
-      if (!over) stream.write(data);
+      if (!hasEnded) stream.write(data);
     },
     resize: (columns, rows) =>
-      request(engine, text('The terminal could not be resized'), async (abortSignal) => {
+      requestEngine(engine, text('The terminal could not be resized'), async (abortSignal) => {
         await exec.resize({ h: rows, w: columns, abortSignal });
       }),
     close: async () => {
-      if (over) return void stream.destroy();
-      over = true;
+      if (hasEnded) return void stream.destroy();
+      hasEnded = true;
       // Ctrl+C also arrives if our process is about to exit, or the container is paused.
       stream.write('\x03');
-      await run(engine, id, ['sh', '-c', END_MARKED, mark]).finally(() => stream.destroy());
+      await run(engine, id, ['sh', '-c', KILL_MARKED_SCRIPT, markerVariable]).finally(() => stream.destroy());
     },
   };
 }

@@ -5,25 +5,25 @@
 
 import { posix } from 'node:path';
 import { isPodman } from '../connection/podman';
-import { type Engine, request } from '../engine';
-import { probePath, putFiles, readHeader, type Source, unreadable } from './files';
-import type { Owner, UnpackedFile } from './tar';
+import { type Engine, requestEngine } from '../engine';
+import { type ContainerPath, putFiles, readFailedText, readTarHeader, runScriptOnPath } from './files';
+import type { FileOwner, UnpackedFile } from './tar';
 
 /** The owner of a folder in a container, or undefined if there is no such folder. @throws Failure, Cancelled */
-export async function ownerOfFolder(
+export async function readFolderOwner(
   engine: Engine,
   containerId: string,
   path: string,
   signal?: AbortSignal,
-): Promise<Owner | undefined> {
+): Promise<FileOwner | undefined> {
   const source = { engine, containerId, path, signal };
-  const stated = await readHeader(source);
-  if (!stated) return undefined;
-  return (await ownerOnPodman(source)) ?? { uid: stated.uid ?? 0, gid: stated.gid ?? 0 };
+  const header = await readTarHeader(source);
+  if (!header) return undefined;
+  return (await readOwnerOnPodman(source)) ?? { uid: header.uid ?? 0, gid: header.gid ?? 0 };
 }
 
 /** Gives a file that was read from a container new content, and keeps its owner and mode. @throws Failure, Cancelled */
-export async function replaceFile(
+export async function replaceContainerFile(
   engine: Engine,
   containerId: string,
   path: string,
@@ -31,20 +31,21 @@ export async function replaceFile(
   content: Buffer,
   signal?: AbortSignal,
 ): Promise<void> {
-  const owner = await ownerOnPodman({ engine, containerId, path, signal });
+  const owner = await readOwnerOnPodman({ engine, containerId, path, signal });
   const changed = { ...file, ...owner, path: posix.basename(path), content };
   await putFiles(engine, containerId, posix.dirname(path), [changed], { signal });
 }
 
 /** A file that is neither in a volume nor in the image was probably written by the owner of its folder. */
-const STAT = 'stat -c %u:%g "$1" 2>/dev/null || stat -c %u:%g "$(dirname "$1")"';
+const STAT_OWNER_SCRIPT = 'stat -c %u:%g "$1" 2>/dev/null || stat -c %u:%g "$(dirname "$1")"';
 
 /** Undefined on other engines, and if the image has no `stat`. */
-async function ownerOnPodman(source: Source): Promise<Owner | undefined> {
+async function readOwnerOnPodman(source: ContainerPath): Promise<FileOwner | undefined> {
   const { engine, containerId, path, signal } = source;
-  const what = unreadable(path, containerId);
-  if (!(await request(engine, what, (abortSignal) => isPodman(engine, abortSignal), { signal })))
+  const what = readFailedText(path, containerId);
+  if (!(await requestEngine(engine, what, (abortSignal) => isPodman(engine, abortSignal), { signal })))
     return undefined;
-  const [, uid, gid] = /^(\d+):(\d+)$/m.exec((await probePath(source, 'owner', STAT)).output) ?? [];
+  const [, uid, gid] =
+    /^(\d+):(\d+)$/m.exec((await runScriptOnPath(source, 'owner', STAT_OWNER_SCRIPT)).output) ?? [];
   return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
 }

@@ -3,24 +3,25 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import { causedBy, Failure } from '../../model/failure';
 import type { Engine } from '../engine';
-import { exec, openExec } from '../exec/exec';
-import { unwritable } from './files';
+import { execInContainer, openExec } from '../exec/exec';
+import { writeFailedText } from './files';
 
 /** Allows for files of many gigabytes on a slow connection. ms */
-const TRANSFER_MS = 3_600_000;
+const TRANSFER_TIMEOUT_MS = 3_600_000;
 
 /** Runs a program with its input and output as a stream, until it is canceled or takes too long. */
-async function withProgram<T>(
+async function withExecStream<T>(
   engine: Engine,
   containerId: string,
   command: readonly string[],
   signal: AbortSignal,
-  act: (stream: Awaited<ReturnType<typeof openExec>>) => Promise<T>,
+  useStream: (stream: Awaited<ReturnType<typeof openExec>>) => Promise<T>,
 ): Promise<T> {
   const stream = await openExec(engine, containerId, command, { signal });
-  for (const end of [signal, AbortSignal.timeout(TRANSFER_MS)]) addAbortSignal(end, stream);
+  for (const abortSignal of [signal, AbortSignal.timeout(TRANSFER_TIMEOUT_MS)])
+    addAbortSignal(abortSignal, stream);
   try {
-    return await act(stream);
+    return await useStream(stream);
   } finally {
     stream.destroy();
   }
@@ -38,7 +39,7 @@ export function uploadFile(
   signal: AbortSignal,
 ): Promise<void> {
   const command = ['sh', '-c', 'head -c "$0" > "$1" && stat -c %s "$1"', String(bytes), path];
-  return withProgram(engine, containerId, command, signal, async (stream) => {
+  return withExecStream(engine, containerId, command, signal, async (stream) => {
     content.on('error', (error) => stream.destroy(error)).pipe(stream, { end: false });
     const written = Number(await readText(stream));
     if (written !== bytes) throw new Error(`only ${written} of ${bytes} bytes arrived`);
@@ -52,7 +53,7 @@ export const downloadFile = (
   path: string,
   signal: AbortSignal,
   consume: (content: Readable) => Promise<void>,
-): Promise<void> => withProgram(engine, containerId, ['cat', path], signal, consume);
+): Promise<void> => withExecStream(engine, containerId, ['cat', path], signal, consume);
 
 /** The SHA-256 of a file in a running container, in hexadecimal. */
 export async function fileChecksum(
@@ -61,9 +62,9 @@ export async function fileChecksum(
   path: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const { exitCode, stdout, stderr } = await exec(engine, containerId, ['sha256sum', path], {
+  const { exitCode, stdout, stderr } = await execInContainer(engine, containerId, ['sha256sum', path], {
     signal,
-    timeoutMs: TRANSFER_MS,
+    timeoutMs: TRANSFER_TIMEOUT_MS,
   });
   if (exitCode !== 0) throw new Error(stderr.trim());
   return stdout.slice(0, 64);
@@ -74,7 +75,7 @@ export async function fileChecksum(
  * is kept open, so that no other gets its inode number. $0: its name; $1: its destination; $2: whether it stays there;
  * $3: a unique suffix.
  */
-const KEEPER = `
+const STAGING_SCRIPT = `
 trap '' PIPE
 next() { echo ok && read -r word && [ "$word" = next ]; }
 rm -rf "$1".staged.*
@@ -88,7 +89,7 @@ fi
 rm -rf "$folder"`;
 
 /** How long the container's shell may take for a step, ms. */
-const STEP_MS = 120_000;
+const STEP_TIMEOUT_MS = 120_000;
 
 /** A file that waits in a container, beside its destination. */
 export interface StagedFile {
@@ -101,22 +102,30 @@ export interface StagedFile {
 /** Copies a file into a running container. It is released if this process dies. @throws Failure, Cancelled */
 export async function stageFile(
   engine: Engine,
-  from: { readonly name: string; copyTo(folder: string): Promise<void> },
-  to: { readonly container: string; readonly path: string; readonly stays: boolean },
+  source: { readonly name: string; copyTo(folder: string): Promise<void> },
+  destination: { readonly container: string; readonly path: string; readonly stays: boolean },
   signal: AbortSignal,
 ): Promise<StagedFile> {
   const suffix = randomUUID();
-  const command = ['sh', '-c', KEEPER, from.name, to.path, String(to.stays), suffix];
-  const shell = await openExec(engine, to.container, command, { signal });
+  const command = [
+    'sh',
+    '-c',
+    STAGING_SCRIPT,
+    source.name,
+    destination.path,
+    String(destination.stays),
+    suffix,
+  ];
+  const shell = await openExec(engine, destination.container, command, { signal });
   // An error is reported by the next step.
   const replies = shell.on('error', () => {})[Symbol.asyncIterator]();
-  const step = async (input?: string): Promise<void> => {
-    const timer = setTimeout(() => shell.destroy(new Error('its shell does not respond')), STEP_MS);
+  const runStep = async (input?: string): Promise<void> => {
+    const timer = setTimeout(() => shell.destroy(new Error('its shell does not respond')), STEP_TIMEOUT_MS);
     try {
       if (input) shell.write(input);
       if ((await replies.next()).done) throw new Error(shell.stderr.trim() || 'its shell has ended');
     } catch (error) {
-      throw new Failure(unwritable(to.path, to.container), causedBy(error));
+      throw new Failure(writeFailedText(destination.path, destination.container), causedBy(error));
     } finally {
       clearTimeout(timer);
     }
@@ -124,10 +133,10 @@ export async function stageFile(
   // Not every connection to an engine can signal the end of the input.
   const release = (): void => void shell.write('end\n', () => shell.destroy());
   try {
-    await step();
-    await from.copyTo(`${to.path}.staged.${suffix}`);
-    await step('next\n');
-    return { install: () => step('next\n'), release };
+    await runStep();
+    await source.copyTo(`${destination.path}.staged.${suffix}`);
+    await runStep('next\n');
+    return { install: () => runStep('next\n'), release };
   } catch (error) {
     release();
     throw error;

@@ -4,8 +4,8 @@ import { errorMessage, Failure } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
 import { inspectContainer } from '../containers/containers';
-import { runOnce } from '../containers/helper-container';
-import { type Engine, request } from '../engine';
+import { runInTemporaryContainer } from '../containers/helper-container';
+import { type Engine, requestEngine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 import {
@@ -19,10 +19,10 @@ import {
 } from './tar';
 
 /** Files read from containers are small; anything larger is not what we expected. Bytes. */
-const MAX_BYTES = 64 * 1024 * 1024;
+const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 /** A path in a container, and what cancels reading it. */
-export interface Source {
+export interface ContainerPath {
   readonly engine: Engine;
   readonly containerId: string;
   readonly path: string;
@@ -41,27 +41,27 @@ export async function putFiles(
   options: { readonly folders?: readonly TarFolder[]; readonly signal?: AbortSignal } = {},
 ): Promise<void> {
   const archive = await packFiles(files, options.folders);
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
-    const asked = { path: directory, abortSignal };
-    await engine.docker.getContainer(containerId).putArchive(archive, asked);
+  const send = async (abortSignal: AbortSignal): Promise<void> => {
+    const archiveOptions = { path: directory, abortSignal };
+    await engine.docker.getContainer(containerId).putArchive(archive, archiveOptions);
   };
-  await request(engine, unwritable(directory, containerId), ask, { signal: options.signal });
+  await requestEngine(engine, writeFailedText(directory, containerId), send, { signal: options.signal });
 }
 
 /**
  * A file's content, or undefined if the file or container does not exist. The container need not be running.
  * @throws Failure, also if the path is not a regular file; Cancelled.
  */
-export async function readFile(
+export async function readContainerFile(
   engine: Engine,
   containerId: string,
   path: string,
   signal?: AbortSignal,
 ): Promise<Buffer | undefined> {
-  const found = await readPath({ engine, containerId, path, signal });
-  if (found && !found.file)
-    throw new Failure(unreadable(path, containerId), { why: 'it is not a regular file' });
-  return found?.file?.content;
+  const entry = await readPath({ engine, containerId, path, signal });
+  if (entry && !entry.file)
+    throw new Failure(readFailedText(path, containerId), { why: 'it is not a regular file' });
+  return entry?.file?.content;
 }
 
 /**
@@ -78,12 +78,16 @@ export async function readPlainFile(
 }
 
 /** What is at a path, without following a link there; undefined if it does not exist. @throws Failure, Cancelled */
-export const readHeader = (source: Source): Promise<TarHeader | undefined> =>
+export const readTarHeader = (source: ContainerPath): Promise<TarHeader | undefined> =>
   readArchive(source, BEGINNING_BYTES, firstHeader);
 
 /** When a file was last written, in ms since 1970 but to the second; undefined if it does not exist. @throws Failure */
-export const modifiedAt = (engine: Engine, containerId: string, path: string): Promise<number | undefined> =>
-  readHeader({ engine, containerId, path }).then((header) => header?.mtime?.setUTCMilliseconds(0));
+export const readModifiedAt = (
+  engine: Engine,
+  containerId: string,
+  path: string,
+): Promise<number | undefined> =>
+  readTarHeader({ engine, containerId, path }).then((header) => header?.mtime?.setUTCMilliseconds(0));
 
 /**
  * A file as the container's image has it; undefined if the container may have changed it. The engine lists changes only
@@ -95,28 +99,28 @@ export async function readImageFile(
   containerId: string,
   path: string,
 ): Promise<UnpackedFile | undefined> {
-  const changes: readonly { Path: string }[] | null = await request(
+  const changes: readonly { Path: string }[] | null = await requestEngine(
     engine,
-    unreadable(path, containerId),
+    readFailedText(path, containerId),
     () => engine.docker.getContainer(containerId).changes(),
   );
   if (changes?.some(({ Path }) => Path === path)) return undefined;
   const file = await readPlainFile(engine, containerId, path);
   for (let end = path.indexOf('/', 1); file && end > 0; end = path.indexOf('/', end + 1))
-    if ((await readHeader({ engine, containerId, path: path.slice(0, end) }))?.type !== 'directory')
+    if ((await readTarHeader({ engine, containerId, path: path.slice(0, end) }))?.type !== 'directory')
       return undefined;
   return file;
 }
 
-const readPath = (source: Source): Promise<{ file: UnpackedFile | undefined } | undefined> =>
-  readArchive(source, MAX_BYTES + 1, unpackPath).catch(async (error: unknown) => ({
+const readPath = (source: ContainerPath): Promise<{ file: UnpackedFile | undefined } | undefined> =>
+  readArchive(source, MAX_FILE_BYTES + 1, unpackPath).catch(async (error: unknown) => ({
     file: await readMountedFile(source, error),
   }));
 
-export const unwritable = (path: string, containerId: string): Text =>
+export const writeFailedText = (path: string, containerId: string): Text =>
   text('Files could not be copied to {0} in container {1}', path, shortContainerId(containerId));
 
-export const unreadable = (path: string, containerId: string) =>
+export const readFailedText = (path: string, containerId: string) =>
   text('{0} of container {1} could not be read', path, shortContainerId(containerId));
 
 /**
@@ -124,11 +128,11 @@ export const unreadable = (path: string, containerId: string) =>
  * @throws Failure, also for what `unpack` throws; Cancelled
  */
 function readArchive<T>(
-  { engine, containerId, path, signal }: Source,
-  enough: number,
+  { engine, containerId, path, signal }: ContainerPath,
+  maxBytes: number,
   unpack: (archive: Buffer) => Promise<T>,
 ): Promise<T | undefined> {
-  const ask = async (abortSignal: AbortSignal): Promise<T> => {
+  const send = async (abortSignal: AbortSignal): Promise<T> => {
     const stream = await engine.docker.getContainer(containerId).getArchive({ path, abortSignal });
     const chunks: Buffer[] = [];
     let size = 0;
@@ -136,16 +140,17 @@ function readArchive<T>(
     for await (const chunk of stream) {
       chunks.push(Buffer.from(chunk));
       size += chunk.length;
-      if (size >= enough) break;
+      if (size >= maxBytes) break;
     }
     return unpack(Buffer.concat(chunks));
   };
-  return request(engine, unreadable(path, containerId), ask, { signal }).catch(ignoreNotFound);
+  return requestEngine(engine, readFailedText(path, containerId), send, { signal }).catch(ignoreNotFound);
 }
 
 /** What is at a path: a regular file, or something else. */
 async function unpackPath(archive: Buffer): Promise<{ file: UnpackedFile | undefined }> {
-  if (archive.length > MAX_BYTES) throw new Error(`it is larger than ${MAX_BYTES / 1024 / 1024} MB`);
+  if (archive.length > MAX_FILE_BYTES)
+    throw new Error(`it is larger than ${MAX_FILE_BYTES / 1024 / 1024} MB`);
   // Files in a folder have the folder's name in front of theirs.
   return { file: (await unpackFiles(archive)).find((one) => !one.path.includes('/')) };
 }
@@ -157,7 +162,7 @@ const BEGINNING_BYTES = 4096;
  * The beginning of a regular file of any size, or undefined if it does not exist. The container need not be running.
  * @throws Failure, Cancelled.
  */
-export async function readBeginning(
+export async function readFileBeginning(
   engine: Engine,
   containerId: string,
   path: string,
@@ -168,44 +173,44 @@ export async function readBeginning(
 }
 
 /** Allows for files of several gigabytes, which pass through the engine's connection. ms */
-const COPY_FILE_MS = 1_800_000;
+const COPY_TIMEOUT_MS = 1_800_000;
 
 /**
  * Copies a file or a folder into a folder of another container, keeping names, owners and modes. Neither container need be
  * running. The content is streamed and never held in memory as a whole.
  * @throws Failure, Cancelled.
  */
-export async function copyFile(
+export async function copyBetweenContainers(
   engine: Engine,
   from: { readonly container: string; readonly path: string },
   to: { readonly container: string; readonly folder: string },
   signal?: AbortSignal,
 ): Promise<void> {
   const what = text('{0} of container {1} could not be copied', from.path, shortContainerId(from.container));
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+  const send = async (abortSignal: AbortSignal): Promise<void> => {
     const source = { path: from.path, abortSignal };
     const archive = await engine.docker.getContainer(from.container).getArchive(source);
     const target = { path: to.folder, abortSignal };
     await engine.docker.getContainer(to.container).putArchive(archive, target);
   };
-  await request(engine, what, ask, { signal, timeoutMs: COPY_FILE_MS });
+  await requestEngine(engine, what, send, { signal, timeoutMs: COPY_TIMEOUT_MS });
 }
 
 /** The size of a file in a container, bytes. @throws Failure, also if it does not exist; Cancelled. */
-export const fileSize = async (
+export const readFileSize = async (
   engine: Engine,
   containerId: string,
   path: string,
   signal?: AbortSignal,
-): Promise<number> => (await askStat({ engine, containerId, path, signal })).bytes;
+): Promise<number> => (await requestStat({ engine, containerId, path, signal })).bytes;
 
 /** Whether there is a folder at a path. The container need not be running. @throws Failure, also if nothing is there */
 export const isFolder = async (engine: Engine, containerId: string, path: string): Promise<boolean> =>
-  (await askStat({ engine, containerId, path })).isFolder;
+  (await requestStat({ engine, containerId, path })).isFolder;
 
 /** Undefined if nothing is there. The container need not be running. @throws Failure */
 export const statFile = (engine: Engine, containerId: string, path: string): Promise<FileStat | undefined> =>
-  askStat({ engine, containerId, path }).catch(ignoreNotFound);
+  requestStat({ engine, containerId, path }).catch(ignoreNotFound);
 
 interface FileStat {
   readonly bytes: number;
@@ -215,33 +220,33 @@ interface FileStat {
 }
 
 /** The highest bit of a mode (Go's fs.ModeDir). */
-const FOLDER_MODE = 2 ** 31;
+const FOLDER_MODE_BIT = 2 ** 31;
 
 /** The engine describes the file in a header, as base64-encoded JSON (Docker's API, ContainerArchiveInfo). */
-function askStat({ engine, containerId, path, signal }: Source): Promise<FileStat> {
-  const ask = async (abortSignal: AbortSignal): Promise<FileStat> => {
-    const asked = { path, abortSignal };
-    const answer: unknown = await engine.docker.getContainer(containerId).infoArchive(asked);
-    const headers = (answer as { headers?: Record<string, string | undefined> }).headers ?? {};
+function requestStat({ engine, containerId, path, signal }: ContainerPath): Promise<FileStat> {
+  const send = async (abortSignal: AbortSignal): Promise<FileStat> => {
+    const archiveOptions = { path, abortSignal };
+    const response: unknown = await engine.docker.getContainer(containerId).infoArchive(archiveOptions);
+    const headers = (response as { headers?: Record<string, string | undefined> }).headers ?? {};
     const json = Buffer.from(headers['x-docker-container-path-stat'] ?? '', 'base64').toString();
     const { size, mode, mtime } = JSON.parse(json || '{}') as Record<string, unknown>;
     if (typeof size !== 'number') throw new Error('the engine did not report its size');
-    return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE, changedAt: Date.parse(String(mtime)) };
+    return { bytes: size, isFolder: Number(mode) >= FOLDER_MODE_BIT, changedAt: Date.parse(String(mtime)) };
   };
-  return request(engine, unreadable(path, containerId), ask, { signal });
+  return requestEngine(engine, readFailedText(path, containerId), send, { signal });
 }
 
 /** Podman takes every mount of a stopped container for a folder, so it cannot archive a file that is mounted by itself. */
-const MOUNT_IS_NO_FOLDER = /intended-new-root directory .* not a directory/;
+const MOUNT_NOT_A_FOLDER_ERROR = /intended-new-root directory .* not a directory/;
 
 /**
  * Reads such a file in a container with the same mounts.
  * @param error why its archive could not be read
  * @throws that error, if it has another cause or this way fails too; Failure, Cancelled
  */
-async function readMountedFile(source: Source, error: unknown): Promise<UnpackedFile> {
-  if (!MOUNT_IS_NO_FOLDER.test(errorMessage(error))) throw error;
-  const { exitCode, output } = await probePath(source, 'file', 'stat -c %a:%u:%g "$1" && base64 "$1"');
+async function readMountedFile(source: ContainerPath, error: unknown): Promise<UnpackedFile> {
+  if (!MOUNT_NOT_A_FOLDER_ERROR.test(errorMessage(error))) throw error;
+  const { exitCode, output } = await runScriptOnPath(source, 'file', 'stat -c %a:%u:%g "$1" && base64 "$1"');
   const [, mode = '', uid, gid, content] = /^(\d+):(\d+):(\d+)\n(.*)$/s.exec(output) ?? [];
   if (exitCode !== 0 || content === undefined) throw error;
   return {
@@ -254,13 +259,13 @@ async function readMountedFile(source: Source, error: unknown): Promise<Unpacked
 }
 
 /** Runs a script on a path, in a container with the same image and volumes: the container itself need not be running. */
-export async function probePath(
-  { engine, containerId, path, signal }: Source,
-  probe: string,
+export async function runScriptOnPath(
+  { engine, containerId, path, signal }: ContainerPath,
+  probeName: string,
   script: string,
 ) {
   const { Image } = await inspectContainer(engine, containerId, signal);
   const entrypoint = ['sh', '-c', script, 'sh', path];
-  const labels = { [LABEL.probe]: probe };
-  return runOnce(engine, Image, { entrypoint, labels, volumesFrom: containerId }, signal);
+  const labels = { [LABEL.probe]: probeName };
+  return runInTemporaryContainer(engine, Image, { entrypoint, labels, volumesFrom: containerId }, signal);
 }

@@ -1,11 +1,11 @@
 import type { ParsedTarEntryWithData, TarHeader } from 'modern-tar';
 
-export interface Owner {
+export interface FileOwner {
   readonly uid: number;
   readonly gid: number;
 }
 
-export interface TarFolder extends Owner {
+export interface TarFolder extends FileOwner {
   /** Relative, with forward slashes. */
   readonly path: string;
   /** Such as 0o600. */

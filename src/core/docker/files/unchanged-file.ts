@@ -3,36 +3,36 @@ import type { Engine } from '../engine';
 import { readPlainFile, statFile } from './files';
 
 /** Times of change may be rounded to seconds, so a file that is younger could change again unnoticed. ms */
-const SETTLED_MS = 2000;
+const MTIME_TOLERANCE_MS = 2000;
 
-const MAX_FILES = 256;
+const MAX_CACHED_FILES = 256;
 
-const known = new Map<string, { readonly version: string; readonly text: string }>();
+const cache = new Map<string, { readonly version: string; readonly text: string }>();
 
 /**
  * The text of a regular file in a container. It is transferred again only if its size or time has changed: Docker starts a
  * process for each transfer, which costs several times more than asking for those.
  * @throws Failure
  */
-export async function readUnlessUnchanged(
+export async function readFileCached(
   engine: Engine,
   containerId: string,
   path: string,
 ): Promise<string | undefined> {
-  const settledBefore = Date.now() - SETTLED_MS;
+  const settledBefore = Date.now() - MTIME_TOLERANCE_MS;
   // Reading either has another way to the file, or reports the failure.
   const stat = await statFile(engine, containerId, path).catch(ignoreFailure);
   const key = `${containerId}:${path}`;
   const version = `${stat?.bytes} ${stat?.changedAt}`;
-  const before = known.get(key);
-  if (before?.version === version) return before.text;
-  known.delete(key);
+  const cached = cache.get(key);
+  if (cached?.version === version) return cached.text;
+  cache.delete(key);
   const text = (await readPlainFile(engine, containerId, path))?.content.toString('utf8');
   // The server writes by the engine's clock, and we write by ours.
-  const changedAt = stat ? Math.max(stat.changedAt, engine.onOurClock(stat.changedAt)) : Number.NaN;
+  const changedAt = stat ? Math.max(stat.changedAt, engine.toLocalTime(stat.changedAt)) : Number.NaN;
   if (text !== undefined && changedAt < settledBefore) {
-    if (known.size >= MAX_FILES) known.clear();
-    known.set(key, { version, text });
+    if (cache.size >= MAX_CACHED_FILES) cache.clear();
+    cache.set(key, { version, text });
   }
   return text;
 }

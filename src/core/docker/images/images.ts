@@ -2,8 +2,8 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { text } from '../../model/text';
 import { isRecord } from '../../model/util/json';
 import type { ImageDefaults } from '../../startup/images';
-import { removeContainer, requestContainer } from '../containers/containers';
-import { type Engine, request } from '../engine';
+import { removeContainer, requestCreateContainer } from '../containers/containers';
+import { type Engine, requestEngine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
 
@@ -23,17 +23,17 @@ export async function hasImage(engine: Engine, ref: string, signal?: AbortSignal
 /** The engine's images as `repository:tag`, sorted. Untagged images are omitted. @throws Failure, Cancelled. */
 export function listLocalImages(engine: Engine, signal?: AbortSignal): Promise<string[]> {
   const what = text('The images of "{0}" could not be listed', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<string[]> => {
+  const send = async (abortSignal: AbortSignal): Promise<string[]> => {
     const images = await engine.docker.listImages({ abortSignal });
     const tags = images.flatMap((image) => image.RepoTags ?? []);
     return tags.filter((tag) => !tag.includes('<none>')).sort();
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
 /** The hosts through which the engine pulls from Docker Hub, without any login. @throws Failure */
-export function registryMirrors(engine: Engine): Promise<string[]> {
-  return request(engine, text('The images of "{0}" could not be listed', engine.name), async () => {
+export function listRegistryMirrors(engine: Engine): Promise<string[]> {
+  return requestEngine(engine, text('The images of "{0}" could not be listed', engine.name), async () => {
     const info: { RegistryConfig?: { Mirrors?: string[] | null } } = await engine.docker.info();
     return (info.RegistryConfig?.Mirrors ?? []).map((url) => new URL(url).host);
   });
@@ -42,7 +42,7 @@ export function registryMirrors(engine: Engine): Promise<string[]> {
 /** Reads how the image runs. @throws Failure (isNotFound if the engine does not have it), Cancelled. */
 export function inspectImage(engine: Engine, ref: string, signal?: AbortSignal): Promise<ImageFacts> {
   const what = text('Image {0} could not be inspected', ref);
-  const ask = async (): Promise<ImageFacts> => {
+  const send = async (): Promise<ImageFacts> => {
     const info = await engine.docker.getImage(ref).inspect();
     const entrypoint = info.Config.Entrypoint ?? [];
     return {
@@ -55,12 +55,12 @@ export function inspectImage(engine: Engine, ref: string, signal?: AbortSignal):
       env: info.Config.Env ?? [],
     };
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
 /** Where the COPY and ADD steps of an image have put their files. @throws Failure */
-export function copiedPaths(engine: Engine, ref: string): Promise<string[]> {
-  const ask = async (): Promise<string[]> => {
+export function listCopiedPaths(engine: Engine, ref: string): Promise<string[]> {
+  const send = async (): Promise<string[]> => {
     const steps: { CreatedBy: string }[] = await engine.docker.getImage(ref).history();
     // BuildKit keeps the source, which names the file if the target is a folder. The older builder has only a hash.
     return steps.flatMap(({ CreatedBy }) => {
@@ -69,25 +69,25 @@ export function copiedPaths(engine: Engine, ref: string): Promise<string[]> {
       return to === undefined ? [] : to.endsWith('/') ? `${to}${from}` : to;
     });
   };
-  return request(engine, text('Image {0} could not be inspected', ref), ask);
+  return requestEngine(engine, text('Image {0} could not be inspected', ref), send);
 }
 
 /** When an image was built, ms since 1970. @throws Failure */
-export function imageBuiltAt(engine: Engine, ref: string): Promise<number> {
-  const ask = async (): Promise<number> => {
+export function readImageBuildTime(engine: Engine, ref: string): Promise<number> {
+  const send = async (): Promise<number> => {
     const image: { Created: string; Metadata?: { LastTagTime?: string } } = await engine.docker
       .getImage(ref)
       .inspect();
     // A build that finds all steps in its cache only tags the earlier image again.
-    return engine.onOurClock(
+    return engine.toLocalTime(
       Math.max(Date.parse(image.Created), Date.parse(image.Metadata?.LastTagTime ?? '') || 0),
     );
   };
-  return request(engine, text('Image {0} could not be inspected', ref), ask);
+  return requestEngine(engine, text('Image {0} could not be inspected', ref), send);
 }
 
 /** Allows for large images on slow connections: the image passes through this machine. ms */
-const COPY_MS = 1_800_000;
+const COPY_TIMEOUT_MS = 1_800_000;
 
 /** Copies an image from one engine to another. @throws Failure, Cancelled */
 export async function copyImage(from: Engine, to: Engine, ref: string, signal?: AbortSignal): Promise<void> {
@@ -95,14 +95,14 @@ export async function copyImage(from: Engine, to: Engine, ref: string, signal?: 
   const copy = async (abortSignal: AbortSignal): Promise<void> => {
     const archive = await from.docker.getImage(ref).get();
     addAbortSignal(abortSignal, archive as Readable);
-    const answer = await to.docker.loadImage(archive);
-    for await (const line of readNdjson(answer as Readable)) assertNoError(line);
+    const response = await to.docker.loadImage(archive);
+    for await (const line of readNdjson(response as Readable)) assertNoErrorLine(line);
   };
-  await request(to, what, copy, { signal, timeoutMs: COPY_MS });
+  await requestEngine(to, what, copy, { signal, timeoutMs: COPY_TIMEOUT_MS });
 }
 
 /** Errors arrive as an ordinary line, after HTTP status 200. */
-export function assertNoError(line: unknown): void {
+export function assertNoErrorLine(line: unknown): void {
   if (!isRecord(line)) return;
   const detail = line.errorDetail;
   if (isRecord(detail) && 'message' in detail) throw new Error(String(detail.message));
@@ -111,7 +111,7 @@ export function assertNoError(line: unknown): void {
 }
 
 /** A container created only to look into its image. It never runs. */
-interface Probe {
+interface ProbeContainerOptions {
   readonly image: string;
   /** The command it would run. */
   readonly command: readonly string[];
@@ -122,16 +122,16 @@ interface Probe {
  * Creates a container from an image to inspect its files, and removes it afterwards.
  * @throws Failure, Cancelled, and whatever `look` throws.
  */
-export async function lookIntoImage<T>(
+export async function withProbeContainer<T>(
   engine: Engine,
-  { image, command, labels }: Probe,
-  look: (containerId: string) => Promise<T>,
+  { image, command, labels }: ProbeContainerOptions,
+  inspect: (containerId: string) => Promise<T>,
 ): Promise<T> {
   const what = text('Image {0} could not be inspected', image);
-  const asked = { Image: image, Cmd: [...command], Labels: { ...labels }, NetworkDisabled: true };
-  const id = await requestContainer(engine, what, asked);
+  const createOptions = { Image: image, Cmd: [...command], Labels: { ...labels }, NetworkDisabled: true };
+  const id = await requestCreateContainer(engine, what, createOptions);
   try {
-    return await look(id);
+    return await inspect(id);
   } finally {
     await removeContainer(engine, id);
   }

@@ -6,20 +6,20 @@ import { joinTexts, type Text, text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
 import { isRecord } from '../../model/util/json';
 import { startTimeout } from '../../time-limits';
-import { type Engine, request, requestStream, TimedOut } from '../engine';
+import { type Engine, requestEngine, requestEngineStream, TimedOut } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readNdjson } from '../ndjson';
-import { assertNoError, hasImage, inspectImage, listLocalImages, registryMirrors } from './images';
-import { findLogin } from './registry-login';
-import { mirroredNames, nameOnHub, registryPrefix } from './registry-prefix';
+import { assertNoErrorLine, hasImage, inspectImage, listLocalImages, listRegistryMirrors } from './images';
+import { findRegistryLogin } from './registry-login';
+import { mirroredNames, nameOnHub, readRegistryPrefix } from './registry-prefix';
 
 /** How long an engine may be silent during a pull, ms. */
-const SILENCE_MS = 120_000;
+const IDLE_TIMEOUT_MS = 120_000;
 
 interface PullOptions {
   readonly signal?: AbortSignal;
   /** `fraction` is between 0 and 1, or undefined while the total size is unknown. */
-  readonly onProgress?: (fraction: number | undefined, what: Text) => void;
+  readonly onProgress?: (fraction: number | undefined, message: Text) => void;
 }
 
 /**
@@ -31,12 +31,12 @@ export async function pullImage(engine: Engine, image: string, options: PullOpti
   // No image can be given a digest as its name.
   const name = image.includes('@') ? undefined : nameOnHub(withTag(image));
   if (name === undefined) return pullFromRegistry(engine, image, options);
-  const prefix = registryPrefix();
+  const prefix = readRegistryPrefix();
   try {
     if (prefix === undefined) await pullFromRegistry(engine, image, options);
     else await pullFromMirror(engine, image, mirroredNames(prefix, name), options);
   } catch (error) {
-    throw error instanceof Failure ? await withOtherWays(engine, name, error, prefix) : error;
+    throw error instanceof Failure ? await withPullAdvice(engine, name, error, prefix) : error;
   }
 }
 
@@ -47,10 +47,10 @@ const NO_SUCH_IMAGE =
 const DENIED = /denied|unauthorized|forbidden/i;
 
 /** How many of the engine's own images a failure names. */
-const NAMED_IMAGES = 3;
+const MAX_SUGGESTED_IMAGES = 3;
 
 /** Adds what else leads to an image of Docker Hub. A stale mirror denies that an image exists, or refuses it. */
-async function withOtherWays(
+async function withPullAdvice(
   engine: Engine,
   name: string,
   failure: Failure,
@@ -60,17 +60,17 @@ async function withOtherWays(
   if (/no space left/i.test(why)) return failure;
   // An engine that cannot answer these has nothing to add, and the failure of the pull says why.
   const [mirrors, images] = await Promise.all([
-    registryMirrors(engine).catch(() => []),
+    listRegistryMirrors(engine).catch(() => []),
     listLocalImages(engine).catch(() => []),
   ]);
-  const isOurs = OFFICIAL_IMAGES.includes(name);
+  const isOfficial = OFFICIAL_IMAGES.includes(name);
   const isMirrored = prefix === undefined && mirrors.length > 0;
-  if (prefix === undefined && !isMirrored && !isOurs && NO_SUCH_IMAGE.test(why)) return failure;
-  const isNameDoubted = NO_SUCH_IMAGE.test(why) || DENIED.test(why);
+  if (prefix === undefined && !isMirrored && !isOfficial && NO_SUCH_IMAGE.test(why)) return failure;
+  const suggestsWrongName = NO_SUCH_IMAGE.test(why) || DENIED.test(why);
   // An engine that has just listed its mirrors is running, so it is they that were silent.
   const isMirrorSilent = isMirrored && remedies.includes('chooseContext');
   const action = userAction('registryPrefix');
-  const offer = prefix
+  const mirrorAdvice = prefix
     ? text('The registry prefix is {0}. Use {1} to change it.', prefix, action)
     : isMirrored
       ? text(
@@ -79,12 +79,12 @@ async function withOtherWays(
           action,
         )
       : text('If your network blocks Docker Hub, use {0} to pull from a mirror.', action);
-  const present = serverImagesAmong(images).slice(0, NAMED_IMAGES);
+  const localImages = serverImagesAmong(images).slice(0, MAX_SUGGESTED_IMAGES);
   const sentences = [
-    isOurs && isNameDoubted ? text('The name is right.') : isMirrorSilent ? undefined : next,
-    offer,
-    present.length > 0
-      ? text('Or choose an image that this engine has already: {0}.', present.join(', '))
+    isOfficial && suggestsWrongName ? text('The name is right.') : isMirrorSilent ? undefined : next,
+    mirrorAdvice,
+    localImages.length > 0
+      ? text('Or choose an image that this engine has already: {0}.', localImages.join(', '))
       : undefined,
   ].filter((one) => one !== undefined);
   return new Failure(what, {
@@ -93,7 +93,7 @@ async function withOtherWays(
     remedies: [
       ...new Set<FailureAction>([
         'setRegistryPrefix',
-        ...(present.length > 0 ? (['chooseImage'] as const) : []),
+        ...(localImages.length > 0 ? (['chooseImage'] as const) : []),
         ...remedies.filter((one) => !(isMirrorSilent && one === 'chooseContext')),
       ]),
     ],
@@ -104,29 +104,29 @@ async function withOtherWays(
 async function pullFromMirror(
   engine: Engine,
   image: string,
-  [mirrored = '', ...others]: readonly string[],
+  [mirroredName = '', ...otherNames]: readonly string[],
   options: PullOptions,
 ): Promise<void> {
   const { signal } = options;
-  const wasThere = await hasImage(engine, mirrored, signal);
+  const wasPresent = await hasImage(engine, mirroredName, signal);
   try {
-    await pullFromRegistry(engine, mirrored, options);
+    await pullFromRegistry(engine, mirroredName, options);
   } catch (error) {
     const why = error instanceof Failure ? (error.why ?? '') : '';
-    if (others.length === 0 || !(NO_SUCH_IMAGE.test(why) || DENIED.test(why))) throw error;
+    if (otherNames.length === 0 || !(NO_SUCH_IMAGE.test(why) || DENIED.test(why))) throw error;
     // The first name is the usual one, so its failure says more.
-    return pullFromMirror(engine, image, others, options).catch((second: unknown) => {
-      throw second instanceof Failure && NO_SUCH_IMAGE.test(second.why ?? '') ? error : second;
+    return pullFromMirror(engine, image, otherNames, options).catch((secondError: unknown) => {
+      throw secondError instanceof Failure && NO_SUCH_IMAGE.test(secondError.why ?? '') ? error : secondError;
     });
   }
   const [, repo = '', tag = ''] = /^(.*):([^:]*)$/.exec(withTag(image)) ?? [];
-  const what = text('Image {0} could not be renamed to {1}', mirrored, image);
-  const pulled = engine.docker.getImage(mirrored);
+  const what = text('Image {0} could not be renamed to {1}', mirroredName, image);
+  const pulled = engine.docker.getImage(mirroredName);
   // Another process may have renamed it already.
-  await request(engine, what, () => pulled.tag({ repo, tag }), { signal }).catch(ignoreNotFound);
+  await requestEngine(engine, what, () => pulled.tag({ repo, tag }), { signal }).catch(ignoreNotFound);
   await inspectImage(engine, image, signal);
   // The mirror's name would be offered for new topologies, and get into their files.
-  if (!wasThere) await request(engine, what, () => pulled.remove(), { signal }).catch(ignoreNotFound);
+  if (!wasPresent) await requestEngine(engine, what, () => pulled.remove(), { signal }).catch(ignoreNotFound);
 }
 
 /**
@@ -137,33 +137,33 @@ async function pullFromMirror(
 async function pullFromRegistry(engine: Engine, ref: string, options: PullOptions): Promise<void> {
   let what = text('Image {0} could not be pulled', ref);
   const { signal, onProgress } = options;
-  const authconfig = await findLogin(ref, process.env, homedir(), signal).catch((error: unknown) => {
+  const authconfig = await findRegistryLogin(ref, process.env, homedir(), signal).catch((error: unknown) => {
     // Most images need no login.
     what = text('Image {0} could not be pulled without logging in ({1})', ref, errorMessage(error));
     return undefined;
   });
-  const silence = new AbortController();
+  const idleController = new AbortController();
   let stopTimeout = (): void => {};
-  const stillThere = (): void => {
+  const resetIdleTimer = (): void => {
     stopTimeout();
-    stopTimeout = startTimeout(SILENCE_MS, () => silence.abort(new TimedOut(SILENCE_MS)));
+    stopTimeout = startTimeout(IDLE_TIMEOUT_MS, () => idleController.abort(new TimedOut(IDLE_TIMEOUT_MS)));
   };
   try {
     const open = (abortSignal: AbortSignal): Promise<NodeJS.ReadableStream> =>
       engine.docker.pull(withTag(ref), { abortSignal, ...(authconfig && { authconfig }) });
-    const stream = await requestStream(engine, what, open, { signal, timeoutMs: SILENCE_MS });
-    addAbortSignal(silence.signal, stream);
+    const stream = await requestEngineStream(engine, what, open, { signal, timeoutMs: IDLE_TIMEOUT_MS });
+    addAbortSignal(idleController.signal, stream);
     const progress = new PullProgress();
-    stillThere();
+    resetIdleTimer();
     for await (const line of readNdjson(stream)) {
-      stillThere();
-      assertNoError(line);
-      progress.note(line);
+      resetIdleTimer();
+      assertNoErrorLine(line);
+      progress.update(line);
       onProgress?.(...progress.report());
     }
   } catch (error) {
     if (signal?.aborted) throw new Cancelled();
-    throw await engine.failure(what, silence.signal.aborted ? silence.signal.reason : error);
+    throw await engine.toFailure(what, idleController.signal.aborted ? idleController.signal.reason : error);
   } finally {
     stopTimeout();
   }
@@ -174,7 +174,7 @@ function withTag(ref: string): string {
   return /[:@][^/]*$/.test(ref) ? ref : `${ref}:latest`;
 }
 
-interface Layer {
+interface LayerProgress {
   /** Bytes. */
   readonly done: number;
   readonly total: number;
@@ -182,10 +182,10 @@ interface Layer {
 
 /** Adds up an engine's progress reports for the layers of an image. */
 class PullProgress {
-  private readonly layers = new Map<string, Layer>();
+  private readonly layers = new Map<string, LayerProgress>();
   private status = '';
 
-  note(line: unknown): void {
+  update(line: unknown): void {
     if (!isRecord(line)) return;
     const status = typeof line.status === 'string' ? line.status : '';
     const id = typeof line.id === 'string' ? line.id : undefined;
@@ -193,9 +193,9 @@ class PullProgress {
       this.status = status || this.status;
       return;
     }
-    const seen = this.layers.get(id) ?? { done: 0, total: 0 };
+    const layer = this.layers.get(id) ?? { done: 0, total: 0 };
     if (/^(Download complete|Pull complete|Already exists)$/.test(status)) {
-      this.layers.set(id, { done: seen.total, total: seen.total });
+      this.layers.set(id, { done: layer.total, total: layer.total });
     } else if (status === 'Downloading' && isRecord(line.progressDetail)) {
       const current = bytesIn(line.progressDetail.current);
       const total = bytesIn(line.progressDetail.total);
@@ -205,16 +205,17 @@ class PullProgress {
 
   /** The share downloaded, from 0 to 1, and the same in words. There is no share until a layer has reported its size. */
   report(): [fraction: number | undefined, what: Text] {
-    const sum = (field: keyof Layer): number =>
+    const sum = (field: keyof LayerProgress): number =>
       this.layers.values().reduce((all, layer) => all + layer[field], 0);
     const done = sum('done');
     const total = sum('total');
-    if (total > 0) return [done / total, text('{0} of {1} MB', megabytes(done), megabytes(total))];
+    if (total > 0)
+      return [done / total, text('{0} of {1} MB', formatMegabytes(done), formatMegabytes(total))];
     return [undefined, this.status ? text('{0}', this.status) : text('Waiting for the registry')];
   }
 }
 
-function megabytes(bytes: number): string {
+function formatMegabytes(bytes: number): string {
   return (bytes / 1_000_000).toFixed(1);
 }
 

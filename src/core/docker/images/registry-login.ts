@@ -3,16 +3,16 @@ import { promisify } from 'node:util';
 import type Dockerode from 'dockerode';
 import { errorMessage } from '../../model/failure';
 import { parseJson } from '../../model/util/json';
-import { readDockerConfig, stringAt, valueAt } from '../connection/contexts';
+import { getProperty, getStringProperty, readDockerConfig } from '../connection/contexts';
 
 /** What an engine sends to a registry to log in. */
-type Login = Dockerode.AuthConfigObject;
+type RegistryLogin = Dockerode.AuthConfigObject;
 
 /** Under this name, the docker CLI keeps the login for Docker Hub. */
 const DOCKER_HUB = 'https://index.docker.io/v1/';
 
 /** A credential helper may ask the user to unlock a key ring, ms. */
-const UNLOCKED_WITHIN_MS = 60_000;
+const HELPER_TIMEOUT_MS = 60_000;
 
 /**
  * The login that `docker login` has stored for the registry of an image, found as the docker CLI finds it: in the
@@ -20,26 +20,31 @@ const UNLOCKED_WITHIN_MS = 60_000;
  * @returns undefined if there is none
  * @throws Error if the file cannot be read or the helper fails
  */
-export async function findLogin(
+export async function findRegistryLogin(
   image: string,
   env: NodeJS.ProcessEnv,
   home: string,
   signal?: AbortSignal,
-): Promise<Login | undefined> {
+): Promise<RegistryLogin | undefined> {
   const registry = registryOf(image);
-  const given = loginIn(parse(env.DOCKER_AUTH_CONFIG?.trim() || '{}', 'DOCKER_AUTH_CONFIG'), registry);
-  if (given) return given;
+  const loginFromEnv = loginIn(
+    parseSecretJson(env.DOCKER_AUTH_CONFIG?.trim() || '{}', 'DOCKER_AUTH_CONFIG'),
+    registry,
+  );
+  if (loginFromEnv) return loginFromEnv;
   const config = await readDockerConfig(env, home);
-  const helper = stringAt(valueAt(config, 'credHelpers'), registry) ?? stringAt(config, 'credsStore');
-  if (helper) return askHelper(`docker-credential-${helper}`, registry, env, signal);
+  const helper =
+    getStringProperty(getProperty(config, 'credHelpers'), registry) ??
+    getStringProperty(config, 'credsStore');
+  if (helper) return runCredentialHelper(`docker-credential-${helper}`, registry, env, signal);
   return loginIn(config, registry);
 }
 
-function loginIn(config: unknown, registry: string): Login | undefined {
-  const logins = valueAt(config, 'auths') ?? {};
+function loginIn(config: unknown, registry: string): RegistryLogin | undefined {
+  const logins = getProperty(config, 'auths') ?? {};
   // Old versions stored an address instead of a host name.
   const key = Object.keys(logins).find((name) => name === registry || hostOf(name) === registry);
-  return key === undefined ? undefined : readLogin(valueAt(logins, key), registry);
+  return key === undefined ? undefined : readLogin(getProperty(logins, key), registry);
 }
 
 /** The registry's host name, by which its login is stored. */
@@ -50,43 +55,44 @@ export function registryOf(image: string): string {
 
 const hostOf = (address: string): string => address.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
 
-function readLogin(stored: unknown, serveraddress: string): Login | undefined {
-  const [, username, password] = /^([^:]*):(.*)$/s.exec(decode(stringAt(stored, 'auth') ?? '')) ?? [];
-  const identitytoken = stringAt(stored, 'identitytoken');
+function readLogin(stored: unknown, serveraddress: string): RegistryLogin | undefined {
+  const [, username, password] =
+    /^([^:]*):(.*)$/s.exec(decodeBase64(getStringProperty(stored, 'auth') ?? '')) ?? [];
+  const identitytoken = getStringProperty(stored, 'identitytoken');
   if (!username && !identitytoken) return undefined;
   return { serveraddress, ...(identitytoken ? { identitytoken } : { username, password }) };
 }
 
-const decode = (base64: string): string => Buffer.from(base64, 'base64').toString();
+const decodeBase64 = (base64: string): string => Buffer.from(base64, 'base64').toString();
 
 /** Asks a program that follows the protocol of docker-credential-helpers. */
-async function askHelper(
+async function runCredentialHelper(
   program: string,
   serveraddress: string,
   env: NodeJS.ProcessEnv,
   signal: AbortSignal | undefined,
-): Promise<Login | undefined> {
-  const asked = promisify(execFile)(program, ['get'], { env, signal, timeout: UNLOCKED_WITHIN_MS });
+): Promise<RegistryLogin | undefined> {
+  const execution = promisify(execFile)(program, ['get'], { env, signal, timeout: HELPER_TIMEOUT_MS });
   // If the program does not read its input, its exit says why.
-  asked.child.stdin?.on('error', () => {}).end(serveraddress);
+  execution.child.stdin?.on('error', () => {}).end(serveraddress);
   let reply: unknown;
   try {
-    reply = parse((await asked).stdout, 'the reply');
+    reply = parseSecretJson((await execution).stdout, 'the reply');
   } catch (error) {
     // Helpers report errors on their standard output.
-    const why = stringAt(error, 'stdout')?.trim() || errorMessage(error);
+    const why = getStringProperty(error, 'stdout')?.trim() || errorMessage(error);
     if (why.includes('credentials not found')) return undefined;
     throw new Error(`${program}: ${why}`);
   }
-  const username = stringAt(reply, 'Username') ?? '';
-  const secret = stringAt(reply, 'Secret') ?? '';
+  const username = getStringProperty(reply, 'Username') ?? '';
+  const secret = getStringProperty(reply, 'Secret') ?? '';
   return username === '<token>'
     ? { serveraddress, identitytoken: secret }
     : { serveraddress, username, password: secret };
 }
 
 /** JSON.parse quotes what it cannot read, which would be a secret here. */
-function parse(json: string, source: string): unknown {
+function parseSecretJson(json: string, source: string): unknown {
   const value = parseJson(json);
   if (value === undefined) throw new Error(`${source} is not valid JSON`);
   return value;

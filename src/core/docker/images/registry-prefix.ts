@@ -3,40 +3,40 @@
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
 
-export const PREFIX_VARIABLE = 'TOPOLOGY_LAB_REGISTRY_PREFIX';
+export const REGISTRY_PREFIX_VARIABLE = 'TOPOLOGY_LAB_REGISTRY_PREFIX';
 
 /** Without a dot or a port, Docker would take the host for a user of Docker Hub. */
-const PREFIX =
+const PREFIX_PATTERN =
   /^(?:localhost|[a-z\d-]+(?:\.[a-z\d-]+)+|[a-z\d-]+(?=:)|\[[\da-f:]+\])(?::\d{1,5})?(?:\/[a-z\d]+(?:[._-]+[a-z\d]+)*)*$/;
 
 /** Undefined if it is not a host with an optional path. Providers give their mirror as a URL, so that is accepted too. */
-export function parseRegistryPrefix(given: string): string | undefined {
-  const prefix = given
+export function parseRegistryPrefix(input: string): string | undefined {
+  const prefix = input
     .trim()
     .toLowerCase()
     .replace(/^https?:\/\/|\/+$/g, '');
-  return PREFIX.test(prefix) ? prefix : undefined;
+  return PREFIX_PATTERN.test(prefix) ? prefix : undefined;
 }
 
-export const PREFIX_FORM = text(
+export const REGISTRY_PREFIX_ADVICE = text(
   'Use a host name with an optional port and path, such as mirror.example.com. For a login, use “docker login”.',
 );
 
-let chosen = (): string | undefined => undefined;
+let prefixSource = (): string | undefined => undefined;
 
-/** Says where the prefix comes from. Where that has none, {@link PREFIX_VARIABLE} applies. */
-export function useRegistryPrefix(source: () => string | undefined): void {
-  chosen = source;
+/** Says where the prefix comes from. Where that has none, {@link REGISTRY_PREFIX_VARIABLE} applies. */
+export function setRegistryPrefixSource(source: () => string | undefined): void {
+  prefixSource = source;
 }
 
 /** Undefined if there is none. @throws Failure, which does not quote it: it may have a password in it */
-export function registryPrefix(): string | undefined {
-  const given = chosen()?.trim() || process.env[PREFIX_VARIABLE]?.trim();
-  if (!given) return undefined;
-  const prefix = parseRegistryPrefix(given);
+export function readRegistryPrefix(): string | undefined {
+  const configured = prefixSource()?.trim() || process.env[REGISTRY_PREFIX_VARIABLE]?.trim();
+  if (!configured) return undefined;
+  const prefix = parseRegistryPrefix(configured);
   if (prefix) return prefix;
   throw new Failure(text('The registry prefix is not valid'), {
-    next: PREFIX_FORM,
+    next: REGISTRY_PREFIX_ADVICE,
     remedies: ['setRegistryPrefix'],
   });
 }

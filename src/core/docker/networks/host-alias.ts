@@ -1,5 +1,5 @@
 import { isPodman } from '../connection/podman';
-import { type Engine, notResponding, request } from '../engine';
+import { type Engine, engineNotResponding, requestEngine } from '../engine';
 
 /**
  * Whether containers can resolve `host.docker.internal` without `extra_hosts`. Only plain Docker on Linux does not define it.
@@ -7,7 +7,7 @@ import { type Engine, notResponding, request } from '../engine';
  */
 export async function hasHostAlias(engine: Engine): Promise<boolean> {
   if (process.platform !== 'linux') return true;
-  return request(engine, notResponding(engine), async (abortSignal) => {
+  return requestEngine(engine, engineNotResponding(engine), async (abortSignal) => {
     const { Platform } = await engine.docker.version();
     return /desktop/i.test(Platform?.Name ?? '') || isPodman(engine, abortSignal);
   });

@@ -1,6 +1,6 @@
-import { START_RELAY } from '../../model/config/loopback-relay';
+import { START_RELAY_COMMAND } from '../../model/config/loopback-relay';
 import type { Engine } from '../engine';
-import { exec } from '../exec/exec';
+import { execInContainer } from '../exec/exec';
 
 /**
  * Starts the relay in the container of a cluster node that we created, unless it runs already.
@@ -8,5 +8,5 @@ import { exec } from '../exec/exec';
  * @throws Failure, Cancelled
  */
 export async function startRelay(engine: Engine, id: string, signal: AbortSignal): Promise<boolean> {
-  return (await exec(engine, id, START_RELAY, { signal })).exitCode === 0;
+  return (await execInContainer(engine, id, START_RELAY_COMMAND, { signal })).exitCode === 0;
 }

@@ -1,12 +1,12 @@
 import { timeLimits } from '../../time-limits';
 import type { Engine } from '../engine';
-import { exec } from '../exec/exec';
-import { DOCKER_DNS } from './ports';
+import { execInContainer } from '../exec/exec';
+import { DOCKER_DNS_HEX } from './ports';
 
 // Redis looks host names up in its main thread, and answers nobody meanwhile.
 
 /** Covers the second for which a replica answers between two lookups. Ends early if a socket leads to port 53. */
-const SAMPLE_SOCKETS = `
+const SAMPLE_SOCKETS_SCRIPT = `
 for pause in 0.4 0.4 0.4 0; do
   sockets=$(cat /proc/net/udp /proc/net/udp6 2>/dev/null); echo "$sockets"
   case $sockets in *':0035 01 '*) break; esac; sleep $pause
@@ -14,7 +14,9 @@ done`;
 
 /** Whether a program in a container is waiting for a DNS server. Takes up to a second or so. @throws Failure */
 export async function isWaitingForDns(engine: Engine, id: string): Promise<boolean> {
-  const { stdout } = await exec(engine, id, ['sh', '-c', SAMPLE_SOCKETS], { timeoutMs: timeLimits.exec });
+  const { stdout } = await execInContainer(engine, id, ['sh', '-c', SAMPLE_SOCKETS_SCRIPT], {
+    timeoutMs: timeLimits.exec,
+  });
   return hasDnsQuery(stdout);
 }
 
@@ -25,9 +27,9 @@ export function hasDnsQuery(listing: string): boolean {
     remotePort: Number.parseInt(remotePort ?? '', 16),
   }));
   // musl does not connect its socket, so it has no remote port. Only on the host's network are there others like it.
-  const hasOwnNetwork = sockets.some(({ address }) => address === DOCKER_DNS);
+  const hasOwnNetwork = sockets.some(({ address }) => address === DOCKER_DNS_HEX);
   return sockets.some(
-    ({ address, remotePort }) => remotePort === 53 || (hasOwnNetwork && address !== DOCKER_DNS),
+    ({ address, remotePort }) => remotePort === 53 || (hasOwnNetwork && address !== DOCKER_DNS_HEX),
   );
 }
 
@@ -38,7 +40,7 @@ const TILT_SECONDS = 2;
  * A name in /etc/hosts stays when its container stops. Without getent, bash looks the name up to open a UDP socket, over
  * which nothing is sent.
  */
-const TIME_LOOKUP = `
+const TIMED_LOOKUP_SCRIPT = `
 grep -qwF -- "$1" /etc/hosts && exit 0
 if command -v getent; then timeout ${TILT_SECONDS} getent ahosts "stopped-$1"
 else timeout ${TILT_SECONDS} bash -c ': <"/dev/udp/$0/9"' "stopped-$1"; fi`;
@@ -53,7 +55,7 @@ export async function wouldLookupBlock(
   id: string,
   name: string,
 ): Promise<boolean | undefined> {
-  const { exitCode } = await exec(engine, id, ['sh', '-c', TIME_LOOKUP, 'sh', name], {
+  const { exitCode } = await execInContainer(engine, id, ['sh', '-c', TIMED_LOOKUP_SCRIPT, 'sh', name], {
     timeoutMs: timeLimits.exec,
   });
   // The codes of timeout in coreutils and in BusyBox.

@@ -2,45 +2,47 @@ import type Dockerode from 'dockerode';
 import { Failure, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { text } from '../../model/text';
-import { rest } from '../../wait';
+import { cancelableDelay } from '../../wait';
 import { inspectContainer } from '../containers/containers';
-import { type Engine, request } from '../engine';
-import { engineWords, ignoreNotFound, isNotFound, isRefusal } from '../engine-errors';
+import { type Engine, requestEngine } from '../engine';
+import { engineErrorMessage, ignoreNotFound, isEngineErrorResponse, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 /** An IPv4 network and its addresses currently in use. */
-interface NetworkAddresses extends Addresses {
+interface NetworkAddresses extends SubnetConfig {
   readonly id: string;
   /** Running containers only: a stopped container keeps its fixed address but does not hold it. */
-  readonly held: readonly string[];
+  readonly addressesInUse: readonly string[];
 }
 
 /** A network's id and address range. @throws Failure, also if the network has no IPv4 range; Cancelled. */
-export async function networkAddresses(
+export async function readNetworkAddresses(
   engine: Engine,
   name: string,
   signal?: AbortSignal,
 ): Promise<NetworkAddresses> {
   const what = text('The subnet of network {0} could not be read', name);
-  const ask = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
-  const info = await request(engine, what, ask, { signal });
+  const send = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
+  const info = await requestEngine(engine, what, send, { signal });
   const config = info.IPAM?.Config?.find((entry) => /^[\d.]+\/\d+$/.test(entry.Subnet ?? ''));
   if (!config?.Subnet) throw new Failure(what, { why: 'it has no IPv4 subnet', remedies: ['showLog'] });
   // Some engines omit the gateway until the first container joins. It is then the subnet's first address.
   const gateway = config.Gateway || config.Subnet.replace(/\d+\/\d+$/, '1');
-  const held = Object.values(info.Containers ?? {}).flatMap((c) => c.IPv4Address?.split('/')[0] ?? []);
-  return { id: info.Id, subnet: config.Subnet, gateway, held };
+  const addressesInUse = Object.values(info.Containers ?? {}).flatMap(
+    (c) => c.IPv4Address?.split('/')[0] ?? [],
+  );
+  return { id: info.Id, subnet: config.Subnet, gateway, addressesInUse };
 }
 
 /** Whether the traffic of a network between machines is encrypted. @throws Failure */
 export async function isNetworkEncrypted(engine: Engine, name: string): Promise<boolean> {
   const what = text('Network {0} could not be inspected', name);
-  const ask = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
-  return 'encrypted' in ((await request(engine, what, ask)).Options ?? {});
+  const send = (): Promise<Dockerode.NetworkInspectInfo> => engine.docker.getNetwork(name).inspect();
+  return 'encrypted' in ((await requestEngine(engine, what, send)).Options ?? {});
 }
 
 /** Engines' error messages for an address that a container cannot have. */
-const NOT_THAT_ADDRESS = /Address already in use|IP address|static ip/i;
+const ADDRESS_UNAVAILABLE_ERROR = /Address already in use|IP address|static ip/i;
 
 /** How a container can be reached in a network. */
 interface NetworkEndpoint {
@@ -66,26 +68,26 @@ export async function connectNetwork(
     shortContainerId(containerId),
     network,
   );
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
-    const asked = {
+  const send = async (abortSignal: AbortSignal): Promise<void> => {
+    const endpointConfig = {
       ...(aliases.length > 0 && { Aliases: [...aliases] }),
       ...(address !== undefined && { IPAMConfig: { IPv4Address: address } }),
     };
-    const options = { Container: containerId, EndpointConfig: asked, abortSignal };
+    const options = { Container: containerId, EndpointConfig: endpointConfig, abortSignal };
     await engine.docker.getNetwork(network).connect(options);
   };
   try {
-    await request(engine, what, ask, { signal });
+    await requestEngine(engine, what, send, { signal });
   } catch (error) {
-    if (!isRefusal(error) || isNotFound(error)) throw error;
-    if ((await attachedNetworks(engine, containerId)).get(network)?.address) return;
-    if (address === undefined || !NOT_THAT_ADDRESS.test(engineWords(error))) throw error;
+    if (!isEngineErrorResponse(error) || isNotFound(error)) throw error;
+    if ((await readAttachedNetworks(engine, containerId)).get(network)?.address) return;
+    if (address === undefined || !ADDRESS_UNAVAILABLE_ERROR.test(engineErrorMessage(error))) throw error;
     await connectNetwork(engine, containerId, network, { aliases }, signal);
   }
 }
 
 /** A bridge network in which containers can have fixed addresses. */
-interface TopologyNetwork extends Addresses {
+interface TopologyNetwork extends SubnetConfig {
   readonly id: string;
   readonly name: string;
 }
@@ -97,19 +99,19 @@ interface NetworkOptions {
   readonly encrypted?: boolean | undefined;
 }
 
-interface Addresses {
+interface SubnetConfig {
   /** IPv4, such as 172.18.0.0/16. */
   readonly subnet: string;
   readonly gateway: string;
 }
 
-const ATTEMPTS = 10;
+const MAX_ATTEMPTS = 10;
 
 /** The longest pause between two attempts, ms. */
-const MAX_PAUSE_MS = 5000;
+const MAX_RETRY_DELAY_MS = 5000;
 
 /** The first Docker that gives fixed addresses in a subnet that it has chosen itself. */
-const ANY_SUBNET_SINCE = 29.1;
+const MIN_DOCKER_FOR_AUTO_SUBNET = 29.1;
 
 /**
  * Creates a network for fixed addresses. Before Docker 29.1, they require an explicit subnet, but only the engine's
@@ -123,10 +125,10 @@ export async function createTopologyNetwork(
   options: NetworkOptions,
   signal?: AbortSignal,
 ): Promise<TopologyNetwork> {
-  if ((engine.dockerVersion ?? 0) >= ANY_SUBNET_SINCE) {
+  if ((engine.dockerVersion ?? 0) >= MIN_DOCKER_FOR_AUTO_SUBNET) {
     const id = await createNetwork(engine, options);
     try {
-      return { ...(await networkAddresses(engine, id, signal)), name: options.name };
+      return { ...(await readNetworkAddresses(engine, id, signal)), name: options.name };
     } catch (error) {
       await removeNetwork(engine, id);
       throw error;
@@ -135,7 +137,7 @@ export async function createTopologyNetwork(
   for (let attempt = 1; ; attempt++) {
     throwIfCancelled(signal);
     const startedAt = performance.now();
-    const { subnet, gateway } = await letEngineChoose(engine, options, signal);
+    const { subnet, gateway } = await probeFreeSubnet(engine, options, signal);
     throwIfCancelled(signal);
     try {
       const id = await createNetwork(engine, options, { subnet, gateway });
@@ -144,24 +146,24 @@ export async function createTopologyNetwork(
       throwIfCancelled(signal);
     } catch (error) {
       // The same request has just succeeded without the subnet, so the subnet is what the engine refuses.
-      if (attempt === ATTEMPTS || !isRefusal(error)) throw error;
+      if (attempt === MAX_ATTEMPTS || !isEngineErrorResponse(error)) throw error;
     }
     // The engine hands out the lowest free subnet, which is the one that a concurrent creation has just released. If
     // both tried again at once, they would keep taking each other's subnet.
-    const windowMs = Math.min((performance.now() - startedAt) * 2 * attempt, MAX_PAUSE_MS);
-    await rest(Math.random() * windowMs, signal);
+    const windowMs = Math.min((performance.now() - startedAt) * 2 * attempt, MAX_RETRY_DELAY_MS);
+    await cancelableDelay(Math.random() * windowMs, signal);
   }
 }
 
-async function letEngineChoose(
+async function probeFreeSubnet(
   engine: Engine,
   options: NetworkOptions,
   signal: AbortSignal | undefined,
-): Promise<Addresses> {
+): Promise<SubnetConfig> {
   // An internal network has fewer firewall rules, so the engine creates and removes it in half the time.
   const id = await createNetwork(engine, { ...options, internal: true });
   try {
-    return await networkAddresses(engine, id, signal);
+    return await readNetworkAddresses(engine, id, signal);
   } finally {
     await removeNetwork(engine, id);
   }
@@ -175,10 +177,10 @@ async function letEngineChoose(
 export async function createNetwork(
   engine: Engine,
   options: NetworkOptions & { readonly internal?: true },
-  addresses?: Addresses,
+  addresses?: SubnetConfig,
 ): Promise<string> {
   const what = text('Network {0} could not be created', options.name);
-  const asked = {
+  const createOptions = {
     Name: options.name,
     // Older engines otherwise allow two networks with the same name.
     CheckDuplicate: true,
@@ -191,27 +193,29 @@ export async function createNetwork(
     }),
   };
   try {
-    const made = await request(engine, what, (abortSignal) =>
-      engine.docker.createNetwork({ ...asked, abortSignal }),
+    const network = await requestEngine(engine, what, (abortSignal) =>
+      engine.docker.createNetwork({ ...createOptions, abortSignal }),
     );
-    return made.id;
+    return network.id;
   } catch (error) {
     if (error instanceof Failure && /no reply within/.test(error.why ?? ''))
-      await removeLate(engine, options);
+      await removeAfterTimeout(engine, options);
     throw error;
   }
 }
 
 /** Cleans up after a timeout, since the engine may have created the network after all. Ours has all our labels. */
-async function removeLate(engine: Engine, { name, labels }: NetworkOptions): Promise<void> {
-  const ours = (row: NetworkRow): boolean =>
+async function removeAfterTimeout(engine: Engine, { name, labels }: NetworkOptions): Promise<void> {
+  const hasOurLabelValues = (row: NetworkRow): boolean =>
     Object.entries(labels).every(([key, value]) => row.labels[key] === value);
-  const late = (await listTopologyNetworks(engine)).filter((row) => row.name === name && ours(row));
-  for (const { id } of late) await removeNetwork(engine, id);
+  const leftovers = (await listTopologyNetworks(engine)).filter(
+    (row) => row.name === name && hasOurLabelValues(row),
+  );
+  for (const { id } of leftovers) await removeNetwork(engine, id);
 }
 
 /** The networks a container is connected to, by name, with its endpoint in each. @throws Failure, Cancelled */
-export async function attachedNetworks(
+export async function readAttachedNetworks(
   engine: Engine,
   containerId: string,
 ): Promise<ReadonlyMap<string, NetworkEndpoint>> {
@@ -240,7 +244,7 @@ export async function disconnectNetworks(
       shortContainerId(containerId),
       name,
     );
-    await request(engine, what, (abortSignal) => {
+    await requestEngine(engine, what, (abortSignal) => {
       const options = { Container: containerId, abortSignal };
       return engine.docker.getNetwork(name).disconnect(options);
     });
@@ -269,7 +273,7 @@ export async function moveToNetwork(
   network: string,
   endpoint: NetworkEndpoint,
 ): Promise<void> {
-  const former = (await attachedNetworks(engine, containerId)).get(network);
+  const former = (await readAttachedNetworks(engine, containerId)).get(network);
   if (former) await disconnectNetworks(engine, containerId, new Map([[network, former]]));
   await connectNetwork(engine, containerId, network, endpoint);
 }
@@ -289,36 +293,36 @@ export async function removeNetwork(
   engine: Engine,
   nameOrId: string,
   signal?: AbortSignal,
-  shownAs = nameOrId,
+  displayName = nameOrId,
 ): Promise<void> {
-  const what = text('Network {0} could not be removed', shownAs.slice(0, 60));
-  const ask = async (abortSignal: AbortSignal): Promise<void> => {
+  const what = text('Network {0} could not be removed', displayName.slice(0, 60));
+  const send = async (abortSignal: AbortSignal): Promise<void> => {
     const options = { abortSignal };
     await engine.docker.getNetwork(nameOrId).remove(options);
   };
-  await request(engine, what, ask, { signal }).catch(ignoreNotFound);
+  await requestEngine(engine, what, send, { signal }).catch(ignoreNotFound);
 }
 
 /** The networks that carry our topology label. @throws Failure, Cancelled. */
 export function listTopologyNetworks(engine: Engine, signal?: AbortSignal): Promise<NetworkRow[]> {
   const what = text('The networks of "{0}" could not be listed', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<NetworkRow[]> => {
+  const send = async (abortSignal: AbortSignal): Promise<NetworkRow[]> => {
     const rows = await engine.docker.listNetworks({ filters: { label: [LABEL.topology] }, abortSignal });
     return rows.map((row) => ({
       id: row.Id,
       name: row.Name,
       labels: row.Labels ?? {},
       ...(row.Internal && { isInternal: true }),
-      createdAt: engine.onOurClock(Date.parse(row.Created) || 0),
+      createdAt: engine.toLocalTime(Date.parse(row.Created) || 0),
     }));
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
 /** The addresses that the engine's host has on its bridge networks. @throws Failure */
 export function listGateways(engine: Engine): Promise<{ address: string; subnet: string }[]> {
   const what = text('The networks of "{0}" could not be listed', engine.name);
-  return request(engine, what, async (abortSignal) => {
+  return requestEngine(engine, what, async (abortSignal) => {
     const rows = await engine.docker.listNetworks({ abortSignal });
     return rows
       .filter(({ Driver }) => Driver === 'bridge')

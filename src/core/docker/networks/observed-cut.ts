@@ -2,18 +2,18 @@
 
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
-import { exec } from '../exec/exec';
+import { execInContainer } from '../exec/exec';
 
 /**
  * Where a server listens instead of 127.0.0.1 while `bind` cuts it off. Programs in its container still reach it there,
  * and the address tells our setting from a user's.
  */
-export const SIDE_DOOR = '127.0.0.86';
+export const PARTITION_LOOPBACK = '127.0.0.86';
 
 export interface ObservedCut {
   /** The addresses to which the container has a rejecting route. */
   readonly blocked: readonly string[];
-  /** Whether the server listens on {@link SIDE_DOOR}. */
+  /** Whether the server listens on {@link PARTITION_LOOPBACK}. */
   readonly usesBind: boolean;
 }
 
@@ -22,17 +22,21 @@ const RTF_REJECT = 0x200;
 const TCP_LISTEN = '0A';
 
 /** The kernel prints an address as a number in the machine's byte order, which is little-endian on x86 and ARM. */
-const addressIn = (hex: string): string => Buffer.from(hex, 'hex').reverse().join('.');
+const parseHexAddress = (hex: string): string => Buffer.from(hex, 'hex').reverse().join('.');
 
 /** @param tables the contents of /proc/net/route and /proc/net/tcp */
 export function parseCut(tables: string, port: number): ObservedCut {
   const rows = tables.split('\n').map((line) => line.trim().split(/\s+/));
   const blocked = rows.flatMap(([, destination = '', , flags = '', , , , mask]) =>
-    mask === 'FFFFFFFF' && Number.parseInt(flags, 16) & RTF_REJECT ? [addressIn(destination)] : [],
+    mask === 'FFFFFFFF' && Number.parseInt(flags, 16) & RTF_REJECT ? [parseHexAddress(destination)] : [],
   );
   const usesBind = rows.some(([, local = '', , state]) => {
     const [address = '', hexPort = ''] = local.split(':');
-    return state === TCP_LISTEN && addressIn(address) === SIDE_DOOR && Number.parseInt(hexPort, 16) === port;
+    return (
+      state === TCP_LISTEN &&
+      parseHexAddress(address) === PARTITION_LOOPBACK &&
+      Number.parseInt(hexPort, 16) === port
+    );
   });
   return { blocked, usesBind };
 }
@@ -44,6 +48,6 @@ export async function observeCut(
   port: number,
 ): Promise<ObservedCut | undefined> {
   const command = ['cat', '/proc/net/route', '/proc/net/tcp'];
-  const result = await exec(engine, containerId, command).catch(ignoreNotFound);
+  const result = await execInContainer(engine, containerId, command).catch(ignoreNotFound);
   return result?.exitCode === 0 ? parseCut(result.stdout, port) : undefined;
 }

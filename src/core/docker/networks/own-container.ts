@@ -1,16 +1,16 @@
 import { networkInterfaces } from 'node:os';
 import { requestContainerList } from '../containers/list-containers';
-import { type Engine, notResponding, request } from '../engine';
+import { type Engine, engineNotResponding, requestEngine } from '../engine';
 
 /** Whether this process has the network of one of the engine's containers, where no port is ever published. @throws Failure */
 export async function runsInContainerOf(engine: Engine): Promise<boolean> {
-  const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  const containers = await request(engine, notResponding(engine), (abortSignal) =>
+  const localInterfaces = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
+  const containers = await requestEngine(engine, engineNotResponding(engine), (abortSignal) =>
     requestContainerList(engine, { abortSignal }),
   );
   return containers
     .flatMap(({ NetworkSettings }) => Object.values(NetworkSettings?.Networks ?? {}))
     .some(({ MacAddress, IPAddress }) =>
-      own.some(({ mac, address }) => mac === MacAddress && address === IPAddress),
+      localInterfaces.some(({ mac, address }) => mac === MacAddress && address === IPAddress),
     );
 }

@@ -1,13 +1,13 @@
 import type Dockerode from 'dockerode';
-import { Failure, ignoring } from '../../model/failure';
+import { Failure, ignoreErrors } from '../../model/failure';
 import { type Text, text } from '../../model/text';
 import { requestContainerList } from '../containers/list-containers';
-import { type Engine, request } from '../engine';
+import { type Engine, requestEngine } from '../engine';
 import { hasContainerVanished, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 /** How many containers to inspect at a time. */
-const TOGETHER = 8;
+const MAX_CONCURRENT_INSPECTS = 8;
 
 interface HeldPort {
   readonly port: number;
@@ -20,34 +20,38 @@ const isUp = ({ State }: Dockerode.ContainerInfo): boolean => State === 'running
  * The host ports published by any of the engine's containers, and then those of stopped ones, which will need them again.
  * @throws Failure, Cancelled.
  */
-export function portHolders(engine: Engine, signal?: AbortSignal): Promise<HeldPort[]> {
+export function listHeldPorts(engine: Engine, signal?: AbortSignal): Promise<HeldPort[]> {
   const what = text('The ports in use on "{0}" could not be determined', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<HeldPort[]> => {
+  const send = async (abortSignal: AbortSignal): Promise<HeldPort[]> => {
     const containers = await requestContainerList(engine, { abortSignal });
-    const held = containers.flatMap((container) =>
+    const heldPorts = containers.flatMap((container) =>
       (container.Ports ?? []).map(({ PublicPort: port }) => ({ port, container })),
     );
     // The list includes ports of running containers only. Inspecting one that is starting waits for the start, so those
     // that cannot have ports, such as the guard of this very run, are left out.
     const stopped = containers.filter((one) => !isUp(one) && one.HostConfig?.NetworkMode !== 'none');
-    const wantedBy = async (container: Dockerode.ContainerInfo): Promise<HeldPort[]> =>
-      (await wantedPorts(engine, container.Id, abortSignal)).map((port) => ({ port, container }));
-    for (let at = 0; at < stopped.length; at += TOGETHER)
-      held.push(...(await Promise.all(stopped.slice(at, at + TOGETHER).map(wantedBy))).flat());
-    return held.filter(({ port }) => port > 0);
+    const configuredPortsOf = async (container: Dockerode.ContainerInfo): Promise<HeldPort[]> =>
+      (await readConfiguredPorts(engine, container.Id, abortSignal)).map((port) => ({ port, container }));
+    for (let start = 0; start < stopped.length; start += MAX_CONCURRENT_INSPECTS)
+      heldPorts.push(
+        ...(
+          await Promise.all(stopped.slice(start, start + MAX_CONCURRENT_INSPECTS).map(configuredPortsOf))
+        ).flat(),
+      );
+    return heldPorts.filter(({ port }) => port > 0);
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, send, { signal });
 }
 
-async function wantedPorts(engine: Engine, id: string, abortSignal: AbortSignal): Promise<number[]> {
+async function readConfiguredPorts(engine: Engine, id: string, abortSignal: AbortSignal): Promise<number[]> {
   const inspected = engine.docker.getContainer(id).inspect({ abortSignal });
   // The container may have been removed after it was listed.
-  const info = await inspected.catch(ignoring(isNotFound, hasContainerVanished));
+  const info = await inspected.catch(ignoreErrors(isNotFound, hasContainerVanished));
   const bindings: Partial<Dockerode.PortMap> = info?.HostConfig.PortBindings ?? {};
   return Object.values(bindings).flatMap((hosts) => (hosts ?? []).map(({ HostPort }) => Number(HostPort)));
 }
 
-function heldBy({ port, container: { Labels, Names, Id } }: HeldPort): Text {
+function describeHolder({ port, container: { Labels, Names, Id } }: HeldPort): Text {
   const topology = Labels?.[LABEL.name];
   return topology
     ? text('Port {0} belongs to the topology {1}.', String(port), topology)
@@ -56,8 +60,8 @@ function heldBy({ port, container: { Labels, Names, Id } }: HeldPort): Text {
 
 /** Names the topology or container that has one of these ports; undefined if none has. @throws Failure */
 export async function describePortOwner(engine: Engine, ports: readonly number[]): Promise<Text | undefined> {
-  const held = (await portHolders(engine)).find(({ port }) => ports.includes(port));
-  return held && heldBy(held);
+  const heldPort = (await listHeldPorts(engine)).find(({ port }) => ports.includes(port));
+  return heldPort && describeHolder(heldPort);
 }
 
 /** A container did not start, because another one has its port. */
@@ -65,11 +69,13 @@ export class PortTaken extends Failure {}
 
 /** Adds who has the port to the failure of a container's start, unless that is a program of the host. @throws Failure */
 export async function withPortHolder(engine: Engine, id: string, failure: Failure): Promise<Failure> {
-  const all = await portHolders(engine);
-  const wanted = all.filter(({ container }) => container.Id.startsWith(id)).map(({ port }) => port);
-  const held = all.find(({ port, container }) => isUp(container) && wanted.includes(port));
-  if (!held) return failure;
+  const heldPorts = await listHeldPorts(engine);
+  const neededPorts = heldPorts
+    .filter(({ container }) => container.Id.startsWith(id))
+    .map(({ port }) => port);
+  const conflict = heldPorts.find(({ port, container }) => isUp(container) && neededPorts.includes(port));
+  if (!conflict) return failure;
   const { what, why, remedies } = failure;
-  const next = text('{0} Stop it, then try again.', heldBy(held));
+  const next = text('{0} Stop it, then try again.', describeHolder(conflict));
   return new PortTaken(what, { why, next, remedies, cause: failure });
 }

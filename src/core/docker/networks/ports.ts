@@ -1,16 +1,16 @@
 import { connect, createServer, isIPv6 } from 'node:net';
 import { timeLimits } from '../../time-limits';
 import type { Engine } from '../engine';
-import { exec } from '../exec/exec';
-import { portHolders } from './port-holders';
+import { execInContainer } from '../exec/exec';
+import { listHeldPorts } from './port-holders';
 
 /** The host ports that the engine's containers publish or will need again. @throws Failure, Cancelled */
-export const takenPorts = async (engine: Engine, signal?: AbortSignal): Promise<Set<number>> =>
-  new Set((await portHolders(engine, signal)).map(({ port }) => port));
+export const listTakenPorts = async (engine: Engine, signal?: AbortSignal): Promise<Set<number>> =>
+  new Set((await listHeldPorts(engine, signal)).map(({ port }) => port));
 
 /** Whether a TCP port of this machine is free, both on loopback and on all addresses. For local engines only. */
 export async function isHostPortFree(port: number, platform = process.platform): Promise<boolean> {
-  if ((await takenLoopback(port, platform)) !== undefined) return false;
+  if ((await findTakenLoopback(port, platform)) !== undefined) return false;
   // Listening on all addresses would make the firewall of Windows ask the user about us.
   return platform === 'win32' || canBind(port, '0.0.0.0');
 }
@@ -31,12 +31,12 @@ const LOCAL_HOSTS = [...LOOPBACKS, 'localhost', '0.0.0.0', '::'];
  * @throws Error with the address that is in use
  */
 export async function assertOnlyListener(host: string, port: number): Promise<void> {
-  const taken = port !== 0 && LOCAL_HOSTS.includes(host) ? await takenLoopback(port) : undefined;
-  if (taken !== undefined) throw new Error(`EADDRINUSE: port ${port} is not free on ${taken}`);
+  const takenAddress = port !== 0 && LOCAL_HOSTS.includes(host) ? await findTakenLoopback(port) : undefined;
+  if (takenAddress !== undefined) throw new Error(`EADDRINUSE: port ${port} is not free on ${takenAddress}`);
 }
 
 /** The loopback address on which a port is in use or reserved; undefined if there is none. */
-async function takenLoopback(port: number, platform = process.platform): Promise<string | undefined> {
+async function findTakenLoopback(port: number, platform = process.platform): Promise<string | undefined> {
   const free = await Promise.all(
     LOOPBACKS.map(
       async (host) =>
@@ -49,24 +49,24 @@ async function takenLoopback(port: number, platform = process.platform): Promise
 }
 
 /** Older versions of Windows take seconds to report that nothing listens. ms */
-const ACCEPTED_WITHIN_MS = 100;
+const CONNECT_TIMEOUT_MS = 100;
 
 function acceptsConnections(port: number, host: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ port, host });
-    const end = (accepted: boolean): void => {
+    const finish = (accepted: boolean): void => {
       clearTimeout(timer);
       socket.destroy();
       resolve(accepted);
     };
     // After a pause of this process, timers are due before a connection that has long been accepted.
-    const timer = setTimeout(() => setImmediate(end, false), ACCEPTED_WITHIN_MS);
-    socket.once('connect', () => end(true)).once('error', () => end(false));
+    const timer = setTimeout(() => setImmediate(finish, false), CONNECT_TIMEOUT_MS);
+    socket.once('connect', () => finish(true)).once('error', () => finish(false));
   });
 }
 
 async function canBind(port: number, host: string): Promise<boolean> {
-  const error = await whyNoListener(port, host);
+  const error = await tryListen(port, host);
   if (error?.code === 'EADDRINUSE') return false;
   // Systems that lack or forbid IPv6 have many ways to say so, and do so for every port.
   if (!error || isIPv6(host) || error.code === 'EADDRNOTAVAIL') return true;
@@ -76,48 +76,55 @@ async function canBind(port: number, host: string): Promise<boolean> {
 }
 
 /** Listens for a moment. @returns undefined if that is possible */
-export const whyNoListener = (port: number, host: string): Promise<NodeJS.ErrnoException | undefined> =>
+export const tryListen = (port: number, host: string): Promise<NodeJS.ErrnoException | undefined> =>
   new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy()).once('error', resolve);
     server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(undefined)));
   });
 
 /** Lists the sockets in the container's network, and those held by its own processes. */
-const SCRIPT = 'cat /proc/net/tcp /proc/net/tcp6 2>/dev/null; ls -l /proc/[0-9]*/fd 2>/dev/null; true';
+const LIST_SOCKETS_SCRIPT =
+  'cat /proc/net/tcp /proc/net/tcp6 2>/dev/null; ls -l /proc/[0-9]*/fd 2>/dev/null; true';
 
 /**
  * The TCP ports that a container's own processes listen on, in ascending order. A container in its host's network sees
  * the sockets of the whole host, so only those its processes are known to hold count.
  * @throws Failure, Cancelled
  */
-export async function listeningPorts(engine: Engine, id: string, hostNetwork: boolean): Promise<number[]> {
+export async function readListeningPorts(
+  engine: Engine,
+  id: string,
+  hostNetwork: boolean,
+): Promise<number[]> {
   const outputOf = async (script: string, user?: string): Promise<string> =>
-    (await exec(engine, id, ['sh', '-c', script], { timeoutMs: timeLimits.exec, user })).stdout;
-  const stdout = await outputOf(SCRIPT);
-  if (!hostNetwork) return portsIn(stdout, undefined);
-  const held = heldSockets(stdout);
-  if (held.size > 0) return portsIn(stdout, held);
+    (await execInContainer(engine, id, ['sh', '-c', script], { timeoutMs: timeLimits.exec, user })).stdout;
+  const stdout = await outputOf(LIST_SOCKETS_SCRIPT);
+  if (!hostNetwork) return parseListeningPorts(stdout, undefined);
+  const ownInodes = socketInodesIn(stdout);
+  if (ownInodes.size > 0) return parseListeningPorts(stdout, ownInodes);
   // Only a process's owner may inspect its open files; even root may not without the right to trace other processes.
   // The main process may run as root and start the server as another user.
   const users = new Set((await outputOf('stat -c %u /proc/[0-9]*')).match(/^\d+$/gm));
-  const seen = (await Promise.all([...users].map((user) => outputOf(SCRIPT, user)))).join('\n');
-  return portsIn(seen, heldSockets(seen));
+  const listing = (await Promise.all([...users].map((user) => outputOf(LIST_SOCKETS_SCRIPT, user)))).join(
+    '\n',
+  );
+  return parseListeningPorts(listing, socketInodesIn(listing));
 }
 
-const heldSockets = (listing: string): Set<string> =>
+const socketInodesIn = (listing: string): Set<string> =>
   new Set([...listing.matchAll(/socket:\[(\d+)\]/g)].map((m) => m[1] ?? ''));
 
 /** The listening ports in the text of /proc/net/tcp and tcp6 (proc(5)), except for the engine's own DNS server. */
-export function portsIn(listing: string, held: ReadonlySet<string> | undefined): number[] {
+export function parseListeningPorts(listing: string, ownInodes: ReadonlySet<string> | undefined): number[] {
   const ports = new Set<number>();
   for (const line of listing.split('\n')) {
-    const [number, local, , state, , , , , , inode] = line.trim().split(/\s+/);
+    const [rowNumber, local, , state, , , , , , inode] = line.trim().split(/\s+/);
     const [address, port] = (local ?? '').split(':');
-    if (!/^\d+:$/.test(number ?? '') || state !== '0A' || !port || address === DOCKER_DNS) continue;
-    if (!held || held.has(inode ?? '')) ports.add(Number.parseInt(port, 16));
+    if (!/^\d+:$/.test(rowNumber ?? '') || state !== '0A' || !port || address === DOCKER_DNS_HEX) continue;
+    if (!ownInodes || ownInodes.has(inode ?? '')) ports.add(Number.parseInt(port, 16));
   }
   return [...ports].sort((a, b) => a - b);
 }
 
 /** 127.0.0.11 as a little-endian kernel writes it. */
-export const DOCKER_DNS = '0B00007F';
+export const DOCKER_DNS_HEX = '0B00007F';

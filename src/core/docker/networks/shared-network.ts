@@ -6,10 +6,10 @@
 import { randomUUID } from 'node:crypto';
 import { HOLDER_SCRIPT, type SharedPorts } from '../../model/config/shared-network';
 import { Failure } from '../../model/failure';
-import { holderName } from '../../model/spec';
+import { networkHolderName } from '../../model/spec';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
-import { type ContainerRow, holderIn, isRowUp } from '../containers/container-row';
+import { type ContainerRow, findNetworkHolder, isRunningOrPaused } from '../containers/container-row';
 import { createContainer, inspectContainer, startContainer, stopContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
@@ -25,13 +25,13 @@ interface HolderOptions {
 }
 
 /** Creates the container whose network the nodes will share, without starting it. @returns its id @throws Failure, Cancelled */
-export async function createHolder(
+export async function createNetworkHolder(
   engine: Engine,
   { topology, image, network, ports, publishOn }: HolderOptions,
   signal: AbortSignal,
 ): Promise<string> {
   const options = {
-    name: holderName(topology.name),
+    name: networkHolderName(topology.name),
     image,
     entrypoint: ['sh', '-c', HOLDER_SCRIPT],
     command: [],
@@ -51,7 +51,7 @@ export async function createHolder(
 const firstStarts = new Map<string, number>();
 
 /** Starts a holder that has never run, before any of its nodes. @returns its address @throws Failure, Cancelled */
-export async function startNewHolder(
+export async function startNewNetworkHolder(
   engine: Engine,
   id: string,
   network: string,
@@ -70,16 +70,16 @@ const nodesIn = (rows: readonly ContainerRow[], topologyId: string): ContainerRo
  * The holder of a topology, if a node that starts now can join the others in its network.
  * @throws Failure if it cannot: a former master would accept writes beside the present one; Cancelled
  */
-export async function assertHolder(
+export async function requireNetworkHolder(
   engine: Engine,
   { topology, name }: TopologyLabels,
   signal?: AbortSignal,
 ): Promise<ContainerRow> {
   const rows = await listTopologyContainers(engine, signal);
-  const holder = holderIn(rows, topology);
+  const holder = findNetworkHolder(rows, topology);
   if (!holder)
     throw new Failure(
-      text('The container {0}, whose network the nodes share, was removed', holderName(name)),
+      text('The container {0}, whose network the nodes share, was removed', networkHolderName(name)),
       {
         next: text(
           'The data is still in the volumes of the nodes. Use {0} to rebuild the topology.',
@@ -87,7 +87,7 @@ export async function assertHolder(
         ),
       },
     );
-  if ((await strandedNodes(engine, rows, topology)).length > 0)
+  if ((await findStrandedNodes(engine, rows, topology)).length > 0)
     throw new Failure(
       text('The nodes of {0} lost their network when container {1} stopped', name, holder.facts.name),
       {
@@ -98,15 +98,15 @@ export async function assertHolder(
 }
 
 /** The ports that a holder publishes. */
-export function portsOf({ rawLabels }: ContainerRow): SharedPorts {
-  const read = (label: string): number[] => (rawLabels[label]?.match(/\d+/g) ?? []).map(Number);
-  return { data: read(LABEL.dataPorts), sentinels: read(LABEL.sentinelPorts) };
+export function holderPortsOf({ rawLabels }: ContainerRow): SharedPorts {
+  const portsInLabel = (label: string): number[] => (rawLabels[label]?.match(/\d+/g) ?? []).map(Number);
+  return { data: portsInLabel(LABEL.dataPorts), sentinels: portsInLabel(LABEL.sentinelPorts) };
 }
 
 /** Stops a topology's holder if none of its nodes is running, which frees the ports. @throws Failure */
-export async function stopIdleHolder(engine: Engine, topologyId: string): Promise<void> {
+export async function stopIdleNetworkHolder(engine: Engine, topologyId: string): Promise<void> {
   const rows = await listTopologyContainers(engine);
-  const holder = holderIn(rows, topologyId);
+  const holder = findNetworkHolder(rows, topologyId);
   const starts = await Promise.all(nodesIn(rows, topologyId).map((node) => runningSince(engine, node)));
   if (holder && starts.every((start) => start === undefined)) await stopContainer(engine, holder.facts.id);
 }
@@ -116,14 +116,14 @@ export async function stopIdleHolder(engine: Engine, topologyId: string): Promis
  * @param skipped ids of topologies that need no check
  * @throws Failure
  */
-export async function markStranded(
+export async function markStrandedNodes(
   engine: Engine,
   rows: readonly ContainerRow[],
   skipped: ReadonlySet<string>,
 ): Promise<ContainerRow[]> {
   const ids = new Set(rows.flatMap(({ facts, labels }) => (facts.sharedNetwork && labels?.topology) ?? []));
   for (const id of skipped) ids.delete(id);
-  const stranded = (await Promise.all([...ids].map((id) => strandedNodes(engine, rows, id)))).flat();
+  const stranded = (await Promise.all([...ids].map((id) => findStrandedNodes(engine, rows, id)))).flat();
   return rows.map((row) =>
     stranded.includes(row)
       ? { ...row, facts: { ...row.facts, cutOffFrom: row.facts.sharedNetwork?.holder } }
@@ -135,23 +135,24 @@ export async function markStranded(
  * The nodes that kept running while their holder stopped. They stay in its old namespace, which no port leads to, even
  * after it has started again.
  */
-async function strandedNodes(
+async function findStrandedNodes(
   engine: Engine,
   rows: readonly ContainerRow[],
   topologyId: string,
 ): Promise<ContainerRow[]> {
-  const holder = holderIn(rows, topologyId);
-  const nodes = nodesIn(rows, topologyId).filter(isRowUp);
+  const holder = findNetworkHolder(rows, topologyId);
+  const nodes = nodesIn(rows, topologyId).filter(isRunningOrPaused);
   if (nodes.length === 0) return [];
   const firstStart = holder && firstStarts.get(holder.facts.id);
   if (holder && firstStart && (await runningSince(engine, holder)) === firstStart) return [];
   // Containers start and stop between these requests, and on Podman even while it makes one list. So a node counts only
   // if it ran both before and after the holder was inspected.
   const starts = await Promise.all(nodes.map((node) => runningSince(engine, node)));
-  const held = (holder && (await runningSince(engine, holder))) ?? Number.POSITIVE_INFINITY;
+  const holderStartedAt = (holder && (await runningSince(engine, holder))) ?? Number.POSITIVE_INFINITY;
   const stranded = await Promise.all(
     nodes.map(
-      async (node, i) => (starts[i] ?? held) < held && (await runningSince(engine, node)) === starts[i],
+      async (node, i) =>
+        (starts[i] ?? holderStartedAt) < holderStartedAt && (await runningSince(engine, node)) === starts[i],
     ),
   );
   return nodes.filter((_, i) => stranded[i]);

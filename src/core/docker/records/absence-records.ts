@@ -10,7 +10,7 @@ import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
 import { readRecordVolumes, writeRecordVolume } from './record-volumes';
 
-const freeze = z.object({
+const freezeSchema = z.object({
   kind: z.literal('freeze'),
   container: z.string(),
   /** The id of an exec that was frozen with the server. Once it has ended, somebody else has unpaused the container. */
@@ -21,7 +21,7 @@ const freeze = z.object({
   info: z.record(z.string(), z.string()),
 });
 
-const isolation = z.object({
+const isolationSchema = z.object({
   kind: z.literal('isolation'),
   container: z.string(),
   /** The networks that it was taken from. */
@@ -31,26 +31,29 @@ const isolation = z.object({
 });
 
 /** Anyone can write labels. */
-const absence = z.union([freeze, isolation]);
+const absenceSchema = z.union([freezeSchema, isolationSchema]);
 
-export type Freeze = z.infer<typeof freeze>;
+export type FreezeRecord = z.infer<typeof freezeSchema>;
 
-export type Absence = z.infer<typeof absence>;
+export type AbsenceRecord = z.infer<typeof absenceSchema>;
 
-const volumeOf = ({ kind, container }: Absence): string =>
+const volumeNameOf = ({ kind, container }: AbsenceRecord): string =>
   `redis-topology-lab-${kind}-${container.slice(0, 16)}`;
 
 /** Replaces an earlier record of that kind about the container. @throws Failure */
-export const writeAbsence = (engine: Engine, topology: TopologySnapshot, record: Absence): Promise<void> =>
-  writeRecordVolume(engine, topology, volumeOf(record), record);
+export const writeAbsence = (
+  engine: Engine,
+  topology: TopologySnapshot,
+  record: AbsenceRecord,
+): Promise<void> => writeRecordVolume(engine, topology, volumeNameOf(record), record);
 
 /** @throws Failure */
-export const removeAbsence = (engine: Engine, record: Absence): Promise<void> =>
-  removeVolume(engine, volumeOf(record));
+export const removeAbsence = (engine: Engine, record: AbsenceRecord): Promise<void> =>
+  removeVolume(engine, volumeNameOf(record));
 
 /** @throws Failure */
-export async function readAbsences(engine: Engine): Promise<Absence[]> {
-  return (await readRecordVolumes(engine)).flatMap((record) => absence.safeParse(record).data ?? []);
+export async function readAbsences(engine: Engine): Promise<AbsenceRecord[]> {
+  return (await readRecordVolumes(engine)).flatMap((record) => absenceSchema.safeParse(record).data ?? []);
 }
 
 /** Removes the records of containers that are gone, and of pauses that are over. @throws Failure */

@@ -12,10 +12,16 @@ import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { putFiles, readPlainFile } from '../files/files';
 import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listVolumesWith, removeVolume, type VolumeRow, withLabel } from '../volumes/volumes';
+import {
+  createVolume,
+  listVolumesWithLabel,
+  removeVolume,
+  type VolumeRow,
+  volumesWithLabel,
+} from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
-export const APPLIED_VOLUME = 'redis-topology-lab-spec-';
+export const APPLIED_VOLUME_PREFIX = 'redis-topology-lab-spec-';
 
 /** In a node's data directory. Like the label, it has no secrets. */
 const COPY_FILE = '.topology-spec';
@@ -23,8 +29,8 @@ const COPY_FILE = '.topology-spec';
 const revisionOf = ({ name }: { readonly name: string }): number => Number(/-(\d+)$/.exec(name)?.[1] ?? 0);
 
 /** The newest record of each topology that has one, by its id. */
-export function appliedRecordsIn(all: readonly VolumeRow[]): Map<string, AppliedRecord> {
-  const volumes = withLabel(all, LABEL.applied).sort((a, b) => revisionOf(a) - revisionOf(b));
+export function appliedRecordsIn(allVolumes: readonly VolumeRow[]): Map<string, AppliedRecord> {
+  const volumes = volumesWithLabel(allVolumes, LABEL.applied).sort((a, b) => revisionOf(a) - revisionOf(b));
   return new Map(
     volumes.flatMap(({ labels }) => {
       const record = readAppliedRecord(labels[LABEL.applied] ?? '');
@@ -39,19 +45,19 @@ export async function writeAppliedRecord(
   { id, name, file, nodes }: TopologySnapshot,
   record: AppliedRecord,
 ): Promise<void> {
-  const old = (await listVolumesWith(engine, LABEL.applied)).filter(
+  const oldVolumes = (await listVolumesWithLabel(engine, LABEL.applied)).filter(
     ({ labels }) => labels[LABEL.topology] === id,
   );
   const machines = machinesOf(nodes);
-  let revision = Math.max(0, ...old.map(revisionOf));
+  let revision = Math.max(0, ...oldVolumes.map(revisionOf));
   for (const machine of machines.length > 0 ? machines : [undefined]) {
     const labels = {
       ...writeTopologyLabels({ topology: id, name, file, machine }),
       [LABEL.applied]: JSON.stringify(record),
     };
-    await createVolume(engine, { name: `${APPLIED_VOLUME}${id}-${++revision}`, labels });
+    await createVolume(engine, { name: `${APPLIED_VOLUME_PREFIX}${id}-${++revision}`, labels });
   }
-  for (const volume of old) await removeVolume(engine, volume.name);
+  for (const volume of oldVolumes) await removeVolume(engine, volume.name);
   await writeCopies(engine, nodes, record);
 }
 

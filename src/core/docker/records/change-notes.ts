@@ -16,45 +16,45 @@ import {
   type StoredChangeNote,
 } from '../../stored/change-note';
 import { createContainer, inspectContainer } from '../containers/containers';
-import { removeNeverStarted } from '../containers/helper-container';
+import { removeUnstartedHelpersOfVolume } from '../containers/helper-container';
 import { listHelperContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
-import { putFiles, readFile } from '../files/files';
+import { putFiles, readContainerFile } from '../files/files';
 import { LABEL, writeTopologyLabels } from '../labels';
 import { createVolume, listAllVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
-export const CHANGES_VOLUME = 'redis-topology-lab-changes-';
+export const CHANGES_VOLUME_PREFIX = 'redis-topology-lab-changes-';
 
-const FILE = 'settings.json';
+const SETTINGS_FILE = 'settings.json';
 
 /** Where a note is kept: with a topology, and beside a container whose image the engine therefore has. */
-export interface NoteHome {
+export interface NoteLocation {
   readonly topology: Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
-  readonly beside: Pick<ContainerFacts, 'id' | 'machine'>;
+  readonly container: Pick<ContainerFacts, 'id' | 'machine'>;
 }
 
 /** @throws Failure; nothing is left behind then */
 export async function writeChangeNote(
   engine: Engine,
-  home: NoteHome,
+  location: NoteLocation,
   content: StoredChangeNote,
   saved?: SavedSettings,
 ): Promise<ChangeNote> {
-  const { id: topology, name, file, origin } = home.topology;
-  const volume = CHANGES_VOLUME + randomUUID().slice(0, 8);
+  const { id: topology, name, file, origin } = location.topology;
+  const volume = CHANGES_VOLUME_PREFIX + randomUUID().slice(0, 8);
   const labels = {
     // With these, it is removed with the topology.
     ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
-    [LABEL.machine]: home.beside.machine ?? '',
+    [LABEL.machine]: location.container.machine ?? '',
     [LABEL.changes]: JSON.stringify(content),
     ...processLabels(),
   };
   await createVolume(engine, { name: volume, labels });
   try {
-    const holder = await createHolder(engine, home, volume);
-    const owned = { path: FILE, mode: 0o600, uid: 0, gid: 0 };
-    if (saved) await putFiles(engine, holder, DATA_DIR, [{ ...owned, content: JSON.stringify(saved) }]);
+    const holder = await createVolumeHolder(engine, location, volume);
+    const fileOptions = { path: SETTINGS_FILE, mode: 0o600, uid: 0, gid: 0 };
+    if (saved) await putFiles(engine, holder, DATA_DIR, [{ ...fileOptions, content: JSON.stringify(saved) }]);
   } catch (error) {
     await removeChangeNote(engine, { volume });
     throw error;
@@ -62,11 +62,15 @@ export async function writeChangeNote(
   return { ...content, volume, labels };
 }
 
-async function createHolder(engine: Engine, { topology, beside }: NoteHome, volume: string): Promise<string> {
+async function createVolumeHolder(
+  engine: Engine,
+  { topology, container }: NoteLocation,
+  volume: string,
+): Promise<string> {
   return createContainer(engine, {
     name: volume,
     // The tag of a running container's image may have been removed.
-    image: (await inspectContainer(engine, beside.id)).Image,
+    image: (await inspectContainer(engine, container.id)).Image,
     command: ['true'],
     labels: { [LABEL.held]: randomUUID(), [LABEL.topology]: topology.id, [LABEL.changes]: volume },
     volume: { name: volume, target: DATA_DIR },
@@ -76,15 +80,17 @@ async function createHolder(engine: Engine, { topology, beside }: NoteHome, volu
 /** Undefined if the process that wrote the note died before it had stored them. @throws Failure */
 export async function readSavedSettingsOf(
   engine: Engine,
-  home: NoteHome,
+  location: NoteLocation,
   { volume }: ChangeNote,
 ): Promise<SavedSettings | undefined> {
   const holders = await listHelperContainers(engine, LABEL.changes);
   // A prune of stopped containers removes the holder, and leaves the volume.
   const holder =
     holders.find(({ rawLabels }) => rawLabels[LABEL.changes] === volume)?.facts.id ??
-    (await createHolder(engine, home, volume));
-  return readSavedSettings((await readFile(engine, holder, `${DATA_DIR}/${FILE}`))?.toString());
+    (await createVolumeHolder(engine, location, volume));
+  return readSavedSettings(
+    (await readContainerFile(engine, holder, `${DATA_DIR}/${SETTINGS_FILE}`))?.toString(),
+  );
 }
 
 /** @throws Failure */
@@ -92,7 +98,7 @@ export async function removeChangeNote(
   engine: Engine,
   { volume }: Pick<ChangeNote, 'volume'>,
 ): Promise<void> {
-  await removeNeverStarted(engine, volume);
+  await removeUnstartedHelpersOfVolume(engine, volume);
   await removeVolume(engine, volume);
 }
 

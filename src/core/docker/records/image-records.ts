@@ -8,7 +8,7 @@ import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { LABEL } from '../labels';
-import { createVolume, hasVolume, listVolumesWith, removeVolume } from '../volumes/volumes';
+import { createVolume, hasVolume, listVolumesWithLabel, removeVolume } from '../volumes/volumes';
 
 interface ImageQuestion<T> {
   /** Ends the volume's name. Change it whenever the same image would get another answer. */
@@ -19,7 +19,7 @@ interface ImageQuestion<T> {
 }
 
 /** By the name of their volumes. */
-const answers = new Map<string, unknown>();
+const answersByVolume = new Map<string, unknown>();
 
 /** The stored answer for an image, or else a new one, which is then stored. @throws Failure, Cancelled */
 export async function askOncePerImage<T>(
@@ -29,24 +29,24 @@ export async function askOncePerImage<T>(
   signal: AbortSignal,
 ): Promise<T> {
   const name = `redis-topology-lab-image-${id.replace('sha256:', '').slice(0, 12)}-${question.name}`;
-  const known = answers.get(name);
-  if (question.isAnswer(known)) return known;
-  const records = await listVolumesWith(engine, LABEL.image, signal);
+  const cached = answersByVolume.get(name);
+  if (question.isAnswer(cached)) return cached;
+  const records = await listVolumesWithLabel(engine, LABEL.image, signal);
   const record = records.find((one) => one.name === name && one.labels[LABEL.image] === id);
   const stored = parseJson(record?.labels[LABEL.imageFacts]);
   if (question.isAnswer(stored)) {
-    answers.set(name, stored);
+    answersByVolume.set(name, stored);
     return stored;
   }
 
   const answer = await question.ask();
   // A pull may have moved the tag meanwhile.
   if ((await inspectImage(engine, reference, signal)).id !== id) return answer;
-  answers.set(name, answer);
-  for (const one of records) {
-    const image = one.labels[LABEL.image] ?? '';
+  answersByVolume.set(name, answer);
+  for (const volume of records) {
+    const image = volume.labels[LABEL.image] ?? '';
     const isGone = /^sha256:[\da-f]+$/.test(image) && !(await hasImage(engine, image, signal));
-    if (one === record || isGone) await removeVolume(engine, one.name);
+    if (volume === record || isGone) await removeVolume(engine, volume.name);
   }
   const labels = { [LABEL.image]: id, [LABEL.imageFacts]: JSON.stringify(answer) };
   await createVolume(engine, { name, labels }).catch(async (error: unknown) => {
@@ -61,13 +61,13 @@ export async function askOncePerImage<T>(
  * it has read by then.
  * @throws Failure
  */
-export async function removeUnusedRecords(engine: Engine): Promise<void> {
+export async function removeUnusedImageRecords(engine: Engine): Promise<void> {
   const [records, containers] = await Promise.all([
-    listVolumesWith(engine, LABEL.image),
+    listVolumesWithLabel(engine, LABEL.image),
     listTopologyContainers(engine),
   ]);
-  const digest = (id = ''): string => id.replace('sha256:', '');
-  const used = new Set(containers.map(({ imageId }) => digest(imageId)));
+  const digestOf = (id = ''): string => id.replace('sha256:', '');
+  const used = new Set(containers.map(({ imageId }) => digestOf(imageId)));
   for (const { name, labels } of records)
-    if (!used.has(digest(labels[LABEL.image]))) await removeVolume(engine, name);
+    if (!used.has(digestOf(labels[LABEL.image]))) await removeVolume(engine, name);
 }

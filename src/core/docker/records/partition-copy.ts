@@ -3,14 +3,14 @@
  * line of their completion mark: every process looks at that file anyway, and its size tells whether there is a copy.
  */
 
-import { COMPLETE_MARK, COMPLETE_MARK_CONTENT, DATA_DIR } from '../../model/config/node-paths';
+import { COMPLETION_MARKER_CONTENT, COMPLETION_MARKER_FILE, DATA_DIR } from '../../model/config/node-paths';
 import { parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { putFiles, readPlainFile } from '../files/files';
 
 /** One of them may be removed with its volume. */
-const COPIES = 2;
+const COPY_COUNT = 2;
 
 export interface IndexedContainer {
   readonly id: string;
@@ -18,8 +18,8 @@ export interface IndexedContainer {
   readonly index: number;
 }
 
-const keepersAmong = (containers: readonly IndexedContainer[]): IndexedContainer[] =>
-  containers.toSorted((a, b) => a.index - b.index).slice(0, COPIES);
+const containersWithCopy = (containers: readonly IndexedContainer[]): IndexedContainer[] =>
+  containers.toSorted((a, b) => a.index - b.index).slice(0, COPY_COUNT);
 
 /** The containers need not be running. @param value undefined removes the copy @throws Failure */
 export async function writePartitionCopy(
@@ -27,10 +27,12 @@ export async function writePartitionCopy(
   containers: readonly IndexedContainer[],
   value: object | undefined,
 ): Promise<void> {
-  const content = COMPLETE_MARK_CONTENT + (value ? `${JSON.stringify(value)}\n` : '');
-  const mark = { path: COMPLETE_MARK, content, mode: 0o644, uid: 0, gid: 0 };
+  const content = COMPLETION_MARKER_CONTENT + (value ? `${JSON.stringify(value)}\n` : '');
+  const marker = { path: COMPLETION_MARKER_FILE, content, mode: 0o644, uid: 0, gid: 0 };
   await Promise.all(
-    keepersAmong(containers).map(({ id }) => putFiles(engine, id, DATA_DIR, [mark]).catch(ignoreNotFound)),
+    containersWithCopy(containers).map(({ id }) =>
+      putFiles(engine, id, DATA_DIR, [marker]).catch(ignoreNotFound),
+    ),
   );
 }
 
@@ -39,9 +41,9 @@ export async function readPartitionCopy(
   engine: Engine,
   containers: readonly IndexedContainer[],
 ): Promise<unknown> {
-  for (const { id } of keepersAmong(containers)) {
-    const mark = await readPlainFile(engine, id, `${DATA_DIR}/${COMPLETE_MARK}`);
-    if (mark) return parseJson(mark.content.toString().slice(COMPLETE_MARK_CONTENT.length));
+  for (const { id } of containersWithCopy(containers)) {
+    const marker = await readPlainFile(engine, id, `${DATA_DIR}/${COMPLETION_MARKER_FILE}`);
+    if (marker) return parseJson(marker.content.toString().slice(COMPLETION_MARKER_CONTENT.length));
   }
   return undefined;
 }

@@ -5,12 +5,12 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { sets } from '../../model/config/directives';
-import { DATA_CONF } from '../../model/config/node-paths';
+import { setsDirective } from '../../model/config/directives';
+import { DATA_CONF_PATH } from '../../model/config/node-paths';
 import { ignoreFailure } from '../../model/failure';
 import { isPartitioned, type Partition, type UnhealedPartition } from '../../model/observed/partition';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
-import { containerOf } from '../../model/topology';
+import { requireContainer } from '../../model/topology';
 import { isRecord, parseJson } from '../../model/util/json';
 import type { ContainerRow } from '../containers/container-row';
 import { inspectContainer } from '../containers/containers';
@@ -18,12 +18,12 @@ import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readPlainFile } from '../files/files';
 import { LABEL, writeTopologyLabels } from '../labels';
-import { observeCut, SIDE_DOOR } from '../networks/observed-cut';
-import { createVolume, listVolumesWith, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { observeCut, PARTITION_LOOPBACK } from '../networks/observed-cut';
+import { createVolume, listVolumesWithLabel, removeVolume, type VolumeRow } from '../volumes/volumes';
 import { type IndexedContainer, readPartitionCopy, writePartitionCopy } from './partition-copy';
 
 /** How the names of these volumes begin. */
-export const PARTITION_VOLUME = 'redis-topology-lab-partition-';
+export const PARTITION_VOLUME_PREFIX = 'redis-topology-lab-partition-';
 
 export interface CutNode {
   readonly id: string;
@@ -52,54 +52,59 @@ export interface PartitionRecord {
   readonly paused: readonly CutNode[];
 }
 
-type Owner = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'nodes'>;
+type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'nodes'>;
 
-const recordOf = (topologyId: string): string => PARTITION_VOLUME + topologyId;
+const recordVolumeName = (topologyId: string): string => PARTITION_VOLUME_PREFIX + topologyId;
 
-const markOf = (topologyId: string): string => `${recordOf(topologyId)}-complete`;
+const completeVolumeName = (topologyId: string): string => `${recordVolumeName(topologyId)}-complete`;
 
-const pausePrefixOf = (topologyId: string): string => `${recordOf(topologyId)}-paused-`;
+const pausePrefixOf = (topologyId: string): string => `${recordVolumeName(topologyId)}-paused-`;
 
 const pauseVolumesIn = (volumes: readonly VolumeRow[], topologyId: string): VolumeRow[] =>
   volumes.filter(({ name }) => name.startsWith(pausePrefixOf(topologyId)));
 
-const write = (engine: Engine, { id: topology, name, file }: Owner, volume: string, value: string) =>
+const createRecordVolume = (
+  engine: Engine,
+  { id: topology, name, file }: OwningTopology,
+  volume: string,
+  value: string,
+) =>
   createVolume(engine, {
     name: volume,
     labels: { ...writeTopologyLabels({ topology, name, file }), [LABEL.partition]: value },
   });
 
-const containersOf = ({ nodes }: Owner): IndexedContainer[] =>
+const containersOf = ({ nodes }: OwningTopology): IndexedContainer[] =>
   nodes.flatMap(({ container, index }) => (container ? [{ id: container.id, index }] : []));
 
-const writePauseVolume = (engine: Engine, owner: Owner, node: CutNode): Promise<void> =>
-  write(engine, owner, pausePrefixOf(owner.id) + randomUUID(), JSON.stringify(node));
+const writePauseVolume = (engine: Engine, owner: OwningTopology, node: CutNode): Promise<void> =>
+  createRecordVolume(engine, owner, pausePrefixOf(owner.id) + randomUUID(), JSON.stringify(node));
 
 /** Replaces any earlier record. The copy comes first, and counts while the volumes are being replaced. @throws Failure */
 export async function writePartitionRecord(
   engine: Engine,
-  owner: Owner,
+  owner: OwningTopology,
   record: PartitionRecord,
 ): Promise<void> {
   const { paused, ...cut } = record;
   await writePartitionCopy(engine, containersOf(owner), record);
-  await removeVolumes(engine, owner.id);
+  await removePartitionVolumes(engine, owner.id);
   for (const node of paused) await writePauseVolume(engine, owner, node);
-  await write(engine, owner, recordOf(owner.id), JSON.stringify(cut));
+  await createRecordVolume(engine, owner, recordVolumeName(owner.id), JSON.stringify(cut));
 }
 
 /** @throws Failure */
-export const markPartitionComplete = (engine: Engine, owner: Owner): Promise<void> =>
-  write(engine, owner, markOf(owner.id), '');
+export const markPartitionComplete = (engine: Engine, owner: OwningTopology): Promise<void> =>
+  createRecordVolume(engine, owner, completeVolumeName(owner.id), '');
 
 /** @throws Failure */
 export const markPartitionUnfinished = (engine: Engine, topologyId: string): Promise<void> =>
-  removeVolume(engine, markOf(topologyId));
+  removeVolume(engine, completeVolumeName(topologyId));
 
 /** Adds nodes to those whose writes are recorded as paused. @throws Failure */
 export async function writePauseRecords(
   engine: Engine,
-  owner: Owner,
+  owner: OwningTopology,
   nodes: readonly CutNode[],
 ): Promise<void> {
   const record = await readPartitionRecord(engine, owner);
@@ -109,52 +114,52 @@ export async function writePauseRecords(
 }
 
 /** The ids of the nodes whose writes may still be paused. A pause ends with the run of its server. @throws Failure */
-export async function stillPaused(engine: Engine, { paused }: PartitionRecord): Promise<string[]> {
+export async function findStillPausedNodes(engine: Engine, { paused }: PartitionRecord): Promise<string[]> {
   const arePaused = await Promise.all(paused.map((node) => isSameRun(engine, node)));
   return [...new Set(paused.filter((_, i) => arePaused[i]).map(({ id }) => id))];
 }
 
 /** @throws Failure */
-export async function removePauseRecords(engine: Engine, owner: Owner): Promise<void> {
+export async function removePauseRecords(engine: Engine, owner: OwningTopology): Promise<void> {
   const record = await readPartitionRecord(engine, owner);
   if (record?.paused.length) await writePartitionCopy(engine, containersOf(owner), { ...record, paused: [] });
   await removePauseVolumes(engine, owner.id);
 }
 
 async function removePauseVolumes(engine: Engine, topologyId: string): Promise<void> {
-  for (const { name } of pauseVolumesIn(await listVolumesWith(engine, LABEL.partition), topologyId))
+  for (const { name } of pauseVolumesIn(await listVolumesWithLabel(engine, LABEL.partition), topologyId))
     await removeVolume(engine, name);
 }
 
-async function removeVolumes(engine: Engine, topologyId: string): Promise<void> {
+async function removePartitionVolumes(engine: Engine, topologyId: string): Promise<void> {
   await markPartitionUnfinished(engine, topologyId);
-  await removeVolume(engine, recordOf(topologyId));
+  await removeVolume(engine, recordVolumeName(topologyId));
   await removePauseVolumes(engine, topologyId);
 }
 
 /** The copy goes first, or other processes would take the end of the volumes for a prune. @throws Failure */
-export async function removePartitionRecord(engine: Engine, owner: Owner): Promise<void> {
+export async function removePartitionRecord(engine: Engine, owner: OwningTopology): Promise<void> {
   await writePartitionCopy(engine, containersOf(owner), undefined);
-  await removeVolumes(engine, owner.id);
+  await removePartitionVolumes(engine, owner.id);
 }
 
 /** The record lasts until the partition is healed, even if restarts have ended the cut. @throws Failure */
 export const readPartitionRecord = async (
   engine: Engine,
-  owner: Owner,
+  owner: OwningTopology,
 ): Promise<PartitionRecord | undefined> =>
-  recordIn(await listVolumesWith(engine, LABEL.partition), owner.id) ??
-  validRecord(await readPartitionCopy(engine, containersOf(owner)));
+  recordIn(await listVolumesWithLabel(engine, LABEL.partition), owner.id) ??
+  validateRecord(await readPartitionCopy(engine, containersOf(owner)));
 
 function recordIn(volumes: readonly VolumeRow[], topologyId: string): PartitionRecord | undefined {
-  const valueOn = (volume: VolumeRow | undefined): unknown => parseJson(volume?.labels[LABEL.partition]);
-  const cut = valueOn(volumes.find(({ name }) => name === recordOf(topologyId)));
-  const paused = pauseVolumesIn(volumes, topologyId).map(valueOn);
-  return isRecord(cut) ? validRecord({ ...cut, paused }) : undefined;
+  const labelValueOf = (volume: VolumeRow | undefined): unknown => parseJson(volume?.labels[LABEL.partition]);
+  const cut = labelValueOf(volumes.find(({ name }) => name === recordVolumeName(topologyId)));
+  const paused = pauseVolumesIn(volumes, topologyId).map(labelValueOf);
+  return isRecord(cut) ? validateRecord({ ...cut, paused }) : undefined;
 }
 
 /** Anyone can write labels and files, so an invalid record yields undefined. Its addresses become arguments of a program. */
-function validRecord(value: unknown): PartitionRecord | undefined {
+function validateRecord(value: unknown): PartitionRecord | undefined {
   if (!isRecord(value)) return undefined;
   const { since, nodes, blocked, bind, masters, paused } = value;
   if (typeof since !== 'number' || !Array.isArray(nodes) || !nodes.every(isCutNode)) return undefined;
@@ -177,8 +182,8 @@ const isCutMaster = (value: unknown): value is CutMaster =>
   isCutNode(value) && 'stream' in value && typeof value.stream === 'string';
 
 /** @throws Failure */
-export async function presentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
-  const container = containerOf(node).id;
+export async function readCurrentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
+  const container = requireContainer(node).id;
   return { id: node.id, container, startedAt: (await inspectContainer(engine, container)).State.StartedAt };
 }
 
@@ -190,22 +195,24 @@ export async function isSameRun(engine: Engine, { container, startedAt }: CutNod
 
 /** Whether a CONFIG REWRITE has saved our `bind` in a configuration. */
 export const hasSavedCut = (conf: string): boolean =>
-  conf.split('\n').some((line) => sets(line, ['bind']) && line.includes(SIDE_DOOR));
+  conf.split('\n').some((line) => setsDirective(line, ['bind']) && line.includes(PARTITION_LOOPBACK));
 
 /** A restart ends the cut of a node, unless its file has our `bind`. */
 async function isStillCut(
   engine: Engine,
   { bind }: PartitionRecord,
   node: CutNode,
-  now: string | undefined,
+  currentContainerId: string | undefined,
 ): Promise<boolean> {
   if (await isSameRun(engine, node)) return true;
   const file =
-    bind === undefined || now === undefined ? undefined : await readPlainFile(engine, now, DATA_CONF);
+    bind === undefined || currentContainerId === undefined
+      ? undefined
+      : await readPlainFile(engine, currentContainerId, DATA_CONF_PATH);
   return file !== undefined && hasSavedCut(file.content.toString('latin1'));
 }
 
-export interface LeftPartition {
+export interface PartitionState {
   /** Undefined if no node is cut off or paused any longer. */
   readonly partition: Partition | undefined;
   readonly unhealed: UnhealedPartition;
@@ -214,24 +221,24 @@ export interface LeftPartition {
 
 /**
  * By the ids of the topologies that have a record.
- * @param suspects the ids of the topologies whose nodes may have a copy of a record. This function keeps it up to date
+ * @param candidateIds the ids of the topologies whose nodes may have a copy of a record. This function keeps it up to date
  * @throws Failure
  */
 export async function readPartitions(
   engine: Engine,
   volumes: readonly VolumeRow[],
   rows: readonly ContainerRow[],
-  suspects = new Set<string>(),
-): Promise<Map<string, LeftPartition>> {
-  const found = new Map<string, LeftPartition>();
-  for (const { labels } of volumes) suspects.add(labels[LABEL.topology] ?? '');
-  for (const topology of suspects) {
-    const own = rows.filter(({ labels }) => labels?.topology === topology);
-    const left = await readPartition(engine, volumes, own, topology);
-    if (left) found.set(topology, left);
-    else suspects.delete(topology);
+  candidateIds = new Set<string>(),
+): Promise<Map<string, PartitionState>> {
+  const partitions = new Map<string, PartitionState>();
+  for (const { labels } of volumes) candidateIds.add(labels[LABEL.topology] ?? '');
+  for (const topology of candidateIds) {
+    const topologyRows = rows.filter(({ labels }) => labels?.topology === topology);
+    const partitionState = await readPartition(engine, volumes, topologyRows, topology);
+    if (partitionState) partitions.set(topology, partitionState);
+    else candidateIds.delete(topology);
   }
-  return found;
+  return partitions;
 }
 
 async function readPartition(
@@ -239,10 +246,10 @@ async function readPartition(
   volumes: readonly VolumeRow[],
   rows: readonly ContainerRow[],
   topology: string,
-): Promise<LeftPartition | undefined> {
+): Promise<PartitionState | undefined> {
   const containers = rows.map(({ facts, labels }) => ({ id: facts.id, index: labels?.index ?? 0 }));
   const inVolumes = recordIn(volumes, topology);
-  const record = inVolumes ?? validRecord(await readPartitionCopy(engine, containers));
+  const record = inVolumes ?? validateRecord(await readPartitionCopy(engine, containers));
   if (!record) return undefined;
   const rowOf = ({ id }: CutNode): ContainerRow | undefined =>
     rows.find(({ labels }) => `${topology}/${labels?.node}` === id);
@@ -250,15 +257,15 @@ async function readPartition(
     record.nodes.map((node) => isStillCut(engine, record, node, rowOf(node)?.facts.id)),
   );
   const cut = record.nodes.filter((_, i) => areCut[i]);
-  const paused = await stillPaused(engine, record);
+  const paused = await findStillPausedNodes(engine, record);
   // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
   const nodes = cut.length > 0 ? cut.map(({ id }) => id) : paused;
   const unhealed = { since: record.since, masters: record.masters.map(({ id, stream }) => ({ id, stream })) };
   if (nodes.length === 0) return { partition: undefined, unhealed, usesBind: false };
-  const isWhole = inVolumes
-    ? volumes.some(({ name }) => name === markOf(topology))
+  const isComplete = inVolumes
+    ? volumes.some(({ name }) => name === completeVolumeName(topology))
     : (await Promise.all(cut.map((node) => showsCut(engine, record, rowOf(node))))).every(Boolean);
-  const isUnfinished = paused.length > 0 || !isWhole;
+  const isUnfinished = paused.length > 0 || !isComplete;
   return {
     partition: { nodes, since: record.since, ...(isUnfinished && { isUnfinished }) },
     unhealed,
@@ -278,12 +285,15 @@ async function showsCut(
   return bind === undefined ? blocked.every((ip) => cut.blocked.includes(ip)) : cut.usesBind;
 }
 
-export function withPartition(topology: TopologySnapshot, left: LeftPartition | undefined): TopologySnapshot {
-  if (!left) return topology;
+export function withPartition(
+  topology: TopologySnapshot,
+  partitionState: PartitionState | undefined,
+): TopologySnapshot {
+  if (!partitionState) return topology;
   const nodes = topology.nodes.map((node) =>
-    node.container && left.usesBind && isPartitioned(left, node)
-      ? { ...node, container: { ...node.container, loopback: SIDE_DOOR } }
+    node.container && partitionState.usesBind && isPartitioned(partitionState, node)
+      ? { ...node, container: { ...node.container, loopback: PARTITION_LOOPBACK } }
       : node,
   );
-  return { ...topology, nodes, partition: left.partition, unhealed: left.unhealed };
+  return { ...topology, nodes, partition: partitionState.partition, unhealed: partitionState.unhealed };
 }

@@ -3,7 +3,7 @@ import type { TopologySnapshot } from '../../model/snapshot';
 import { parseJson } from '../../model/util/json';
 import type { Engine } from '../engine';
 import { LABEL, writeTopologyLabels } from '../labels';
-import { createVolume, listVolumesWith, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { createVolume, listVolumesWithLabel, removeVolume, type VolumeRow } from '../volumes/volumes';
 
 /** Keeps a record in the label of an empty volume. Labels cannot change, so an earlier volume is replaced. @throws Failure */
 export async function writeRecordVolume(
@@ -24,7 +24,7 @@ export async function writeRecordVolume(
 export async function listRecordVolumes(
   engine: Engine,
 ): Promise<(VolumeRow & { readonly record: unknown })[]> {
-  const volumes = await listVolumesWith(engine, LABEL.takeDown);
+  const volumes = await listVolumesWithLabel(engine, LABEL.takeDown);
   return volumes.map((volume) => ({ ...volume, record: parseJson(volume.labels[LABEL.takeDown]) }));
 }
 
@@ -33,5 +33,5 @@ export const readRecordVolumes = async (engine: Engine): Promise<unknown[]> =>
   (await listRecordVolumes(engine)).map(({ record }) => record);
 
 /** A node has at most one record of each kind. */
-export const volumeAbout = (kind: string, node: string): string =>
+export const recordVolumeNameFor = (kind: string, node: string): string =>
   `redis-topology-lab-${kind}-${hash('sha256', node).slice(0, 16)}`;

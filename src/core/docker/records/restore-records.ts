@@ -12,14 +12,14 @@ import { LABEL, writeTopologyLabels } from '../labels';
 import {
   createVolume,
   hasVolume,
-  listVolumesWith,
+  listVolumesWithLabel,
   removeVolume,
   type VolumeRow,
-  withLabel,
+  volumesWithLabel,
 } from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
-export const RESTORE_VOLUME = 'redis-topology-lab-restore-';
+export const RESTORE_VOLUME_PREFIX = 'redis-topology-lab-restore-';
 
 export interface RestoreRecord extends UnfinishedRestore {
   readonly topology: string;
@@ -29,14 +29,14 @@ export interface RestoreRecord extends UnfinishedRestore {
   readonly creator: string | undefined;
 }
 
-type Owner = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
+type OwningTopology = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
 
-async function write(
+async function writeRecord(
   engine: Engine,
-  owner: Owner,
+  owner: OwningTopology,
   content: Omit<RestoreRecord, 'volume'>,
 ): Promise<RestoreRecord> {
-  const volume = RESTORE_VOLUME + randomUUID().slice(0, 8);
+  const volume = RESTORE_VOLUME_PREFIX + randomUUID().slice(0, 8);
   const { id: topology, name, file, origin } = owner;
   const labels = {
     // With these, it is removed with the topology.
@@ -50,18 +50,18 @@ async function write(
 /** Call before any data is deleted. @throws Failure */
 export const beginRestore = (
   engine: Engine,
-  owner: Owner,
-  what: Pick<RestoreRecord, 'source' | 'backup' | 'at' | 'creator'>,
-): Promise<RestoreRecord> => write(engine, owner, { ...what, topology: owner.id });
+  owner: OwningTopology,
+  details: Pick<RestoreRecord, 'source' | 'backup' | 'at' | 'creator'>,
+): Promise<RestoreRecord> => writeRecord(engine, owner, { ...details, topology: owner.id });
 
 /** Records that this process has given up, unless another has replaced the data since. @throws Failure */
 export async function abandonRestore(
   engine: Engine,
-  owner: Owner,
+  owner: OwningTopology,
   { volume, ...content }: RestoreRecord,
 ): Promise<void> {
   if (!(await hasVolume(engine, volume))) return;
-  await write(engine, owner, { ...content, creator: undefined });
+  await writeRecord(engine, owner, { ...content, creator: undefined });
   await removeVolume(engine, volume);
 }
 
@@ -73,23 +73,24 @@ export async function finishRestores(engine: Engine, topologyId: string): Promis
 
 /** Oldest first. @throws Failure */
 export async function readRestoreRecords(engine: Engine): Promise<RestoreRecord[]> {
-  return restoreRecordsIn(await listVolumesWith(engine, LABEL.restoring));
+  return restoreRecordsIn(await listVolumesWithLabel(engine, LABEL.restoring));
 }
 
 /** Oldest first. */
 export function restoreRecordsIn(volumes: readonly VolumeRow[]): RestoreRecord[] {
-  return withLabel(volumes, LABEL.restoring)
-    .flatMap(({ name, labels }) => parse(name, labels[LABEL.restoring]) ?? [])
+  return volumesWithLabel(volumes, LABEL.restoring)
+    .flatMap(({ name, labels }) => parseRecord(name, labels[LABEL.restoring]) ?? [])
     .sort((a, b) => a.at - b.at);
 }
 
 /** Anyone can write labels, so an invalid one yields undefined, never an error. */
-function parse(volume: string, json = ''): RestoreRecord | undefined {
+function parseRecord(volume: string, json = ''): RestoreRecord | undefined {
   const value = parseJson(json);
   if (!isRecord(value) || readLockoutRecord(json)) return undefined;
   const { topology, source, at, backup, creator } = value;
   if (typeof topology !== 'string' || typeof source !== 'string' || typeof at !== 'number') return undefined;
-  return { volume, topology, source, at, backup: optional(backup), creator: optional(creator) };
+  return { volume, topology, source, at, backup: optionalString(backup), creator: optionalString(creator) };
 }
 
-const optional = (word: unknown): string | undefined => (typeof word === 'string' ? word : undefined);
+const optionalString = (value: unknown): string | undefined =>
+  typeof value === 'string' ? value : undefined;

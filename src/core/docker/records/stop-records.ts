@@ -7,7 +7,12 @@ import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
 import { removeVolume } from '../volumes/volumes';
-import { listRecordVolumes, readRecordVolumes, volumeAbout, writeRecordVolume } from './record-volumes';
+import {
+  listRecordVolumes,
+  readRecordVolumes,
+  recordVolumeNameFor,
+  writeRecordVolume,
+} from './record-volumes';
 
 /** Replaces the earlier record about that node. @throws Failure */
 export const writeStopRecord = (
@@ -15,7 +20,10 @@ export const writeStopRecord = (
   topology: TopologySnapshot,
   record: StopRecord,
 ): Promise<void> =>
-  writeRecordVolume(engine, topology, volumeAbout('position', record.node), { kind: 'position', ...record });
+  writeRecordVolume(engine, topology, recordVolumeNameFor('position', record.node), {
+    kind: 'position',
+    ...record,
+  });
 
 /** Those of all topologies, because a discovered one may change its id while it is stopped. @throws Failure */
 export async function readStopRecords(engine: Engine): Promise<StopRecord[]> {
@@ -38,5 +46,5 @@ export async function forgetStopRecords(engine: Engine, nodes: readonly NodeSnap
       nodes.some(({ id, container }) => id === record.node || container?.id === record.container) ||
       !rows.some(({ facts }) => facts.id === record.container)
     )
-      await removeVolume(engine, volumeAbout('position', record.node));
+      await removeVolume(engine, recordVolumeNameFor('position', record.node));
 }

@@ -3,7 +3,7 @@
  * an empty volume keeps its containers, for a later `start` by its id or name.
  */
 
-import { isUp } from '../../model/node-presence';
+import { hasProcess } from '../../model/node-presence';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { isRecord } from '../../model/util/json';
 import { listAllContainers } from '../containers/list-containers';
@@ -20,12 +20,13 @@ export interface StoppedTopology {
 }
 
 /** Does nothing while a data node runs. @throws Failure */
-export async function rememberMembers(
+export async function recordStoppedTopology(
   engine: Engine,
   { id, name, origin, nodes }: TopologySnapshot,
 ): Promise<void> {
-  if (origin !== 'discovered' || nodes.some((node) => node.intended !== 'sentinel' && isUp(node))) return;
-  await forgetMembers(engine);
+  if (origin !== 'discovered' || nodes.some((node) => node.intended !== 'sentinel' && hasProcess(node)))
+    return;
+  await removeStaleStoppedTopologies(engine);
   const record = {
     kind: 'members',
     id,
@@ -39,8 +40,8 @@ export async function rememberMembers(
 }
 
 /** Removes the records of topologies that have no stopped container left. @throws Failure */
-export async function forgetMembers(engine: Engine): Promise<void> {
-  for (const { volume, isStopped } of await readAll(engine))
+export async function removeStaleStoppedTopologies(engine: Engine): Promise<void> {
+  for (const { volume, isStopped } of await readStoppedTopologies(engine))
     if (!isStopped) await removeVolume(engine, volume);
 }
 
@@ -49,12 +50,12 @@ export async function findStoppedTopology(
   engine: Engine,
   idOrName: string,
 ): Promise<StoppedTopology | undefined> {
-  return (await readAll(engine)).find(
+  return (await readStoppedTopologies(engine)).find(
     ({ id, name, isStopped }) => isStopped && [id, name].includes(idOrName),
   );
 }
 
-async function readAll(
+async function readStoppedTopologies(
   engine: Engine,
 ): Promise<(StoppedTopology & { volume: string; isStopped: boolean })[]> {
   const records = (await listRecordVolumes(engine)).flatMap(({ name: volume, record: value }) => {
@@ -63,11 +64,11 @@ async function readAll(
   });
   const rows = records.length > 0 ? await listAllContainers(engine) : [];
   return records.map(({ ids, ...record }) => {
-    const own = rows.map(({ facts }) => facts).filter(({ id }) => ids.includes(id));
+    const existingContainers = rows.map(({ facts }) => facts).filter(({ id }) => ids.includes(id));
     return {
       ...record,
-      containers: own.map(({ name }) => name),
-      isStopped: own.some(({ state }) => state === 'exited'),
+      containers: existingContainers.map(({ name }) => name),
+      isStopped: existingContainers.some(({ state }) => state === 'exited'),
     };
   });
 }

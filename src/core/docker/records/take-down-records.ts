@@ -6,22 +6,23 @@
 import type { TakeDownRecord } from '../../model/copies/take-down-record';
 import type { SentinelPause } from '../../model/observed/sentinel-pause';
 import type { TopologySnapshot } from '../../model/snapshot';
-import { isRecord, isStrings } from '../../model/util/json';
+import { isRecord, isStringArray } from '../../model/util/json';
 import { isTakeDownRecord } from '../../stored/take-down-record';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
-import { readRecordVolumes, volumeAbout, writeRecordVolume } from './record-volumes';
+import { readRecordVolumes, recordVolumeNameFor, writeRecordVolume } from './record-volumes';
 
 /** Replaces an earlier record of the same kind about that node. @throws Failure */
 export const writeTakeDownRecord = (
   engine: Engine,
   topology: TopologySnapshot,
   record: TakeDownRecord,
-): Promise<void> => writeRecordVolume(engine, topology, volumeAbout(record.kind, record.node), record);
+): Promise<void> =>
+  writeRecordVolume(engine, topology, recordVolumeNameFor(record.kind, record.node), record);
 
 /** @throws Failure */
 export const removeTakeDownRecord = (engine: Engine, record: TakeDownRecord): Promise<void> =>
-  removeVolume(engine, volumeAbout(record.kind, record.node));
+  removeVolume(engine, recordVolumeNameFor(record.kind, record.node));
 
 /**
  * @param containers ids of containers whose consents count too, whichever id their topology had
@@ -70,4 +71,4 @@ export async function readSentinelPauses(
 const isSentinelPause = (value: unknown): value is SentinelPause =>
   isRecord(value) &&
   value.kind === 'pause' &&
-  [value.sentinels, value.stopped, [value.master, value.masterStartedAt]].every(isStrings);
+  [value.sentinels, value.stopped, [value.master, value.masterStartedAt]].every(isStringArray);

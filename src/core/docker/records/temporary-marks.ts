@@ -9,14 +9,14 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { readPins } from '../../locks/run-lease';
+import { readLeasePins } from '../../locks/run-lease';
 import { DATA_DIR } from '../../model/config/node-paths';
 import type { TemporaryState } from '../../model/snapshot';
 import type { ContainerRow } from '../containers/container-row';
 import { removeContainer } from '../containers/containers';
 import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
-import { putFiles, readFile } from '../files/files';
+import { putFiles, readContainerFile } from '../files/files';
 import type { TarFile } from '../files/tar';
 import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';
 import { createVolume, listTopologyVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
@@ -37,7 +37,7 @@ export interface ReuseOffer {
 }
 
 /** @throws Failure */
-export function writeOffer(
+export function writeReuseOffer(
   engine: Engine,
   { topology, name, image, request, setup, until }: Omit<ReuseOffer, 'volume'>,
 ): Promise<void> {
@@ -49,11 +49,11 @@ export function writeOffer(
 }
 
 /** @throws Failure */
-export const readOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
-  offersIn(await listTopologyVolumes(engine));
+export const readReuseOffers = async (engine: Engine): Promise<ReuseOffer[]> =>
+  reuseOffersIn(await listTopologyVolumes(engine));
 
 /** The newest first, so that spare ones run out. */
-export function offersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
+export function reuseOffersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
   const offers = volumes.flatMap(({ name: volume, labels }) => {
     const [until, image, request, setup] = labels[LABEL.reusable]?.split(' ') ?? [];
     const topology = labels[LABEL.topology];
@@ -68,10 +68,10 @@ export function offersIn(volumes: readonly VolumeRow[]): ReuseOffer[] {
 const MARK_FILE = 'temporary';
 
 /** The label of a container that was created with the file. Labels cannot be removed, so it only says where to look. */
-export const MARKED_CONTAINER: Readonly<Record<string, string>> = { [LABEL.run]: MARK_FILE };
+export const TEMPORARY_CONTAINER_LABELS: Readonly<Record<string, string>> = { [LABEL.run]: MARK_FILE };
 
 /** The file for a node. It names its container, so it does not count for one that is later built around the volume. */
-export const markFile = (containerId: string): TarFile => ({
+export const temporaryMarkFile = (containerId: string): TarFile => ({
   path: MARK_FILE,
   content: containerId,
   mode: 0o644,
@@ -86,17 +86,19 @@ export const markTemporary = (engine: Engine, topology: TopologyLabels): Promise
     labels: { ...writeTopologyLabels(topology), [LABEL.run]: 'volume' },
   });
 
-export interface Temporary {
+export interface TemporaryStatus {
   readonly state: TemporaryState;
   /** Set if it is `reusable`. */
   readonly offer?: ReuseOffer;
 }
 
 /** Whether a container was created for a run. It may have become part of an ordinary topology since. */
-export const wasMarked = ({ rawLabels }: ContainerRow): boolean => rawLabels[LABEL.run] === MARK_FILE;
+export const wasCreatedForRun = ({ rawLabels }: ContainerRow): boolean => rawLabels[LABEL.run] === MARK_FILE;
 
 const markedNodes = (rows: readonly ContainerRow[], topology: string): ContainerRow[] =>
-  rows.filter((row) => row.labels?.topology === topology && wasMarked(row) && !row.facts.machineIsAway);
+  rows.filter(
+    (row) => row.labels?.topology === topology && wasCreatedForRun(row) && !row.facts.machineIsAway,
+  );
 
 /**
  * The topologies that belong to runs, by id. Only the holder of a topology's lease can rely on its state.
@@ -104,55 +106,58 @@ const markedNodes = (rows: readonly ContainerRow[], topology: string): Container
  * @param listVolumes lists the volumes of all topologies, after the containers
  * @throws Failure
  */
-export async function readTemporary(
+export async function readTemporaryTopologies(
   engine: Engine,
   listed?: readonly ContainerRow[],
   listVolumes: (engine: Engine) => Promise<VolumeRow[]> = listTopologyVolumes,
-): Promise<Map<string, Temporary>> {
+): Promise<Map<string, TemporaryStatus>> {
   // Containers first: the other marks exist before they do.
   const rows = listed ?? (await listTopologyContainers(engine));
-  const [volumes, pins] = await Promise.all([listVolumes(engine), readPins(engine)]);
-  const found = new Map<string, Temporary>();
+  const [volumes, pins] = await Promise.all([listVolumes(engine), readLeasePins(engine)]);
+  const statuses = new Map<string, TemporaryStatus>();
   for (const { labels } of volumes)
-    if (labels[LABEL.run]) found.set(labels[LABEL.topology] ?? '', { state: 'abandoned' });
-  for (const offer of offersIn(volumes)) found.set(offer.topology, { state: 'reusable', offer });
+    if (labels[LABEL.run]) statuses.set(labels[LABEL.topology] ?? '', { state: 'abandoned' });
+  for (const offer of reuseOffersIn(volumes)) statuses.set(offer.topology, { state: 'reusable', offer });
   for (const [id, { state }] of pins)
-    found.set(id, { state: state === 'disconnected' ? 'abandoned' : 'inUse' });
+    statuses.set(id, { state: state === 'disconnected' ? 'abandoned' : 'inUse' });
   for (const id of new Set(rows.flatMap(({ labels }) => labels?.topology ?? [])))
-    if (!found.has(id) && (await allHaveMark(engine, markedNodes(rows, id))))
-      found.set(id, { state: 'abandoned' });
-  return found;
+    if (!statuses.has(id) && (await allHaveMark(engine, markedNodes(rows, id))))
+      statuses.set(id, { state: 'abandoned' });
+  return statuses;
 }
 
 /** Containers whose file was found not to count. That never changes, and reading a file is expensive for the engine. */
-const unmarked = new Set<string>();
+const unmarkedContainerIds = new Set<string>();
 
 async function allHaveMark(engine: Engine, nodes: readonly ContainerRow[]): Promise<boolean> {
   const ids = nodes.map(({ facts }) => facts.id);
-  if (ids.length === 0 || ids.some((id) => unmarked.has(id))) return false;
+  if (ids.length === 0 || ids.some((id) => unmarkedContainerIds.has(id))) return false;
   for (const id of ids) {
     // What cannot be read, such as a container that is being removed, is no reason to remove a topology.
-    const content = await readFile(engine, id, `${DATA_DIR}/${MARK_FILE}`).then(String, () => undefined);
+    const content = await readContainerFile(engine, id, `${DATA_DIR}/${MARK_FILE}`).then(
+      String,
+      () => undefined,
+    );
     if (content === id) continue;
-    if (content !== undefined) unmarked.add(id);
+    if (content !== undefined) unmarkedContainerIds.add(id);
     return false;
   }
   return true;
 }
 
 /** Removes the marks on a topology's nodes and volumes. The caller holds its lease. @throws Failure */
-export async function removeMarks(engine: Engine, topology: string): Promise<void> {
+export async function removeTemporaryMarks(engine: Engine, topology: string): Promise<void> {
   const [rows, volumes] = await Promise.all([listTopologyContainers(engine), listTopologyVolumes(engine)]);
   // The engine can overwrite a file in a stopped container, but not delete it.
   for (const { facts } of markedNodes(rows, topology))
-    await putFiles(engine, facts.id, DATA_DIR, [markFile('')]);
+    await putFiles(engine, facts.id, DATA_DIR, [temporaryMarkFile('')]);
   for (const { name, labels } of volumes)
     if (labels[LABEL.topology] === topology && (labels[LABEL.run] || labels[LABEL.reusable]))
       await removeVolume(engine, name);
 }
 
 /** Removes the pin that a killed run has left. The caller holds the topology's lease. @throws Failure */
-export async function removePin(engine: Engine, topology: string): Promise<void> {
-  const pin = (await readPins(engine)).get(topology);
+export async function removeRunPin(engine: Engine, topology: string): Promise<void> {
+  const pin = (await readLeasePins(engine)).get(topology);
   if (pin) await removeContainer(engine, pin.containerId);
 }

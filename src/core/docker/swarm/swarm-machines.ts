@@ -1,18 +1,18 @@
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { machineOf } from '../../model/addresses/addresses';
+import { remoteHostOf } from '../../model/addresses/addresses';
 import { errorMessage, Failure } from '../../model/failure';
-import { NEVER } from '../../model/operation-context';
+import { NEVER_ABORTED } from '../../model/operation-context';
 import { text } from '../../model/text';
 import { groupBy } from '../../model/util/collections';
-import { scaled } from '../../time-limits';
-import { dial } from '../connection/podman';
+import { scaleTimeout } from '../../time-limits';
+import { dialModem } from '../connection/podman';
 import type { ListedContainer } from '../containers/container-row';
-import { type Engine, within } from '../engine';
-import { engineTrouble } from '../engine-errors';
+import { type Engine, runWithTimeout } from '../engine';
+import { connectionProblemOf } from '../engine-errors';
 
 /** A request as dockerode passes it to its modem. The path ends in `?` if the options belong in the query. */
-export interface Call {
+export interface ModemRequest {
   readonly method: string;
   readonly path: string;
   readonly options?: object;
@@ -20,21 +20,24 @@ export interface Call {
   readonly statusCodes: Record<number, string | boolean>;
 }
 
-export const GET = { method: 'GET', statusCodes: { 200: true, 404: 'not found', 500: 'server error' } };
+export const GET_REQUEST = {
+  method: 'GET',
+  statusCodes: { 200: true, 404: 'not found', 500: 'server error' },
+};
 
 /** How long a machine that did not respond last time may take to show that it is back, ms. */
-const RETURNS_WITHIN_MS = 1000;
+const RECOVERY_PING_TIMEOUT_MS = 1000;
 
 /** How soon a doubt concerns questions that were asked before, ms. */
-const DOUBT_MS = 500;
+const SILENCE_CHECK_INTERVAL_MS = 500;
 
 /** A machine of a Swarm, with its engine. */
-export class Machine {
+export class SwarmMachine {
   /** Why it did not respond last time. */
-  trouble: Error | undefined;
+  lastError: Error | undefined;
   /** As it listed them last. */
   containers: readonly ListedContainer[] = [];
-  #returning: Promise<void> | undefined;
+  #pendingPing: Promise<void> | undefined;
 
   constructor(
     readonly engine: Engine,
@@ -49,49 +52,54 @@ export class Machine {
     readonly version: string,
   ) {}
 
-  async ask(call: Call, withinMs?: number): Promise<unknown> {
-    const { trouble } = this;
+  async send(request: ModemRequest, timeoutMs?: number): Promise<unknown> {
+    const { lastError } = this;
     try {
       // Otherwise every request to a machine that is switched off would take until its time limit.
-      if (trouble) await within(RETURNS_WITHIN_MS, call.abortSignal, () => this.#return());
-      const answer = await (withinMs === undefined
-        ? this.#withoutLimit(call)
-        : within(withinMs, call.abortSignal, (abortSignal) =>
-            this.#unlessSilent(this.#dial({ ...call, abortSignal })),
+      if (lastError)
+        await runWithTimeout(RECOVERY_PING_TIMEOUT_MS, request.abortSignal, () => this.#sharedPing());
+      const response = await (timeoutMs === undefined
+        ? this.#sendWithoutTimeout(request)
+        : runWithTimeout(timeoutMs, request.abortSignal, (abortSignal) =>
+            this.#waitUnlessSilent(this.#dial({ ...request, abortSignal })),
           ));
       // A doubt that arose meanwhile stays: this answer may be the last that the machine sent.
-      if (trouble) this.trouble = undefined;
-      return answer;
+      if (lastError) this.lastError = undefined;
+      return response;
     } catch (error) {
       const reason = await this.engine.connections.reasonFor(error);
-      if (engineTrouble(reason) === undefined) throw reason;
-      this.trouble = new Error(`${this.name}: ${errorMessage(reason)}`, { cause: reason });
-      throw this.trouble;
+      if (connectionProblemOf(reason) === undefined) throw reason;
+      this.lastError = new Error(`${this.name}: ${errorMessage(reason)}`, { cause: reason });
+      throw this.lastError;
     }
   }
 
   /** A read is given up if the machine falls silent. A change is awaited, because it may still take effect. */
-  async #withoutLimit(call: Call): Promise<unknown> {
-    const answer = this.#dial(call);
-    if (call.method !== 'GET') return answer;
+  async #sendWithoutTimeout(request: ModemRequest): Promise<unknown> {
+    const response = this.#dial(request);
+    if (request.method !== 'GET') return response;
     try {
-      return await this.#unlessSilent(answer);
+      return await this.#waitUnlessSilent(response);
     } catch (error) {
       // Nobody would read a stream that opens after all.
-      void Promise.allSettled([answer]).then(([late]) => {
-        if (late.status === 'fulfilled' && late.value instanceof Readable) late.value.destroy();
+      void Promise.allSettled([response]).then(([lateResponse]) => {
+        if (lateResponse.status === 'fulfilled' && lateResponse.value instanceof Readable)
+          lateResponse.value.destroy();
       });
       throw error;
     }
   }
 
   /** Waits for an answer, except if the machine is doubted meanwhile and does not reply to a ping either. */
-  async #unlessSilent(answer: Promise<unknown>): Promise<unknown> {
-    const answered = answer.then((value) => ({ value }));
+  async #waitUnlessSilent(response: Promise<unknown>): Promise<unknown> {
+    const wrappedResponse = response.then((value) => ({ value }));
     for (;;) {
-      const first = await Promise.race([answered, sleep(DOUBT_MS, undefined, { ref: false })]);
-      if (first) return first.value;
-      if (this.trouble) await within(RETURNS_WITHIN_MS, undefined, () => this.#return());
+      const result = await Promise.race([
+        wrappedResponse,
+        sleep(SILENCE_CHECK_INTERVAL_MS, undefined, { ref: false }),
+      ]);
+      if (result) return result.value;
+      if (this.lastError) await runWithTimeout(RECOVERY_PING_TIMEOUT_MS, undefined, () => this.#sharedPing());
     }
   }
 
@@ -99,17 +107,17 @@ export class Machine {
    * Resolves when it responds. All callers share one ping that is never aborted: that would close the connection for
    * pings, and a new one would hide that the others are broken (engine.ts).
    */
-  #return(): Promise<void> {
-    this.#returning ??= this.engine.ping(NEVER).finally(() => {
-      this.#returning = undefined;
+  #sharedPing(): Promise<void> {
+    this.#pendingPing ??= this.engine.ping(NEVER_ABORTED).finally(() => {
+      this.#pendingPing = undefined;
     });
-    return this.#returning;
+    return this.#pendingPing;
   }
 
-  #dial(call: Call): Promise<unknown> {
+  #dial(request: ModemRequest): Promise<unknown> {
     // A copy, because docker-modem mutates the options, and the same call may go to several machines.
-    const own = { ...call, ...(call.options && { options: { ...call.options } }) };
-    return dial(this.engine.docker.modem, own);
+    const requestCopy = { ...request, ...(request.options && { options: { ...request.options } }) };
+    return dialModem(this.engine.docker.modem, requestCopy);
   }
 }
 
@@ -117,14 +125,14 @@ export class Machine {
  * The number of machines in the Swarm that an engine manages; 0 if it manages none.
  * @throws if the engine does not respond
  */
-export async function swarmSize(engine: Promise<Engine>): Promise<number> {
-  const ask = async (signal: AbortSignal): Promise<SwarmInfo> => readInfo(await engine, signal);
-  const info = await within(scaled(SIZE_WITHIN_MS), undefined, ask);
+export async function readSwarmSize(engine: Promise<Engine>): Promise<number> {
+  const fetchInfo = async (signal: AbortSignal): Promise<SwarmInfo> => readInfo(await engine, signal);
+  const info = await runWithTimeout(scaleTimeout(SWARM_SIZE_TIMEOUT_MS), undefined, fetchInfo);
   return info.Swarm?.Nodes ?? 0;
 }
 
 /** Includes connecting, which can take seconds over SSH or on a busy machine. */
-const SIZE_WITHIN_MS = 20_000;
+const SWARM_SIZE_TIMEOUT_MS = 20_000;
 
 /** The published type declares no options, but the implementation accepts them. */
 const readInfo = ({ docker }: Engine, abortSignal: AbortSignal): Promise<SwarmInfo> =>
@@ -149,7 +157,7 @@ interface SwarmInfo {
 }
 
 /** A member of a Swarm as its managers list it (GET /nodes). */
-export interface Member {
+export interface SwarmMember {
   readonly ID: string;
   /** Without a host name until the member has reached a manager. */
   readonly Description: { readonly Hostname?: string };
@@ -158,35 +166,43 @@ export interface Member {
 }
 
 /** What tells machines apart for people. A machine that has joined anew is listed twice with the same. */
-export interface Host {
+export interface MachineIdentity {
   readonly hostName: string;
   readonly address: string;
 }
 
-export const hostOf = ({ ID, Description, Status, ManagerStatus }: Member): Host => ({
+export const machineIdentityOf = ({
+  ID,
+  Description,
+  Status,
+  ManagerStatus,
+}: SwarmMember): MachineIdentity => ({
   hostName: Description.Hostname ?? ID,
   // Managers list a former leader at 0.0.0.0.
   address: Status.Addr === '0.0.0.0' && ManagerStatus ? ManagerStatus.Addr.replace(/:\d+$/, '') : Status.Addr,
 });
 
 /** Cloned machines share a host name. Their names must not depend on which of them respond. */
-export const nameAmong = ({ hostName, address }: Host, all: readonly Host[]): string =>
-  all.some((other) => other.hostName === hostName && other.address !== address)
+export const uniqueMachineName = (
+  { hostName, address }: MachineIdentity,
+  identities: readonly MachineIdentity[],
+): string =>
+  identities.some((other) => other.hostName === hostName && other.address !== address)
     ? `${hostName} (${address})`
     : hostName;
 
-/** Undoes {@link nameAmong}. */
-export const hostNameIn = (name: string): string => name.replace(/ \(.*\)$/, '');
+/** Undoes {@link uniqueMachineName}. */
+export const hostNameOfMachineName = (name: string): string => name.replace(/ \(.*\)$/, '');
 
 /** All members of the Swarm that an engine manages; none if it does not say so in time. */
-export function listMembers({ docker }: Engine, signal?: AbortSignal): Promise<Member[]> {
-  const ask = (abortSignal: AbortSignal): Promise<Member[]> => docker.listNodes({ abortSignal });
-  return within(scaled(LISTS_WITHIN_MS), signal, ask).catch(() => []);
+export function listSwarmMembers({ docker }: Engine, signal?: AbortSignal): Promise<SwarmMember[]> {
+  const listNodes = (abortSignal: AbortSignal): Promise<SwarmMember[]> => docker.listNodes({ abortSignal });
+  return runWithTimeout(scaleTimeout(LIST_MEMBERS_TIMEOUT_MS), signal, listNodes).catch(() => []);
 }
 
-const LISTS_WITHIN_MS = 2000;
+const LIST_MEMBERS_TIMEOUT_MS = 2000;
 
-interface Reply {
+interface EngineInfoReply {
   readonly engine: Engine;
   readonly info: SwarmInfo;
 }
@@ -198,42 +214,47 @@ interface Reply {
 export async function findMachines(
   candidates: readonly [Engine, ...Engine[]],
   signal?: AbortSignal,
-): Promise<Machine[]> {
-  const asked = candidates.map(async (engine): Promise<Reply> => {
-    const ask = async (abortSignal: AbortSignal): Promise<SwarmInfo> => {
+): Promise<SwarmMachine[]> {
+  const pendingReplies = candidates.map(async (engine): Promise<EngineInfoReply> => {
+    const pingAndReadInfo = async (abortSignal: AbortSignal): Promise<SwarmInfo> => {
       await engine.ping(abortSignal);
       return readInfo(engine, abortSignal);
     };
-    return { engine, info: await within(scaled(FOUND_WITHIN_MS), signal, ask) };
+    return {
+      engine,
+      info: await runWithTimeout(scaleTimeout(FIND_MACHINES_TIMEOUT_MS), signal, pingAndReadInfo),
+    };
   });
-  const outcomes = await Promise.allSettled(asked);
+  const outcomes = await Promise.allSettled(pendingReplies);
   const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
   const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
-  const known =
+  const referenceReply =
     replies.find(({ engine }) => engine === candidates[0]) ??
-    (await managerOf(candidates[0], replies, signal));
+    (await findManagerListing(candidates[0], replies, signal));
   // The first error is that of the first engine.
-  if (!known) throw errors[0];
-  const managers = new Set(known.info.Swarm?.RemoteManagers?.map(({ NodeID }) => NodeID));
-  if (managers.size === 0)
-    throw new Failure(text('{0} does not belong to a Docker Swarm', known.engine.name), {
+  if (!referenceReply) throw errors[0];
+  const managerIds = new Set(referenceReply.info.Swarm?.RemoteManagers?.map(({ NodeID }) => NodeID));
+  if (managerIds.size === 0)
+    throw new Failure(text('{0} does not belong to a Docker Swarm', referenceReply.engine.name), {
       next: text('Run "docker swarm init" there and "docker swarm join" on the other machines.'),
       remedies: ['chooseContext'],
     });
-  const own = replies.flatMap(({ engine, info: { Name, ServerVersion, Swarm } }) =>
-    Swarm?.RemoteManagers?.some(({ NodeID }) => managers.has(NodeID))
+  const reachable = replies.flatMap(({ engine, info: { Name, ServerVersion, Swarm } }) =>
+    Swarm?.RemoteManagers?.some(({ NodeID }) => managerIds.has(NodeID))
       ? { engine, swarm: Swarm, version: ServerVersion, hostName: Name, address: Swarm.NodeAddr }
       : [],
   );
-  const manager = own.find(({ swarm }) => swarm.ControlAvailable);
-  const members = manager ? await listMembers(manager.engine, signal) : [];
-  const others = members.filter(({ ID }) => !own.some(({ swarm }) => swarm.NodeID === ID)).map(hostOf);
-  return groupBy(own, ({ swarm }) => swarm.NodeID).map(([one]) => {
-    const { engine, swarm, version, address } = one;
-    return new Machine(
+  const manager = reachable.find(({ swarm }) => swarm.ControlAvailable);
+  const members = manager ? await listSwarmMembers(manager.engine, signal) : [];
+  const unreachable = members
+    .filter(({ ID }) => !reachable.some(({ swarm }) => swarm.NodeID === ID))
+    .map(machineIdentityOf);
+  return groupBy(reachable, ({ swarm }) => swarm.NodeID).map(([machine]) => {
+    const { engine, swarm, version, address } = machine;
+    return new SwarmMachine(
       engine,
       swarm.NodeID,
-      nameAmong(one, [...own, ...others]),
+      uniqueMachineName(machine, [...reachable, ...unreachable]),
       address,
       swarm.ControlAvailable,
       version,
@@ -242,19 +263,21 @@ export async function findMachines(
 }
 
 /** How long to wait for engines that may belong to a Swarm, ms. */
-const FOUND_WITHIN_MS = 5000;
+const FIND_MACHINES_TIMEOUT_MS = 5000;
 
 /** A manager that lists the machine of an engine that does not respond, by the name or address of its context. */
-async function managerOf(
+async function findManagerListing(
   { endpoint: { name, host } }: Engine,
-  replies: readonly Reply[],
+  replies: readonly EngineInfoReply[],
   signal?: AbortSignal,
-): Promise<Reply | undefined> {
-  const names: unknown[] = [name, machineOf(host) ?? name];
+): Promise<EngineInfoReply | undefined> {
+  const names: unknown[] = [name, remoteHostOf(host) ?? name];
   for (const reply of replies.filter(({ info }) => info.Swarm?.ControlAvailable)) {
-    const members = await listMembers(reply.engine, signal);
+    const members = await listSwarmMembers(reply.engine, signal);
     if (
-      members.some((one) => names.includes(one.Description.Hostname) || names.includes(hostOf(one).address))
+      members.some(
+        (one) => names.includes(one.Description.Hostname) || names.includes(machineIdentityOf(one).address),
+      )
     )
       return reply;
   }

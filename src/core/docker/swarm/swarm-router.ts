@@ -1,65 +1,75 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
-import { LEASE_VOLUME } from '../../locks/lease';
-import { lastEighth } from '../../model/addresses/addresses';
+import { LEASE_VOLUME_PREFIX } from '../../locks/lease';
+import { lastEighthOfSubnet } from '../../model/addresses/addresses';
 import { Failure } from '../../model/failure';
 import { text } from '../../model/text';
 import { distinctBy } from '../../model/util/collections';
 import { timeLimits } from '../../time-limits';
 import { retry } from '../../wait';
 import type { ListedContainer } from '../containers/container-row';
-import { engineTrouble, engineWords, ignoreNotFound, isNotFound } from '../engine-errors';
+import { connectionProblemOf, engineErrorMessage, ignoreNotFound, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
-import { type Call, GET, hostNameIn, type Machine } from './swarm-machines';
+import { GET_REQUEST, hostNameOfMachineName, type ModemRequest, type SwarmMachine } from './swarm-machines';
 
 /** How long a machine may take to report a removed container, ms. After a manager's restart it must reconnect first. */
-const DETACHED_WITHIN_MS = 25_000;
+const DETACH_TIMEOUT_MS = 25_000;
 
-interface Reply<T> {
-  readonly machine: Machine;
+interface MachineReply<T> {
+  readonly machine: SwarmMachine;
   readonly answer: T;
 }
 
 /** Takes the place of dockerode's connection to a single engine. */
-export class Router {
-  machines: readonly Machine[] = [];
+export class SwarmRouter {
+  machines: readonly SwarmMachine[] = [];
   /** By container id. Containers never move. */
-  readonly #places = new Map<string, Machine>();
+  readonly #machineByContainer = new Map<string, SwarmMachine>();
 
   /** Called by dockerode for each request. */
-  dial(call: Call, done: (error: unknown, answer?: unknown) => void): void {
-    this.#route(call).then((answer) => done(null, answer), done);
+  dial(request: ModemRequest, done: (error: unknown, response?: unknown) => void): void {
+    this.#route(request).then((response) => done(null, response), done);
   }
 
-  async #route(call: Call): Promise<unknown> {
-    const [, kind, name = '', what] = call.path.replace('?', '').split('/');
+  async #route(request: ModemRequest): Promise<unknown> {
+    const [, kind, name = '', action] = request.path.replace('?', '').split('/');
     switch (kind) {
       case 'containers':
-        if (name === 'json') return this.#listContainers(call);
-        if (name === 'create') return this.#createContainer(call);
-        return this.#askContainer(name, what, call);
+        if (name === 'json') return this.#listContainers(request);
+        if (name === 'create') return this.#createContainer(request);
+        return this.#sendContainerRequest(name, action, request);
       case 'exec': {
         const [id = '', container = ''] = name.split('@');
-        return (await this.#machineOf(container, call)).ask({ ...call, path: call.path.replace(name, id) });
+        return (await this.#findContainerMachine(container, request)).send({
+          ...request,
+          path: request.path.replace(name, id),
+        });
       }
       case 'volumes':
-        if (name.startsWith(LEASE_VOLUME) || JSON.stringify(call.options ?? '').includes(LABEL.lease))
-          return this.#askForLease(call, name).catch(explainLostManagers);
-        if (name === 'create') return (await this.#machineFor(call)).ask(call);
+        if (
+          name.startsWith(LEASE_VOLUME_PREFIX) ||
+          JSON.stringify(request.options ?? '').includes(LABEL.lease)
+        )
+          return this.#sendLeaseRequest(request, name).catch(explainLostManagers);
+        if (name === 'create') return (await this.#chooseMachine(request)).send(request);
         return name === ''
-          ? this.#listVolumes(call)
-          : (await this.#machineWith(`/volumes/${name}`, call)).ask(call);
+          ? this.#listVolumes(request)
+          : (await this.#findMachineWithPath(`/volumes/${name}`, request)).send(request);
       case 'networks':
-        if (name === '') return this.#listNetworks(call);
-        if (name === 'create') return this.#createNetwork(call);
-        if (what)
-          return (await this.#machineOf((call.options as { Container: string }).Container, call)).ask(call);
-        return call.method === 'GET' ? this.#inspectNetwork(call) : this.#removeNetwork(call);
+        if (name === '') return this.#listNetworks(request);
+        if (name === 'create') return this.#createNetwork(request);
+        if (action)
+          return (
+            await this.#findContainerMachine((request.options as { Container: string }).Container, request)
+          ).send(request);
+        return request.method === 'GET' ? this.#inspectNetwork(request) : this.#removeNetwork(request);
       case 'images':
-        if (name !== 'json') return this.#askAny(call);
-        return unique((await this.askAll<Dockerode.ImageInfo[]>(call)).flatMap(({ answer }) => answer));
+        if (name !== 'json') return this.#sendToAny(request);
+        return uniqueById(
+          (await this.sendToAll<Dockerode.ImageInfo[]>(request)).flatMap(({ answer: response }) => response),
+        );
       default:
-        return this.#askAny(call);
+        return this.#sendToAny(request);
     }
   }
 
@@ -67,19 +77,19 @@ export class Router {
    * The answers of all machines that respond, without those that do not know what is asked for.
    * @throws if there is none, or if a machine refuses
    */
-  async askAll<T>(call: Call): Promise<Reply<T>[]> {
+  async sendToAll<T>(request: ModemRequest): Promise<MachineReply<T>[]> {
     const outcomes = await Promise.allSettled(
       this.machines.map(async (machine) => ({
         machine,
-        answer: (await machine.ask(call, timeLimits.engineCheck)) as T,
+        answer: (await machine.send(request, timeLimits.engineCheck)) as T,
       })),
     );
     const replies = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
-    const isAway = (error: unknown): boolean => engineTrouble(error) !== undefined;
-    const refusal = errors.find((error) => !isAway(error) && !isNotFound(error));
+    const isUnreachable = (error: unknown): boolean => connectionProblemOf(error) !== undefined;
+    const refusal = errors.find((error) => !isUnreachable(error) && !isNotFound(error));
     // What no other machine knows may be on the one that does not respond.
-    if (refusal || replies.length === 0) throw refusal ?? errors.find(isAway) ?? errors[0];
+    if (refusal || replies.length === 0) throw refusal ?? errors.find(isUnreachable) ?? errors[0];
     return replies;
   }
 
@@ -87,15 +97,16 @@ export class Router {
    * Leases are kept in the Swarm's own store instead of in volumes: as configs, which all managers agree about. Volumes are
    * on one machine, and two processes that see different machines could hold the same lease.
    */
-  async #askForLease(call: Call, name: string): Promise<unknown> {
+  async #sendLeaseRequest(request: ModemRequest, name: string): Promise<unknown> {
     const managers = this.machines.filter(({ isManager }) => isManager);
-    if (call.method === 'DELETE') return this.#askAny({ ...call, path: `/configs/${name}` }, managers);
+    if (request.method === 'DELETE')
+      return this.#sendToAny({ ...request, path: `/configs/${name}` }, managers);
     if (name === 'create') {
       // A config cannot be empty.
-      const options = { ...call.options, Data: Buffer.from('lease').toString('base64') };
-      return this.#askAny({ ...call, path: '/configs/create?', options }, managers);
+      const options = { ...request.options, Data: Buffer.from('lease').toString('base64') };
+      return this.#sendToAny({ ...request, path: '/configs/create?', options }, managers);
     }
-    const configs = (await this.#askAny({ ...call, path: '/configs?' }, managers)) as {
+    const configs = (await this.#sendToAny({ ...request, path: '/configs?' }, managers)) as {
       Spec: object;
       CreatedAt: string;
     }[];
@@ -103,162 +114,176 @@ export class Router {
   }
 
   /** The answer of one machine, preferably a manager: only managers create and remove overlay networks. */
-  async #askAny(call: Call, machines = this.machines): Promise<unknown> {
-    const rank = ({ trouble, isManager }: Machine): number => (trouble ? 2 : 0) + (isManager ? 0 : 1);
-    let first: unknown;
+  async #sendToAny(request: ModemRequest, machines = this.machines): Promise<unknown> {
+    const rank = ({ lastError, isManager }: SwarmMachine): number =>
+      (lastError ? 2 : 0) + (isManager ? 0 : 1);
+    let firstError: unknown;
     for (const machine of [...machines].sort((a, b) => rank(a) - rank(b))) {
       try {
-        return await machine.ask(call);
+        return await machine.send(request);
       } catch (error) {
-        if (engineTrouble(error) === undefined && !isNotFound(error)) throw error;
-        first ??= error;
+        if (connectionProblemOf(error) === undefined && !isNotFound(error)) throw error;
+        firstError ??= error;
       }
     }
-    throw first ?? new Error(NO_MANAGER);
+    throw firstError ?? new Error(NO_MANAGER_MESSAGE);
   }
 
   /** The machine that knows a path. @throws if none does */
-  async #machineWith(path: string, { abortSignal }: Call): Promise<Machine> {
-    const [found] = await this.askAll({ ...GET, path, abortSignal });
-    if (!found) throw new Error(`${path} is on no machine`);
-    return found.machine;
+  async #findMachineWithPath(path: string, { abortSignal }: ModemRequest): Promise<SwarmMachine> {
+    const [reply] = await this.sendToAll({ ...GET_REQUEST, path, abortSignal });
+    if (!reply) throw new Error(`${path} is on no machine`);
+    return reply.machine;
   }
 
-  async #machineOf(container: string, call: Call): Promise<Machine> {
-    const known = this.#places.get(container);
-    if (known) return known;
-    const machine = await this.#machineWith(`/containers/${container}/json`, call);
+  async #findContainerMachine(container: string, request: ModemRequest): Promise<SwarmMachine> {
+    const cached = this.#machineByContainer.get(container);
+    if (cached) return cached;
+    const machine = await this.#findMachineWithPath(`/containers/${container}/json`, request);
     // Only full ids are cached: a name such as redis-1 may later belong to a new container on another machine.
-    if (/^[0-9a-f]{64}$/.test(container)) this.#places.set(container, machine);
+    if (/^[0-9a-f]{64}$/.test(container)) this.#machineByContainer.set(container, machine);
     return machine;
   }
 
-  async #askContainer(id: string, what: string | undefined, call: Call): Promise<unknown> {
-    const answer = await (await this.#machineOf(id, call)).ask(call);
-    if (call.method === 'DELETE') this.#places.delete(id);
-    if (what !== 'exec') return answer;
+  async #sendContainerRequest(
+    id: string,
+    action: string | undefined,
+    request: ModemRequest,
+  ): Promise<unknown> {
+    const response = await (await this.#findContainerMachine(id, request)).send(request);
+    if (request.method === 'DELETE') this.#machineByContainer.delete(id);
+    if (action !== 'exec') return response;
     // So that the requests that follow find the machine.
-    return { Id: `${(answer as { Id: string }).Id}@${id}` };
+    return { Id: `${(response as { Id: string }).Id}@${id}` };
   }
 
-  async #listContainers(call: Call): Promise<ListedContainer[]> {
-    const isWanted = ({ Labels = {} }: ListedContainer) => hasLabels(Labels, call.options as LabelFilter);
-    const replies = await this.askAll<Dockerode.ContainerInfo[]>(call);
-    for (const { machine, answer } of replies) {
+  async #listContainers(request: ModemRequest): Promise<ListedContainer[]> {
+    const matchesFilter = ({ Labels = {} }: ListedContainer) =>
+      hasLabels(Labels, request.options as LabelFilter);
+    const replies = await this.sendToAll<Dockerode.ContainerInfo[]>(request);
+    for (const { machine, answer: response } of replies) {
       machine.containers = [
-        ...machine.containers.filter((row) => !isWanted(row)),
-        ...answer.filter(isWanted),
+        ...machine.containers.filter((row) => !matchesFilter(row)),
+        ...response.filter(matchesFilter),
       ];
-      for (const { Id } of answer) this.#places.set(Id, machine);
+      for (const { Id } of response) this.#machineByContainer.set(Id, machine);
     }
     return this.machines.flatMap((machine) => {
       const Machine = { Name: machine.name, Responds: replies.some((reply) => reply.machine === machine) };
-      return machine.containers.filter(isWanted).map((row) => ({
+      return machine.containers.filter(matchesFilter).map((row) => ({
         ...row,
         Machine,
         Ports: (row.Ports ?? []).map((port) =>
-          isEveryAddress(port.IP) ? { ...port, IP: machine.address } : port,
+          isWildcardAddress(port.IP) ? { ...port, IP: machine.address } : port,
         ),
       }));
     });
   }
 
-  async #createContainer(call: Call): Promise<unknown> {
-    const options = call.options as Dockerode.ContainerCreateOptions;
+  async #createContainer(request: ModemRequest): Promise<unknown> {
+    const options = request.options as Dockerode.ContainerCreateOptions;
     const { NetworkMode = '', Mounts = [] } = options.HostConfig ?? {};
-    const [, neighbor] = /^container:(.+)/.exec(NetworkMode) ?? [];
-    const machine = neighbor ? await this.#machineOf(neighbor, call) : await this.#machineFor(call, Mounts);
-    const answer = (await machine.ask(await this.#withNetworkId(call))) as { Id: string };
-    this.#places.set(answer.Id, machine);
-    return answer;
+    const [, networkOwner] = /^container:(.+)/.exec(NetworkMode) ?? [];
+    const machine = networkOwner
+      ? await this.#findContainerMachine(networkOwner, request)
+      : await this.#chooseMachine(request, Mounts);
+    const response = (await machine.send(await this.#withNetworkId(request))) as { Id: string };
+    this.#machineByContainer.set(response.Id, machine);
+    return response;
   }
 
   /** A worker that has not joined a network yet takes a name such as `db` for the beginning of another network's id. */
-  async #withNetworkId(call: Call): Promise<Call> {
-    const options = call.options as Dockerode.ContainerCreateOptions;
+  async #withNetworkId(request: ModemRequest): Promise<ModemRequest> {
+    const options = request.options as Dockerode.ContainerCreateOptions;
     const name = options.HostConfig?.NetworkMode ?? '';
-    if (!/^[0-9a-f]+$/.test(name)) return call;
-    const inspect = { ...GET, path: `/networks/${name}`, abortSignal: call.abortSignal };
-    const { Id } = (await this.#askAny(inspect)) as Dockerode.NetworkInspectInfo;
+    if (!/^[0-9a-f]+$/.test(name)) return request;
+    const inspect = { ...GET_REQUEST, path: `/networks/${name}`, abortSignal: request.abortSignal };
+    const { Id } = (await this.#sendToAny(inspect)) as Dockerode.NetworkInspectInfo;
     const endpoints = options.NetworkingConfig?.EndpointsConfig;
     const EndpointsConfig = { ...endpoints, [name]: { ...endpoints?.[name], NetworkID: Id } };
-    return { ...call, options: { ...options, NetworkingConfig: { EndpointsConfig } } };
+    return { ...request, options: { ...options, NetworkingConfig: { EndpointsConfig } } };
   }
 
   /** Where to create a container or volume: on the machine in its labels, or where the volumes are that it mounts. */
-  async #machineFor(call: Call, mounts: readonly Dockerode.MountSettings[] = []): Promise<Machine> {
-    const { Labels } = call.options as { Labels?: Readonly<Record<string, string>> };
-    const wanted = Labels?.[LABEL.machine];
-    const named = this.machines.find(({ name }) => name === wanted);
-    if (named) return named;
+  async #chooseMachine(
+    request: ModemRequest,
+    mounts: readonly Dockerode.MountSettings[] = [],
+  ): Promise<SwarmMachine> {
+    const { Labels } = request.options as { Labels?: Readonly<Record<string, string>> };
+    const requestedName = Labels?.[LABEL.machine];
+    const namedMachine = this.machines.find(({ name }) => name === requestedName);
+    if (namedMachine) return namedMachine;
     // The label is from when a namesake had not joined yet, or names one of them without its address.
-    const namesakes = this.machines.filter(({ name }) => hostNameIn(name) === wanted);
-    if (wanted && namesakes.length === 0)
-      throw new Error(`${wanted} does not respond, or has left the Swarm`);
+    const sameHostName = this.machines.filter(({ name }) => hostNameOfMachineName(name) === requestedName);
+    if (requestedName && sameHostName.length === 0)
+      throw new Error(`${requestedName} does not respond, or has left the Swarm`);
     for (const { Type, Source } of mounts) {
-      if (Type === 'volume') return this.#machineWith(`/volumes/${Source}`, call);
+      if (Type === 'volume') return this.#findMachineWithPath(`/volumes/${Source}`, request);
     }
-    const candidates = wanted ? namesakes : this.machines;
-    return candidates.find(({ trouble }) => !trouble) ?? (candidates[0] as Machine);
+    const candidates = requestedName ? sameHostName : this.machines;
+    return candidates.find(({ lastError }) => !lastError) ?? (candidates[0] as SwarmMachine);
   }
 
-  async #listVolumes(call: Call): Promise<{ Volumes: Dockerode.VolumeInspectInfo[] }> {
-    const replies = await this.askAll<{ Volumes: Dockerode.VolumeInspectInfo[] | null }>(call);
-    return { Volumes: replies.flatMap(({ answer }) => answer.Volumes ?? []) };
+  async #listVolumes(request: ModemRequest): Promise<{ Volumes: Dockerode.VolumeInspectInfo[] }> {
+    const replies = await this.sendToAll<{ Volumes: Dockerode.VolumeInspectInfo[] | null }>(request);
+    return { Volumes: replies.flatMap(({ answer: response }) => response.Volumes ?? []) };
   }
 
   /** Workers list an overlay network for a while after it was removed, so managers are believed. */
-  async #listNetworks(call: Call): Promise<Dockerode.NetworkInspectInfo[]> {
-    const replies = await this.askAll<Dockerode.NetworkInspectInfo[]>(call);
-    const isManaged = replies.some(({ machine }) => machine.isManager);
-    const isBelieved = ({ isManager }: Machine, { Scope }: Dockerode.NetworkInspectInfo): boolean =>
-      isManager || !isManaged || Scope !== 'swarm';
-    return unique(replies.flatMap(({ machine, answer }) => answer.filter((one) => isBelieved(machine, one))));
+  async #listNetworks(request: ModemRequest): Promise<Dockerode.NetworkInspectInfo[]> {
+    const replies = await this.sendToAll<Dockerode.NetworkInspectInfo[]>(request);
+    const hasManagerReply = replies.some(({ machine }) => machine.isManager);
+    const isReliable = ({ isManager }: SwarmMachine, { Scope }: Dockerode.NetworkInspectInfo): boolean =>
+      isManager || !hasManagerReply || Scope !== 'swarm';
+    return uniqueById(
+      replies.flatMap(({ machine, answer: response }) => response.filter((one) => isReliable(machine, one))),
+    );
   }
 
   /** Creates an overlay network. The manager chooses its subnet a moment after it has replied. */
-  async #createNetwork(call: Call): Promise<unknown> {
-    const { abortSignal } = call;
-    const options = asOverlay(call.options as Dockerode.NetworkCreateOptions);
-    const answer = (await this.#askAny({ ...call, options })) as { Id: string };
-    const inspect = { ...GET, path: `/networks/${answer.Id}`, abortSignal };
+  async #createNetwork(request: ModemRequest): Promise<unknown> {
+    const { abortSignal } = request;
+    const options = asOverlay(request.options as Dockerode.NetworkCreateOptions);
+    const response = (await this.#sendToAny({ ...request, options })) as { Id: string };
+    const inspect = { ...GET_REQUEST, path: `/networks/${response.Id}`, abortSignal };
     for (;;) {
-      const { IPAM } = (await this.#askAny(inspect)) as Dockerode.NetworkInspectInfo;
-      if (IPAM?.Config?.length) return answer;
+      const { IPAM } = (await this.#sendToAny(inspect)) as Dockerode.NetworkInspectInfo;
+      if (IPAM?.Config?.length) return response;
       await sleep(20, undefined, { signal: abortSignal });
     }
   }
 
   /** Removes an overlay network. Managers list it for a moment after they have replied. */
-  async #removeNetwork(call: Call): Promise<void> {
-    const { path, abortSignal } = call;
+  async #removeNetwork(request: ModemRequest): Promise<void> {
+    const { path, abortSignal } = request;
     // A container's attachment to a network is a task, which the managers keep until its machine reports that it has ended.
-    const isAttached = (error: unknown): boolean => engineWords(error).includes('is in use by task');
-    const pace = { timeoutMs: DETACHED_WITHIN_MS, everyMs: 250, signal: abortSignal };
-    await retry(() => this.#askAny(call), isAttached, pace);
+    const isAttached = (error: unknown): boolean => engineErrorMessage(error).includes('is in use by task');
+    const retryOptions = { timeoutMs: DETACH_TIMEOUT_MS, everyMs: 250, signal: abortSignal };
+    await retry(() => this.#sendToAny(request), isAttached, retryOptions);
     const managers = this.machines.filter(({ isManager }) => isManager);
     const isListed = (): Promise<boolean | undefined> =>
-      this.#askAny({ ...GET, path, abortSignal }, managers).then(() => true, ignoreNotFound);
+      this.#sendToAny({ ...GET_REQUEST, path, abortSignal }, managers).then(() => true, ignoreNotFound);
     while (await isListed()) await sleep(20, undefined, { signal: abortSignal });
   }
 
   /** Each machine knows its own containers in a network, and workers only the networks that they have containers in. */
-  async #inspectNetwork(call: Call): Promise<Dockerode.NetworkInspectInfo | undefined> {
-    const replies = await this.askAll<Dockerode.NetworkInspectInfo>(call);
-    const containers = replies.map(({ answer }) => answer.Containers);
+  async #inspectNetwork(request: ModemRequest): Promise<Dockerode.NetworkInspectInfo | undefined> {
+    const replies = await this.sendToAll<Dockerode.NetworkInspectInfo>(request);
+    const containers = replies.map(({ answer: response }) => response.Containers);
     return replies[0] && { ...replies[0].answer, Containers: Object.assign({}, ...containers) };
   }
 }
 
 /** What a manager says that has lost most of the others. */
-const NO_LEADER = /does not have a leader/;
+const NO_LEADER_PATTERN = /does not have a leader/;
 
-const NO_MANAGER = 'no manager of the Swarm responds';
+const NO_MANAGER_MESSAGE = 'no manager of the Swarm responds';
 
 /** Without its managers, a Swarm can neither lock a topology nor attach a container to its network. */
 function explainLostManagers(error: unknown): never {
-  const why = engineWords(error);
-  if (engineTrouble(error) === undefined && why !== NO_MANAGER && !NO_LEADER.test(why)) throw error;
+  const why = engineErrorMessage(error);
+  if (connectionProblemOf(error) === undefined && why !== NO_MANAGER_MESSAGE && !NO_LEADER_PATTERN.test(why))
+    throw error;
   throw new Failure(text('Topologies cannot be changed while the Swarm has no working manager'), {
     why,
     next: text(
@@ -275,25 +300,26 @@ interface LabelFilter {
 }
 
 function hasLabels(labels: Readonly<Record<string, string>>, { filters }: LabelFilter): boolean {
-  return (filters?.label ?? []).every((wanted) => {
-    const [name = '', value] = wanted.split(/=(.*)/s);
+  return (filters?.label ?? []).every((filter) => {
+    const [name = '', value] = filter.split(/=(.*)/s);
     return name in labels && (value === undefined || labels[name] === value);
   });
 }
 
-const isEveryAddress = (address: string): boolean => address === '0.0.0.0' || address === '::';
+const isWildcardAddress = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
 /** Overlay networks and copied images are on several machines. */
-const unique = <T extends { readonly Id: string }>(all: readonly T[]): T[] => distinctBy(all, ({ Id }) => Id);
+const uniqueById = <T extends { readonly Id: string }>(items: readonly T[]): T[] =>
+  distinctBy(items, ({ Id }) => Id);
 
 /**
  * The options for a network that spans the machines. Each machine takes an address of its own in it, as soon as one of
  * its containers joins: by default the lowest one that is free, which may be meant for a node.
  */
 function asOverlay(options: Dockerode.NetworkCreateOptions): Dockerode.NetworkCreateOptions {
-  const config = options.IPAM?.Config?.map((one) =>
-    one.Subnet ? { ...one, IPRange: lastEighth(one.Subnet) } : one,
+  const config = options.IPAM?.Config?.map((pool) =>
+    pool.Subnet ? { ...pool, IPRange: lastEighthOfSubnet(pool.Subnet) } : pool,
   );
-  const addresses = config && { IPAM: { ...options.IPAM, Config: config } };
-  return { ...options, ...addresses, Driver: 'overlay', Attachable: true };
+  const ipamOptions = config && { IPAM: { ...options.IPAM, Config: config } };
+  return { ...options, ...ipamOptions, Driver: 'overlay', Attachable: true };
 }

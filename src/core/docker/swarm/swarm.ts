@@ -1,18 +1,26 @@
 import Dockerode from 'dockerode';
 import type { Failure } from '../../model/failure';
-import type { MachineFacts } from '../../model/machines';
+import type { SwarmMachineInfo } from '../../model/machines';
 import type { AbsentMachine } from '../../model/snapshot';
 import type { Text } from '../../model/text';
-import type { Endpoint } from '../connection/endpoint';
+import type { EngineEndpoint } from '../connection/endpoint';
 import { Engine } from '../engine';
 import { engineFailure } from '../engine-errors';
-import { findMachines, GET, hostNameIn, hostOf, listMembers, type Member, nameAmong } from './swarm-machines';
-import { Router } from './swarm-router';
+import {
+  findMachines,
+  GET_REQUEST,
+  hostNameOfMachineName,
+  listSwarmMembers,
+  machineIdentityOf,
+  type SwarmMember,
+  uniqueMachineName,
+} from './swarm-machines';
+import { SwarmRouter } from './swarm-router';
 
 /** How often to ask whether machines are back that were down when we connected, ms. */
-const LOOK_AGAIN_MS = 10_000;
+const ABSENT_MACHINE_POLL_INTERVAL_MS = 10_000;
 
-const isUp = ({ Status }: Member): boolean => Status.State === 'ready';
+const isUp = ({ Status }: SwarmMember): boolean => Status.State === 'ready';
 
 /**
  * The engines of a Docker Swarm's machines as one engine: lists are joined, and everything else goes to the machine that
@@ -23,16 +31,16 @@ const isUp = ({ Status }: Member): boolean => Status.State === 'ready';
  */
 export class SwarmEngine extends Engine {
   readonly #candidates: readonly [Engine, ...Engine[]];
-  readonly #router: Router;
-  #members: readonly Member[] = [];
+  readonly #router: SwarmRouter;
+  #members: readonly SwarmMember[] = [];
   #timer: NodeJS.Timeout | undefined;
 
   /** @param candidates engines that may belong to the Swarm; the first one certainly does */
-  constructor(endpoint: Endpoint, candidates: readonly [Engine, ...Engine[]]) {
-    const router = new Router();
+  constructor(endpoint: EngineEndpoint, candidates: readonly [Engine, ...Engine[]]) {
+    const router = new SwarmRouter();
     const [{ portHost, connections }] = candidates;
     // The published type lacks this option.
-    const options: Dockerode.DockerOptions & { readonly modem: Router } = { modem: router };
+    const options: Dockerode.DockerOptions & { readonly modem: SwarmRouter } = { modem: router };
     super(endpoint, new Dockerode(options), portHost, false, connections);
     this.#candidates = candidates;
     this.#router = router;
@@ -47,32 +55,34 @@ export class SwarmEngine extends Engine {
   }
 
   override get machines(): readonly string[] {
-    const names = this.#router.machines.filter(({ trouble }) => !trouble).map(({ name }) => name);
+    const names = this.#router.machines.filter(({ lastError }) => !lastError).map(({ name }) => name);
     return names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   }
 
-  override get machineFacts(): readonly MachineFacts[] {
+  override get machineFacts(): readonly SwarmMachineInfo[] {
     return this.#router.machines;
   }
 
   override get absentMachines(): readonly AbsentMachine[] {
-    const silent = this.#router.machines.filter(({ trouble }) => trouble);
+    const silent = this.#router.machines.filter(({ lastError }) => lastError);
     return [
       ...silent.map(({ name, address }) => ({ name, address, state: 'silent' as const })),
-      ...this.#unknown.map((one) => ({
-        name: nameAmong(hostOf(one), this.#members.map(hostOf)),
-        address: hostOf(one).address,
-        state: isUp(one) ? ('unreachable' as const) : ('down' as const),
+      ...this.#membersWithoutEngine.map((member) => ({
+        name: uniqueMachineName(machineIdentityOf(member), this.#members.map(machineIdentityOf)),
+        address: machineIdentityOf(member).address,
+        state: isUp(member) ? ('unreachable' as const) : ('down' as const),
       })),
     ];
   }
 
   /** The members without an engine among ours. A machine that joined anew is still listed under its former id, too. */
-  get #unknown(): Member[] {
+  get #membersWithoutEngine(): SwarmMember[] {
     return this.#members.filter((member) => {
-      const { hostName, address } = hostOf(member);
+      const { hostName, address } = machineIdentityOf(member);
       return !this.#router.machines.some(
-        (one) => one.id === member.ID || (one.address === address && hostNameIn(one.name) === hostName),
+        (machine) =>
+          machine.id === member.ID ||
+          (machine.address === address && hostNameOfMachineName(machine.name) === hostName),
       );
     });
   }
@@ -82,28 +92,31 @@ export class SwarmEngine extends Engine {
       await this.#findMachines(signal);
       await this.#listMembers(signal);
       // This fails only if machines do not respond, which `absentMachines` already reports.
-      this.#timer = setInterval(() => void this.#lookAgain().catch(() => {}), LOOK_AGAIN_MS).unref();
+      this.#timer = setInterval(
+        () => void this.#pollAbsentMachines().catch(() => {}),
+        ABSENT_MACHINE_POLL_INTERVAL_MS,
+      ).unref();
     }
-    await this.#router.askAll({ ...GET, path: '/version', abortSignal: signal });
+    await this.#router.sendToAll({ ...GET_REQUEST, path: '/version', abortSignal: signal });
   }
 
-  override doubt(name: string): void {
+  override suspectMachine(name: string): void {
     const machine = this.#router.machines.find((one) => one.name === name);
-    if (machine) machine.trouble ??= new Error(`nothing on ${name} responds`);
+    if (machine) machine.lastError ??= new Error(`nothing on ${name} responds`);
   }
 
   async #findMachines(signal?: AbortSignal): Promise<void> {
     const { machines } = this.#router;
-    const found = await findMachines(this.#candidates, signal);
-    const added = found.filter(({ id }) => !machines.some((known) => known.id === id));
+    const currentMachines = await findMachines(this.#candidates, signal);
+    const added = currentMachines.filter(({ id }) => !machines.some((known) => known.id === id));
     // An engine that has joined anew has another id, and must not be asked twice.
     const kept = machines.filter((known) => !added.some(({ engine }) => engine === known.engine));
     this.#router.machines = [...kept, ...added];
   }
 
   async #listMembers(signal?: AbortSignal): Promise<void> {
-    for (const { engine, isManager, trouble } of this.#router.machines) {
-      const members = isManager && !trouble ? await listMembers(engine, signal) : [];
+    for (const { engine, isManager, lastError } of this.#router.machines) {
+      const members = isManager && !lastError ? await listSwarmMembers(engine, signal) : [];
       if (members.length === 0) continue;
       this.#members = members;
       return;
@@ -114,22 +127,22 @@ export class SwarmEngine extends Engine {
    * Finds machines that were down when we connected. Only when one of them comes back are the contexts tried again: that
    * may disturb the user, for example because ssh asks for a touch of a security key.
    */
-  async #lookAgain(): Promise<void> {
-    const before = this.#unknown;
-    if (before.length === 0) return;
+  async #pollAbsentMachines(): Promise<void> {
+    const absentBefore = this.#membersWithoutEngine;
+    if (absentBefore.length === 0) return;
     await this.#listMembers();
-    const wasUp = new Map(before.map((one) => [one.ID, isUp(one)]));
-    const changed = this.#unknown.filter((one) => isUp(one) !== wasUp.get(one.ID));
+    const wasUp = new Map(absentBefore.map((one) => [one.ID, isUp(one)]));
+    const changed = this.#membersWithoutEngine.filter((one) => isUp(one) !== wasUp.get(one.ID));
     if (changed.some(isUp)) await this.#findMachines();
     if (changed.length > 0) this.machinesChanged.emit();
   }
 
-  override onOurClock(at: number): number {
-    return this.#candidates[0].onOurClock(at);
+  override toLocalTime(at: number): number {
+    return this.#candidates[0].toLocalTime(at);
   }
 
   /** Each machine has said by now why its connection broke. */
-  override async failure(what: Text, error: unknown): Promise<Failure> {
+  override async toFailure(what: Text, error: unknown): Promise<Failure> {
     return engineFailure(this, what, error);
   }
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { DATA_DIR } from '../../model/config/node-paths';
 import type { NodeVolume } from '../../stored/node-volumes';
 import { createContainer } from '../containers/containers';
-import { removeNeverStarted } from '../containers/helper-container';
+import { removeUnstartedHelpersOfVolume } from '../containers/helper-container';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
 
@@ -13,13 +13,13 @@ import { LABEL } from '../labels';
  * @returns its id
  * @throws Failure, Cancelled
  */
-export async function openVolume(
+export async function createVolumeAccessContainer(
   engine: Engine,
   { volume, topology }: NodeVolume,
   image: string,
   signal: AbortSignal,
 ): Promise<string> {
-  await removeNeverStarted(engine, volume);
+  await removeUnstartedHelpersOfVolume(engine, volume);
   const options = {
     name: `${volume}-files`,
     image,

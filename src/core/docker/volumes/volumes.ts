@@ -1,9 +1,9 @@
 import type { Backup } from '../../model/backup';
-import { ignoring, throwIfCancelled } from '../../model/failure';
+import { ignoreErrors, throwIfCancelled } from '../../model/failure';
 import { text } from '../../model/text';
 import { readBackupLabel } from '../../stored/backup-record';
-import { type Engine, request } from '../engine';
-import { engineWords, isNotFound } from '../engine-errors';
+import { type Engine, requestEngine } from '../engine';
+import { engineErrorMessage, isNotFound } from '../engine-errors';
 import { LABEL } from '../labels';
 
 export interface VolumeRow {
@@ -25,9 +25,11 @@ export async function createVolume(
 ): Promise<void> {
   throwIfCancelled(signal);
   const what = text('Volume {0} could not be created', options.name);
-  const asked = { Name: options.name, Labels: { ...options.labels } };
+  const createOptions = { Name: options.name, Labels: { ...options.labels } };
   // The signal is not passed to the request: an aborted request may still have created the volume.
-  await request(engine, what, (abortSignal) => engine.docker.createVolume({ ...asked, abortSignal }));
+  await requestEngine(engine, what, (abortSignal) =>
+    engine.docker.createVolume({ ...createOptions, abortSignal }),
+  );
   if (signal?.aborted) await removeVolume(engine, options.name);
   throwIfCancelled(signal);
 }
@@ -39,77 +41,87 @@ export async function createVolume(
 export async function removeVolume(engine: Engine, name: string): Promise<void> {
   const what = text('Volume {0} could not be removed', name);
   // If another request removes it at the same time, Podman reports an internal error instead of 404.
-  const hasVanished = (error: unknown): boolean => engineWords(error).endsWith('no such volume');
-  await request(engine, what, (abortSignal) =>
-    engine.docker.getVolume(name).remove({ abortSignal }).catch(ignoring(isNotFound, hasVanished)),
+  const hasVanished = (error: unknown): boolean => engineErrorMessage(error).endsWith('no such volume');
+  await requestEngine(engine, what, (abortSignal) =>
+    engine.docker.getVolume(name).remove({ abortSignal }).catch(ignoreErrors(isNotFound, hasVanished)),
   );
 }
 
 /** Whether a volume with exactly this name exists. @throws Failure, Cancelled. */
 export async function hasVolume(engine: Engine, name: string, signal?: AbortSignal): Promise<boolean> {
   // The filter also matches volumes whose names merely contain this one.
-  return (await list(engine, { name: [name] }, signal)).some((row) => row.name === name);
+  return (await listVolumes(engine, { name: [name] }, signal)).some((row) => row.name === name);
 }
 
 /**
  * All volumes, for callers that need several kinds. Leases are not among them on a Swarm.
  * @throws Failure
  */
-export const listAllVolumes = (engine: Engine): Promise<VolumeRow[]> => list(engine, {});
+export const listAllVolumes = (engine: Engine): Promise<VolumeRow[]> => listVolumes(engine, {});
 
-export const withLabel = (volumes: readonly VolumeRow[], label: string): VolumeRow[] =>
+export const volumesWithLabel = (volumes: readonly VolumeRow[], label: string): VolumeRow[] =>
   volumes.filter(({ labels }) => label in labels);
 
 /** @param label its name, with or without `=` and a value @throws Failure, Cancelled */
-export const listVolumesWith = (engine: Engine, label: string, signal?: AbortSignal): Promise<VolumeRow[]> =>
-  list(engine, { label: [label] }, signal);
+export const listVolumesWithLabel = (
+  engine: Engine,
+  label: string,
+  signal?: AbortSignal,
+): Promise<VolumeRow[]> => listVolumes(engine, { label: [label] }, signal);
 
 /** The volumes that carry our topology label. @throws Failure, Cancelled. */
 export function listTopologyVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return listVolumesWith(engine, LABEL.topology, signal);
+  return listVolumesWithLabel(engine, LABEL.topology, signal);
 }
 
 /** The volumes that represent a lease (lease.ts); empty while nobody holds it. @throws Failure, Cancelled. */
 export function listLeaseVolumes(engine: Engine, lease: string, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return listVolumesWith(engine, `${LABEL.lease}=${lease}`, signal);
+  return listVolumesWithLabel(engine, `${LABEL.lease}=${lease}`, signal);
 }
 
 /** The volumes of all leases. @throws Failure, Cancelled. */
 export function listAllLeaseVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return listVolumesWith(engine, LABEL.lease, signal);
+  return listVolumesWithLabel(engine, LABEL.lease, signal);
 }
 
 /** The volumes that hold backups. @throws Failure, Cancelled. */
 export function listBackupVolumes(engine: Engine, signal?: AbortSignal): Promise<VolumeRow[]> {
-  return listVolumesWith(engine, LABEL.saved, signal);
+  return listVolumesWithLabel(engine, LABEL.saved, signal);
 }
 
 /** The volumes that keep the activity of one topology, or of all. @throws Failure, Cancelled. */
 export function listActivityVolumes(engine: Engine, topology?: string): Promise<VolumeRow[]> {
-  return listVolumesWith(engine, topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`);
+  return listVolumesWithLabel(
+    engine,
+    topology === undefined ? LABEL.activity : `${LABEL.activity}=${topology}`,
+  );
 }
 
-function list(engine: Engine, filters: Record<string, string[]>, signal?: AbortSignal): Promise<VolumeRow[]> {
+function listVolumes(
+  engine: Engine,
+  filters: Record<string, string[]>,
+  signal?: AbortSignal,
+): Promise<VolumeRow[]> {
   const what = text('The volumes of "{0}" could not be listed', engine.name);
-  const ask = async (abortSignal: AbortSignal): Promise<VolumeRow[]> => {
+  const fetchVolumes = async (abortSignal: AbortSignal): Promise<VolumeRow[]> => {
     const { Volumes } = await engine.docker.listVolumes({ filters, abortSignal });
     return (Volumes ?? []).map((row) => {
-      const at = Date.parse('CreatedAt' in row ? String(row.CreatedAt) : '');
+      const createdAt = Date.parse('CreatedAt' in row ? String(row.CreatedAt) : '');
       return {
         name: row.Name,
         labels: row.Labels ?? {},
-        ...(at > 0 && { createdAt: engine.onOurClock(at) }),
+        ...(createdAt > 0 && { createdAt: engine.toLocalTime(createdAt) }),
       };
     });
   };
-  return request(engine, what, ask, { signal });
+  return requestEngine(engine, what, fetchVolumes, { signal });
 }
 
 /**
  * A backup that was interrupted when its window closed, or that another window is still writing. It cannot be restored
  * but takes up space.
  */
-interface UnfinishedSave {
+interface UnfinishedBackup {
   readonly id: string;
   readonly name: string;
   /** The name of the backed-up topology. */
@@ -119,7 +131,7 @@ interface UnfinishedSave {
 export interface BackupList {
   /** Newest first. */
   readonly saved: readonly Backup[];
-  readonly unfinished: readonly UnfinishedSave[];
+  readonly unfinished: readonly UnfinishedBackup[];
 }
 
 /**
@@ -128,18 +140,22 @@ export interface BackupList {
  * @throws Failure, Cancelled
  */
 export async function listBackups(engine: Engine, signal?: AbortSignal): Promise<BackupList> {
-  return backupsIn(await listBackupVolumes(engine, signal));
+  return readBackupList(await listBackupVolumes(engine, signal));
 }
 
-export function backupsIn(all: readonly VolumeRow[]): BackupList {
-  const volumes = withLabel(all, LABEL.saved);
+export function readBackupList(allVolumes: readonly VolumeRow[]): BackupList {
+  const volumes = volumesWithLabel(allVolumes, LABEL.saved);
   const backups = volumes.flatMap(({ labels }) => readBackupLabel(labels) ?? []).sort((a, b) => b.at - a.at);
-  const complete = new Set(backups.map(({ id }) => id));
-  const rest = new Map<string, UnfinishedSave>();
+  const completeIds = new Set(backups.map(({ id }) => id));
+  const unfinishedById = new Map<string, UnfinishedBackup>();
   for (const { labels } of volumes) {
     const id = labels[LABEL.saved] ?? '';
-    if (complete.has(id)) continue;
-    rest.set(id, { id, name: labels[LABEL.savedName] ?? id, topology: labels[LABEL.savedFrom] ?? '' });
+    if (completeIds.has(id)) continue;
+    unfinishedById.set(id, {
+      id,
+      name: labels[LABEL.savedName] ?? id,
+      topology: labels[LABEL.savedFrom] ?? '',
+    });
   }
-  return { saved: backups, unfinished: [...rest.values()] };
+  return { saved: backups, unfinished: [...unfinishedById.values()] };
 }

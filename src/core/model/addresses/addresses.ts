@@ -1,7 +1,7 @@
 import type { ContainerFacts, NodeSnapshot } from '../snapshot';
 
 /** Where to reach a node's published port. */
-export interface Published {
+export interface PublishedAddress {
   /** Name or address, without brackets. */
   readonly host: string;
   readonly port: number;
@@ -17,18 +17,24 @@ type PublishedPort = Pick<ContainerFacts, 'publishedPort' | 'publishedOn' | 'mac
  * Where a container's port is published, as seen from this machine; undefined if it is not.
  * @param engine the engine's id, which is the address it listens on
  */
-export function publishedAt(engine: string, container: PublishedPort | undefined): Published | undefined {
-  const { publishedPort, publishedOn = '', machine = machineOf(engine) } = container ?? {};
+export function publishedAt(
+  engine: string,
+  container: PublishedPort | undefined,
+): PublishedAddress | undefined {
+  const { publishedPort, publishedOn = '', machine = remoteHostOf(engine) } = container ?? {};
   if (publishedPort === undefined) return undefined;
-  const anyAddress = ['', '0.0.0.0', '::'].includes(publishedOn);
-  const loopback = anyAddress ? machine === undefined : isLoopback(publishedOn);
-  const host = (loopback ? '127.0.0.1' : anyAddress ? (machine ?? '') : publishedOn).replace(/^\[|\]$/g, '');
+  const isWildcard = ['', '0.0.0.0', '::'].includes(publishedOn);
+  const usesLoopback = isWildcard ? machine === undefined : isLoopback(publishedOn);
+  const host = (usesLoopback ? '127.0.0.1' : isWildcard ? (machine ?? '') : publishedOn).replace(
+    /^\[|\]$/g,
+    '',
+  );
   const address = `${host.includes(':') ? `[${host}]` : host}:${publishedPort}`;
-  return { host, port: publishedPort, address, onlyOn: loopback ? machine : undefined };
+  return { host, port: publishedPort, address, onlyOn: usesLoopback ? machine : undefined };
 }
 
 /** The host of a remote engine; undefined for one on this machine. */
-export function machineOf(engine: string): string | undefined {
+export function remoteHostOf(engine: string): string | undefined {
   const host = /^(?:tcp|https?|ssh):\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/]+)/.exec(engine)?.[1];
   return host === undefined || isLocalhost(host) ? undefined : host;
 }
@@ -47,14 +53,15 @@ export const isBoundLocally = (addresses: readonly string[]): boolean =>
 export const isHostAlias = (name: string): boolean => /^host\.(docker|containers)\.internal$/.test(name);
 
 /** Whether a host is given as an IP address, not as a name. */
-export const isAddress = (host: string): boolean => host.includes(':') || /^[\d.]+$/.test(host);
+export const isIpAddress = (host: string): boolean => host.includes(':') || /^[\d.]+$/.test(host);
 
 /** Private (RFC 1918, 4193), link-local, and shared addresses (RFC 6598), which VPNs such as Tailscale use. */
-const NOT_ROUTED =
+const PRIVATE_ADDRESS =
   /^(10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.|169\.254\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd]\w\w:|fe80:)/i;
 
 /** Whether traffic to an IP address may cross the internet. */
-export const isPublic = (address: string): boolean => !isLoopback(address) && !NOT_ROUTED.test(address);
+export const isPublicAddress = (address: string): boolean =>
+  !isLoopback(address) && !PRIVATE_ADDRESS.test(address);
 
 /**
  * Where a program in a server's container finds it, if not at 127.0.0.1. The built-in engine shares that address with the
@@ -66,50 +73,54 @@ export function hostInContainer(port: number, container: Partial<ContainerFacts>
 }
 
 /** The host name nodes announce to clients on the engine's machine, where every port is published. */
-export const HOST_NAME = '127.0.0.1';
+export const ANNOUNCED_LOOPBACK = '127.0.0.1';
 
 /**
  * The addresses available to containers in an IPv4 subnet. The returned function gives the nth address, counting from 0
  * and skipping the network, broadcast, and gateway addresses.
  * @throws RangeError if the subnet is invalid, or (from the function) if it has no such address.
  */
-export function hostAddresses(subnet: string, gateway: string): (index: number) => string {
+export function subnetAddresses(subnet: string, gateway: string): (index: number) => string {
   const [base = '', prefixText = ''] = subnet.split('/');
   const prefix = Number(prefixText);
-  const network = toNumber(base);
+  const network = ipv4ToNumber(base);
   if (network === undefined || !/^\d{1,2}$/.test(prefixText) || prefix > 32)
     throw new RangeError(`not an IPv4 subnet: ${subnet}`);
   const size = 2 ** (32 - prefix);
   const first = network - (network % size) + 1;
   const last = first + size - 3;
-  const taken = toNumber(gateway);
+  const gatewayNumber = ipv4ToNumber(gateway);
   return (index) => {
-    const plain = first + index;
-    const address = taken !== undefined && taken >= first && plain >= taken ? plain + 1 : plain;
+    const candidate = first + index;
+    const address =
+      gatewayNumber !== undefined && gatewayNumber >= first && candidate >= gatewayNumber
+        ? candidate + 1
+        : candidate;
     if (!Number.isInteger(index) || index < 0 || address > last)
       throw new RangeError(`${subnet} has no address number ${index}`);
-    return fromNumber(address);
+    return numberToIpv4(address);
   };
 }
 
 /** Whether an IPv4 address belongs to a subnet. */
 export function isInSubnet(address: string, subnet: string): boolean {
   const [base = '', prefix] = subnet.split('/');
-  const block = (one: string) => Math.floor((toNumber(one) ?? Number.NaN) / 2 ** (32 - Number(prefix)));
-  return block(address) === block(base);
+  const networkPartOf = (ip: string) =>
+    Math.floor((ipv4ToNumber(ip) ?? Number.NaN) / 2 ** (32 - Number(prefix)));
+  return networkPartOf(address) === networkPartOf(base);
 }
 
 /** The last eighth of an IPv4 subnet. */
-export function lastEighth(subnet: string): string {
+export function lastEighthOfSubnet(subnet: string): string {
   const [base = '', prefix] = subnet.split('/');
   const size = 2 ** (32 - Number(prefix));
-  return `${fromNumber((toNumber(base) ?? 0) + (size / 8) * 7)}/${Number(prefix) + 3}`;
+  return `${numberToIpv4((ipv4ToNumber(base) ?? 0) + (size / 8) * 7)}/${Number(prefix) + 3}`;
 }
 
-const fromNumber = (address: number): string =>
+const numberToIpv4 = (address: number): string =>
   [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
 
-function toNumber(address: string): number | undefined {
+function ipv4ToNumber(address: string): number | undefined {
   const parts = address.split('.');
   if (parts.length !== 4 || !parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256))
     return undefined;
@@ -121,14 +132,14 @@ export const hostOf = ({ container, host }: Pick<NodeSnapshot, 'container' | 'ho
   container?.ip ?? host;
 
 /** Whether others use this address for the node. */
-export function isAt(node: NodeSnapshot, ip: string, port: number): boolean {
+export function isNodeAt(node: NodeSnapshot, ip: string, port: number): boolean {
   const { name, container, addresses } = node;
   if (addresses?.includes(`${ip}:${port}`)) return true;
   return node.port === port && (hostOf(node) === ip || name === ip || container?.name === ip);
 }
 
 /** Where a server sees itself. */
-export interface OwnAddress {
+export interface ServerLocalAddress {
   /** Whether we reach it without a port forward, proxy or address translation. */
   readonly isDirect: boolean;
   /** An address of its own network interface; undefined if no connection shows one. */
@@ -137,7 +148,7 @@ export interface OwnAddress {
 }
 
 /** Where a container is in the networks of its engine. */
-export interface ContainerPlace {
+export interface ContainerNetworking {
   readonly facts: ContainerFacts;
   readonly rawLabels: Readonly<Record<string, string>>;
   /** Its address in each of its networks. Empty if it is not running or uses the host's network. */

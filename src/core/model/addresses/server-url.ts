@@ -1,7 +1,7 @@
 import { Failure } from '../failure';
 import { type Text, text } from '../text';
 
-export interface Place {
+export interface ServerAddress {
   /** A name or an address, without brackets. */
   readonly host: string;
   readonly port: number;
@@ -9,7 +9,7 @@ export interface Place {
 
 /** `redis[s]://[user[:password]@]host[:port][,host[:port]…][/database][#master]` */
 export interface ServerUrl {
-  readonly seeds: readonly Place[];
+  readonly seeds: readonly ServerAddress[];
   readonly tls: boolean;
   readonly user?: string | undefined;
   /** Which of a sentinel's masters is meant. */
@@ -17,22 +17,22 @@ export interface ServerUrl {
 }
 
 /** No topology's name or id has `://`. */
-export const isUrl = (given: string | undefined): given is string =>
-  /^\s*[a-z][\w+-]*:\/\//i.test(given ?? '');
+export const isUrl = (input: string | undefined): input is string =>
+  /^\s*[a-z][\w+-]*:\/\//i.test(input ?? '');
 
 /** Whether this can be dialed. Servers may announce any text. */
-export const isPlace = ({ host, port }: Place): boolean =>
+export const isValidAddress = ({ host, port }: ServerAddress): boolean =>
   /^[\w:][\w.:-]*$/.test(host) && port >= 1 && port <= 65_535;
 
 /** Reads `host:port`, where an IPv6 address may be in brackets. Undefined if that cannot be dialed. */
-export function parsePlace(address: string): Place | undefined {
-  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
-  const place = { host, port: Number(port) };
-  return isPlace(place) ? place : undefined;
+export function parseServerAddress(input: string): ServerAddress | undefined {
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(input) ?? [];
+  const address = { host, port: Number(port) };
+  return isValidAddress(address) ? address : undefined;
 }
 
 /** Never repeats what was given, which may contain a password. */
-const invalid = (what: Text): Failure =>
+const invalidUrlFailure = (what: Text): Failure =>
   new Failure(what, {
     next: text('Write the address as {0}, or as {1} for TLS.', 'redis://host:6379', 'rediss://host:6379'),
   });
@@ -45,34 +45,35 @@ interface ParsedUrl {
 }
 
 /** The scheme may be left out. @throws Failure */
-export function parseServerUrl(given: string): ParsedUrl {
+export function parseServerUrl(input: string): ParsedUrl {
   const [, scheme = 'redis', login = '', hosts = '', name] =
-    /^(?:([\w+-]+):\/\/)?(?:(.*)@)?([^/?#]*)[^#]*(?:#(.*))?$/s.exec(given.trim()) ?? [];
-  const [known, secure] = /^(?:redis|valkey)(s)?$/i.exec(scheme) ?? [];
-  if (!known) throw invalid(text('This is not the address of a Redis or Valkey server'));
-  const [user = '', ...rest] = login.split(':').map(decoded);
+    /^(?:([\w+-]+):\/\/)?(?:(.*)@)?([^/?#]*)[^#]*(?:#(.*))?$/s.exec(input.trim()) ?? [];
+  const [knownScheme, secure] = /^(?:redis|valkey)(s)?$/i.exec(scheme) ?? [];
+  if (!knownScheme) throw invalidUrlFailure(text('This is not the address of a Redis or Valkey server'));
+  const [user = '', ...passwordParts] = login.split(':').map(decodeLeniently);
   const url: ServerUrl = {
-    seeds: hosts.split(',').map(placeOf),
+    seeds: hosts.split(',').map(parseSeed),
     tls: secure !== undefined,
     user: user === '' || user === 'default' ? undefined : user,
-    masterName: name ? decoded(name) : undefined,
+    masterName: name ? decodeLeniently(name) : undefined,
   };
   return {
     url,
-    password: rest.join(':') || undefined,
-    mayBePassword: url.user !== undefined && rest.length === 0,
+    password: passwordParts.join(':') || undefined,
+    mayBePassword: url.user !== undefined && passwordParts.length === 0,
   };
 }
 
-function placeOf(given: string): Place {
+function parseSeed(input: string): ServerAddress {
   const [, bracketed, host = bracketed ?? '', port = '6379'] =
-    /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(given.trim()) ?? [];
-  const place = { host, port: Number(port) };
-  if (!isPlace(place)) throw invalid(text('The host or the port of this address is not valid'));
-  return place;
+    /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(input.trim()) ?? [];
+  const address = { host, port: Number(port) };
+  if (!isValidAddress(address))
+    throw invalidUrlFailure(text('The host or the port of this address is not valid'));
+  return address;
 }
 
-function decoded(part: string): string {
+function decodeLeniently(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {

@@ -1,28 +1,32 @@
-import type { Answer, ContainerFacts, NodeSnapshot } from '../snapshot';
+import type { ContainerFacts, NodeAnswer, NodeSnapshot } from '../snapshot';
 import { text } from '../text';
 
 /** Whether a node's server is asked at all. One that nobody else can reach is not, although it would answer us. */
-export const isAsked = (container: ContainerFacts | undefined): boolean =>
+export const shouldPoll = (container: ContainerFacts | undefined): boolean =>
   container?.state === 'running' && container.cutOffFrom === undefined && !container.machineIsAway;
 
 /** The answer of a node that is not asked; undefined if it is. @param now ms since 1970 */
-export function unaskedAnswer(
+export function answerWithoutPolling(
   container: ContainerFacts,
-  before: Answer | undefined,
+  previous: NodeAnswer | undefined,
   now: number,
-): Answer | undefined {
-  if (isAsked(container)) return undefined;
+): NodeAnswer | undefined {
+  if (shouldPoll(container)) return undefined;
   if (container.state !== 'running')
-    return before?.kind === 'notRunning' ? before : { kind: 'notRunning', since: now };
-  if (container.machineIsAway) return silentMachine(container.machine ?? '', before, now);
-  const isKnown = before?.kind === 'unreachable' && before.reason === 'cutOff';
+    return previous?.kind === 'notRunning' ? previous : { kind: 'notRunning', since: now };
+  if (container.machineIsAway) return unresponsiveMachineAnswer(container.machine ?? '', previous, now);
+  const wasCutOff = previous?.kind === 'unreachable' && previous.reason === 'cutOff';
   const cause = `disconnected from network ${container.cutOffFrom}`;
-  return isKnown ? before : { kind: 'unreachable', since: now, reason: 'cutOff', cause };
+  return wasCutOff ? previous : { kind: 'unreachable', since: now, reason: 'cutOff', cause };
 }
 
-function silentMachine(machine: string, before: Answer | undefined, now: number): Answer {
+function unresponsiveMachineAnswer(
+  machine: string,
+  previous: NodeAnswer | undefined,
+  now: number,
+): NodeAnswer {
   const cause = `${machine} is not responding`;
-  if (before?.kind === 'unreachable' && before.cause === cause) return before;
+  if (previous?.kind === 'unreachable' && previous.cause === cause) return previous;
   const failure = {
     what: text('{0} is not responding', machine),
     why: undefined,
@@ -32,9 +36,12 @@ function silentMachine(machine: string, before: Answer | undefined, now: number)
 }
 
 /** A sentinel's answer, limited to the masters of this topology. It may monitor others as well. */
-export function ownViews(answer: Answer, monitors: readonly string[] | undefined): Answer {
-  if (answer.kind !== 'sentinel' || !monitors) return answer;
-  return { ...answer, views: answer.views.filter((view) => monitors.includes(view.masterName)) };
+export function withMonitoredViews(
+  answer: NodeAnswer,
+  masterNames: readonly string[] | undefined,
+): NodeAnswer {
+  if (answer.kind !== 'sentinel' || !masterNames) return answer;
+  return { ...answer, views: answer.views.filter((view) => masterNames.includes(view.masterName)) };
 }
 
 /** Whether a server is loading its data. A replica that replies MASTERDOWN has the same reason, but may do so for ever. */

@@ -1,16 +1,16 @@
-import { isAt } from '../addresses/addresses';
+import { isNodeAt } from '../addresses/addresses';
 import type { SlotRange } from '../slot-ranges';
 import type {
-  Answer,
   ClusterPeer,
   IntendedRole,
+  NodeAnswer,
   NodeSnapshot,
   SentinelEntry,
   SentinelView,
   TopologySnapshot,
 } from '../snapshot';
-import { oncePer } from '../util/collections';
-import { changedSecretOf, turnsUsAway } from './refusals';
+import { memoizeByObject } from '../util/collections';
+import { changedSecretOf, deniesUsAccess } from './refusals';
 
 /** What a server says about another one. */
 export interface PeerReport {
@@ -27,26 +27,26 @@ export interface PeerReport {
 }
 
 /** Whether the node that lists this peer suspects that it is down, or has agreed on that with the others. */
-export const isFailing = ({ flags }: ClusterPeer): boolean =>
+export const isPeerFailing = ({ flags }: ClusterPeer): boolean =>
   flags.includes('fail') || flags.includes('fail?');
 
 /** Whether the node that lists this peer is connected to it and does not consider it down. */
-export const isReached = (peer: ClusterPeer): boolean => peer.linkConnected && !isFailing(peer);
+export const isPeerReachable = (peer: ClusterPeer): boolean => peer.linkConnected && !isPeerFailing(peer);
 
 /** Whether a sentinel's flags for a server say that it does not reach it. */
-export const isDown = (flags: readonly string[]): boolean =>
+export const hasDownFlag = (flags: readonly string[]): boolean =>
   flags.some((f) => f === 's_down' || f === 'o_down' || f === 'disconnected');
 
 /** Whether a sentinel reaches neither its master nor any replica. It goes on holding elections, but can promote nobody. */
-export const hasLostEveryone = ({ flags, replicas }: SentinelView): boolean =>
-  [flags, ...replicas.map((replica) => replica.flags)].every((some) => some.includes('s_down'));
+export const seesAllDataNodesDown = ({ flags, replicas }: SentinelView): boolean =>
+  [flags, ...replicas.map((replica) => replica.flags)].every((serverFlags) => serverFlags.includes('s_down'));
 
 /** A replica acknowledges every second, but its master lists a silent one for a minute. */
-const SILENT_SECONDS = 10;
+const MAX_ACK_AGE_SECONDS = 10;
 
-type Listed = Omit<SentinelEntry, 'runId'> & { readonly runId: string | undefined };
+type ListedServer = Omit<SentinelEntry, 'runId'> & { readonly runId: string | undefined };
 
-const masterIn = ({ masterIp, masterPort, flags, masterRunId }: SentinelView): Listed => ({
+const listedMasterIn = ({ masterIp, masterPort, flags, masterRunId }: SentinelView): ListedServer => ({
   ip: masterIp,
   port: masterPort,
   flags,
@@ -54,23 +54,23 @@ const masterIn = ({ masterIp, masterPort, flags, masterRunId }: SentinelView): L
 });
 
 /** The master, the replicas and the other sentinels that a sentinel lists. */
-export const serversIn = (view: SentinelView): Listed[] => [
-  masterIn(view),
+export const listedServersIn = (view: SentinelView): ListedServer[] => [
+  listedMasterIn(view),
   ...view.replicas,
   ...view.otherSentinels,
 ];
 
-function reportOn(role: IntendedRole, { ip, port, flags, runId }: Listed): PeerReport {
-  return { ip, port, role, isUp: !isDown(flags), id: runId };
+function toPeerReport(role: IntendedRole, { ip, port, flags, runId }: ListedServer): PeerReport {
+  return { ip, port, role, isUp: !hasDownFlag(flags), id: runId };
 }
 
 /** Everything that an answer says about other servers. */
-export function peerReportsIn(answer: Answer): PeerReport[] {
+export function peerReportsIn(answer: NodeAnswer): PeerReport[] {
   if (answer.kind === 'sentinel')
     return answer.views.flatMap((view): PeerReport[] => [
-      reportOn('master', masterIn(view)),
-      ...view.replicas.map((replica) => ({ ...reportOn('replica', replica), isLinked: replica.linkOk })),
-      ...view.otherSentinels.map((sentinel) => reportOn('sentinel', sentinel)),
+      toPeerReport('master', listedMasterIn(view)),
+      ...view.replicas.map((replica) => ({ ...toPeerReport('replica', replica), isLinked: replica.linkOk })),
+      ...view.otherSentinels.map((sentinel) => toPeerReport('sentinel', sentinel)),
     ]);
   if (answer.kind !== 'data') return [];
   const { cluster, replication } = answer;
@@ -80,11 +80,11 @@ export function peerReportsIn(answer: Answer): PeerReport[] {
       .map((peer) => ({
         ...peer,
         role: peer.flags.includes('master') ? 'master' : 'replica',
-        isUp: isReached(peer),
+        isUp: isPeerReachable(peer),
       }));
   const replicas = (replication.replicas ?? []).map(({ ip, port, state, lagSeconds }): PeerReport => {
     const isLinked = state === 'online';
-    return { ip, port, role: 'replica', isUp: !isLinked || lagSeconds < SILENT_SECONDS, isLinked };
+    return { ip, port, role: 'replica', isUp: !isLinked || lagSeconds < MAX_ACK_AGE_SECONDS, isLinked };
   });
   if (replication.role === 'master') return replicas;
   const { masterHost: ip, masterPort: port, link, syncInProgress } = replication;
@@ -92,21 +92,21 @@ export function peerReportsIn(answer: Answer): PeerReport[] {
 }
 
 /** Of several voices, one that reaches the server counts. */
-export const bestOf = (said: readonly PeerReport[]): PeerReport | undefined =>
-  said.find(({ isUp }) => isUp) ?? said[0];
+export const bestPeerReport = (reports: readonly PeerReport[]): PeerReport | undefined =>
+  reports.find(({ isUp }) => isUp) ?? reports[0];
 
-export const allPeerReports = oncePer((nodes: readonly NodeSnapshot[]) =>
+export const allPeerReports = memoizeByObject((nodes: readonly NodeSnapshot[]) =>
   nodes.flatMap(({ answer }) => peerReportsIn(answer)),
 );
 
 /** What the others say about a node that was not asked. Undefined for other nodes, and if nobody mentions it. */
 export function peerReportOn(node: NodeSnapshot, { nodes }: TopologySnapshot): PeerReport | undefined {
   if (node.answer.kind !== 'notAsked' || changedSecretOf(node) !== undefined) return undefined;
-  const said = bestOf(allPeerReports(nodes).filter(({ ip, port }) => isAt(node, ip, port)));
+  const report = bestPeerReport(allPeerReports(nodes).filter(({ ip, port }) => isNodeAt(node, ip, port)));
   // A replica may just be locked out, as we are. Sentinels and cluster nodes, which know ids, judge for themselves.
-  return said?.role === 'master' && said.id === undefined && turnsUsAway(node)
-    ? { ...said, isUp: true }
-    : said;
+  return report?.role === 'master' && report.id === undefined && deniesUsAccess(node)
+    ? { ...report, isUp: true }
+    : report;
 }
 
 /** Whether a node was not asked, and nobody says that it is down. */

@@ -1,7 +1,7 @@
 import type { NodeSnapshot, ServerFacts } from '../snapshot';
 
 /** Why a running server answers every new client with an error; undefined if it does not. */
-export function clientRefusal({ answer }: NodeSnapshot): 'maxclients' | 'busy' | undefined {
+export function clientRefusalReason({ answer }: NodeSnapshot): 'maxclients' | 'busy' | undefined {
   if (answer.kind !== 'unreachable') return undefined;
   if (answer.cause.includes('max number of clients')) return 'maxclients';
   return answer.cause.startsWith('BUSY ') ? 'busy' : undefined;
@@ -12,17 +12,17 @@ export const memoryPressure = ({ maxMemory, unevictableMemory = 0 }: ServerFacts
   maxMemory > 0 ? unevictableMemory / maxMemory : 0;
 
 /** The code of the error with which a master answers writes, as far as its regular replies show. */
-export function writeRefusal(server: ServerFacts): 'MISCONF' | 'OOM' | undefined {
+export function writeErrorCode(server: ServerFacts): 'MISCONF' | 'OOM' | undefined {
   if (server.diskError !== undefined) return 'MISCONF';
   return memoryPressure(server) > 1 ? 'OOM' : undefined;
 }
 
 /** Whether a server is up and may be serving its clients, but does not let us in. */
-export const turnsUsAway = (node: NodeSnapshot | undefined): boolean =>
+export const deniesUsAccess = (node: NodeSnapshot | undefined): boolean =>
   node?.answer.kind === 'notAsked'
     ? ['noConsent', 'noLogin'].includes(node.answer.reason)
     : node?.answer.kind === 'unreachable' &&
-      (node.answer.reason === 'auth' || clientRefusal(node) === 'maxclients');
+      (node.answer.reason === 'auth' || clientRefusalReason(node) === 'maxclients');
 
 /**
  * The Secret whose password a pod's server rejects, because it was changed after the pod had started. Pods that have

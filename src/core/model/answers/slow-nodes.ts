@@ -1,30 +1,30 @@
-import { isAt } from '../addresses/addresses';
+import { isNodeAt } from '../addresses/addresses';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { allPeerReports, bestOf } from './peer-reports';
+import { allPeerReports, bestPeerReport } from './peer-reports';
 
 /** Plain replication has no such timeout, so it gets the one that we give sentinels and clusters by default. ms */
-const REPLICATION_MS = 5000;
+const REPLICATION_DOWN_TIMEOUT_MS = 5000;
 
 /** The servers' defaults, for those that we have not configured and cannot ask. ms */
-const NODE_TIMEOUT_MS = 15_000;
-const DOWN_AFTER_MS = 30_000;
+const DEFAULT_NODE_TIMEOUT_MS = 15_000;
+const DEFAULT_DOWN_AFTER_TIMEOUT_MS = 30_000;
 
 /** For how long an operation of ours may be what keeps a node from answering. ms */
-const BUSY_MS = 60_000;
+const BUSY_GRACE_MS = 60_000;
 
 /** How long the servers themselves wait before they consider one of them down. ms */
-function ownTimeoutMs({ shape, spec, nodes }: TopologySnapshot): number {
-  if (shape === 'replication') return REPLICATION_MS;
-  if (shape === 'cluster') return spec?.shape === 'cluster' ? spec.nodeTimeoutMs : NODE_TIMEOUT_MS;
+function failureDetectionTimeoutMs({ shape, spec, nodes }: TopologySnapshot): number {
+  if (shape === 'replication') return REPLICATION_DOWN_TIMEOUT_MS;
+  if (shape === 'cluster') return spec?.shape === 'cluster' ? spec.nodeTimeoutMs : DEFAULT_NODE_TIMEOUT_MS;
   const [view] = nodes.flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []));
-  return view?.downAfterMs ?? (spec?.shape === 'sentinel' ? spec.downAfterMs : DOWN_AFTER_MS);
+  return view?.downAfterMs ?? (spec?.shape === 'sentinel' ? spec.downAfterMs : DEFAULT_DOWN_AFTER_TIMEOUT_MS);
 }
 
 function isDownToPeers(node: NodeSnapshot, { nodes }: TopologySnapshot): boolean {
-  const said = allPeerReports(nodes).filter(({ ip, port }) => isAt(node, ip, port));
+  const reports = allPeerReports(nodes).filter(({ ip, port }) => isNodeAt(node, ip, port));
   // Sentinels and cluster nodes, which know ids, notice a silence long before a replica's link breaks.
-  const judged = said.filter(({ id }) => id !== undefined);
-  return bestOf(judged.length > 0 ? judged : said)?.isUp === false;
+  const reportsWithId = reports.filter(({ id }) => id !== undefined);
+  return bestPeerReport(reportsWithId.length > 0 ? reportsWithId : reports)?.isUp === false;
 }
 
 /**
@@ -37,8 +37,11 @@ export function isSlow(node: NodeSnapshot, snapshot: TopologySnapshot): boolean 
   const { forMs, last } = answer.unanswered;
   // An address that has never led to a server is not known to have one.
   if (answer.reason === 'route' && !last) return false;
-  const isBusy = snapshot.activities?.some(({ endedAt }) => endedAt === undefined);
-  return forMs < Math.max(ownTimeoutMs(snapshot), isBusy ? BUSY_MS : 0) && !isDownToPeers(node, snapshot);
+  const isBusy = snapshot.runningOperations?.some(({ endedAt }) => endedAt === undefined);
+  return (
+    forMs < Math.max(failureDetectionTimeoutMs(snapshot), isBusy ? BUSY_GRACE_MS : 0) &&
+    !isDownToPeers(node, snapshot)
+  );
 }
 
 export const hasSlowNodes = (snapshot: TopologySnapshot): boolean =>

@@ -14,8 +14,10 @@ export function aclPermits(
   hasChannels: boolean,
 ): boolean {
   const names = ['@all', ...categories, command, command.split('|')[0]];
-  const last = rules.findLast((rule) => /^[+-]/.test(rule) && names.includes(rule.slice(1).toLowerCase()));
-  if (!last?.startsWith('+')) return false;
+  const decidingRule = rules.findLast(
+    (rule) => /^[+-]/.test(rule) && names.includes(rule.slice(1).toLowerCase()),
+  );
+  if (!decidingRule?.startsWith('+')) return false;
   if (!hasChannels || (command !== 'publish' && command !== 'subscribe')) return true;
   return rules.some((rule) => rule.startsWith('&') && mayMatchHello(rule.slice(1)));
 }

@@ -6,7 +6,7 @@
 
 import type { BundledModules } from '../observed/evidence';
 
-const SERVER = /(^|\/)(redis|valkey)-server$/;
+const SERVER_EXECUTABLE = /(^|\/)(redis|valkey)-server$/;
 
 /** A command that starts a data node's server through scripts, with a configuration file the server can rewrite. */
 interface ScriptedStart {
@@ -17,24 +17,27 @@ interface ScriptedStart {
 }
 
 /** Parses a container's command; undefined if no script precedes the server or the server has no configuration file. */
-export function scriptedStart(command: readonly string[]): ScriptedStart | undefined {
-  const at = command.findLastIndex((word) => word.endsWith('.sh')) + 1;
-  const [program = '', ...args] = command.slice(at);
+export function parseScriptedStart(command: readonly string[]): ScriptedStart | undefined {
+  const programIndex = command.findLastIndex((word) => word.endsWith('.sh')) + 1;
+  const [program = '', ...args] = command.slice(programIndex);
   // Entry points accept a bare configuration file as "start the server with this file".
-  const [configFile = ''] = SERVER.test(program) ? args : [program].filter((word) => word.endsWith('.conf'));
-  if (at === 0 || configFile === '' || configFile.startsWith('-') || args.includes('--sentinel'))
+  const [configFile = ''] = SERVER_EXECUTABLE.test(program)
+    ? args
+    : [program].filter((word) => word.endsWith('.conf'));
+  if (programIndex === 0 || configFile === '' || configFile.startsWith('-') || args.includes('--sentinel'))
     return undefined;
-  return { scripts: command.slice(0, at), configFile };
+  return { scripts: command.slice(0, programIndex), configFile };
 }
 
-/** Whether a script already deals with modules loaded by the configuration file, as {@link cleaningEntryPoint} does. */
-export const avoidsDuplicates = (script: string): boolean => /\b(grep|sed)\b.*\bloadmodule\b/.test(script);
+/** Whether a script already deals with modules loaded by the configuration file, as {@link moduleCleanupEntryPoint} does. */
+export const handlesDuplicateModules = (script: string): boolean =>
+  /\b(grep|sed)\b.*\bloadmodule\b/.test(script);
 
 /** The files and folders a script loads modules from. */
-export function loadedBy(script: string): string[] {
+export function modulePathsIn(script: string): string[] {
   if (!script.includes('--loadmodule')) return [];
-  const named = /(?:--loadmodule\s+|\w*module\w*=)["']?(\/[\w./-]*[\w-])/gi;
-  return [...new Set([...script.matchAll(named)].map(([, path = '']) => path))];
+  const pathPattern = /(?:--loadmodule\s+|\w*module\w*=)["']?(\/[\w./-]*[\w-])/gi;
+  return [...new Set([...script.matchAll(pathPattern)].map(([, path = '']) => path))];
 }
 
 /**
@@ -42,54 +45,60 @@ export function loadedBy(script: string): string[] {
  * come from variables are left out.
  */
 export function moduleConf(script: string): string {
-  const loads = /--(loadmodule[ \t]+\/[\w./-]+\.so(?:[ \t]+[\w./][\w./-]*)*)/g;
-  return [...script.matchAll(loads)].map(([, line]) => `${line}\n`).join('');
+  const loadPattern = /--(loadmodule[ \t]+\/[\w./-]+\.so(?:[ \t]+[\w./][\w./-]*)*)/g;
+  return [...script.matchAll(loadPattern)].map(([, line]) => `${line}\n`).join('');
 }
 
 /** Where the entry point of Redis 8 finds its modules. A script that we cannot follow may still end up there. */
-const REDIS_MODULES = '/usr/local/lib/redis/modules';
+const REDIS_MODULES_DIR = '/usr/local/lib/redis/modules';
 
 /**
  * Shell commands that add the modules which a script loads to a configuration file. They leave out those that the file
  * loads already, and those that the server could not load, such as one that was only mounted into the script's container.
  * @param file a word of the shell
  */
-export const addModulesOf = (script: string, file: string): string =>
+export const addModulesScript = (script: string, file: string): string =>
   [
     `loadmodule() { [ ! -x "$1" ] || grep -qF "/\${1##*/}" ${file} || echo "loadmodule $*" >> ${file}; }`,
     // With their arguments. These lines have no character that the shell would interpret.
     moduleConf(script),
-    `for m in ${[...loadedBy(script), REDIS_MODULES].map(modulesAt).join(' ')}; do loadmodule "$m"; done`,
+    `for m in ${[...modulePathsIn(script), REDIS_MODULES_DIR].map(moduleGlob).join(' ')}; do loadmodule "$m"; done`,
   ].join('\n');
 
-const modulesAt = (path: string): string => (path.endsWith('.so') ? path : `${path}/*.so`);
+const moduleGlob = (path: string): string => (path.endsWith('.so') ? path : `${path}/*.so`);
 
 /** The lines of a configuration file that load bundled modules a second time. */
-export const bundledLines = (conf: string, from: readonly string[]): string[] =>
-  conf.split('\n').filter((line) => isBundled(line, from));
+export const bundledModuleLines = (conf: string, modulePaths: readonly string[]): string[] =>
+  conf.split('\n').filter((line) => loadsBundledModule(line, modulePaths));
 
-export const withoutBundled = (conf: string, from: readonly string[]): string =>
+export const withoutBundledModules = (conf: string, modulePaths: readonly string[]): string =>
   conf
     .split('\n')
-    .filter((line) => !isBundled(line, from))
+    .filter((line) => !loadsBundledModule(line, modulePaths))
     .join('\n');
 
-/** {@link withoutBundled} as a shell command. @param file a word of the shell */
-export const removeBundled = (from: readonly string[], file: string): string =>
-  `sed -i "${from.map((path) => `\\|${pattern(path)}|d`).join(';')}" ${file}`;
+/** {@link withoutBundledModules} as a shell command. @param file a word of the shell */
+export const removeBundledModulesCommand = (modulePaths: readonly string[], file: string): string =>
+  `sed -i "${modulePaths.map((path) => `\\|${loadModulePattern(path)}|d`).join(';')}" ${file}`;
 
 /**
  * An entry point that removes bundled modules from the configuration file and then runs the original entry point. This
  * way the server survives a restart no matter who triggers it.
  */
-export const cleaningEntryPoint = (
+export const moduleCleanupEntryPoint = (
   entryPoint: readonly string[],
   { from, configFile }: BundledModules,
-): string[] => ['sh', '-c', `${removeBundled(from, '"$0"')}; exec "$@"`, configFile, ...entryPoint];
+): string[] => [
+  'sh',
+  '-c',
+  `${removeBundledModulesCommand(from, '"$0"')}; exec "$@"`,
+  configFile,
+  ...entryPoint,
+];
 
-const isBundled = (line: string, from: readonly string[]): boolean =>
-  from.some((path) => new RegExp(pattern(path)).test(line));
+const loadsBundledModule = (line: string, modulePaths: readonly string[]): boolean =>
+  modulePaths.some((path) => new RegExp(loadModulePattern(path)).test(line));
 
 /** Works in both JavaScript and sed. A path that does not end in `.so` is a folder of modules. */
-const pattern = (path: string): string =>
+const loadModulePattern = (path: string): string =>
   `^loadmodule ${path.replaceAll('.', '[.]')}${path.endsWith('.so') ? '' : '/'}`;

@@ -1,21 +1,21 @@
 import { type Text, text } from '../text';
-import { directivesIn, usualName } from './directives';
+import { canonicalDirectiveName, parseDirectives } from './directives';
 
 /** What a line sets, in its usual spelling: `replicaof`, `sentinel monitor`. */
-export function settingOf(line: string): string {
-  const [name = '', second = ''] = directivesIn(line)[0] ?? [];
-  return usualName(name === 'sentinel' ? `${name} ${second}` : name);
+export function settingNameOf(line: string): string {
+  const [name = '', second = ''] = parseDirectives(line)[0] ?? [];
+  return canonicalDirectiveName(name === 'sentinel' ? `${name} ${second}` : name);
 }
 
 /** What the directive of a configuration line does; undefined if it is neither one that we write nor a common one. */
 export function explainDirective(line: string): Text | undefined {
-  const directive = settingOf(line);
-  if (Object.hasOwn(MEANINGS, directive)) return MEANINGS[directive];
+  const directive = settingNameOf(line);
+  if (Object.hasOwn(EXPLANATIONS, directive)) return EXPLANATIONS[directive];
   return /^(search|ts|bf|cf|vset)-|\./.test(directive) ? text('A setting of a module.') : undefined;
 }
 
 /** Each must be true for every value of its directive. `test/engine/diagnosis/reports` names the directives that are missing. */
-const MEANINGS: Readonly<Record<string, Text>> = {
+const EXPLANATIONS: Readonly<Record<string, Text>> = {
   port: text('The port for connections without TLS; 0 turns it off.'),
   bind: text('The addresses on which the server accepts connections.'),
   'bind-source-addr': text('The address from which the server connects to other nodes.'),

@@ -1,12 +1,12 @@
 /** The settings and sentinel statements of Redis and Valkey. scripts/known-settings.ts makes the table from real servers. */
-import { atLeast, type ServerVersion } from '../images/server-version';
+import { isVersionAtLeast, type ServerVersion } from '../images/server-version';
 import table from './known-settings.json';
 
 /** As a count of values, this stands for all higher ones too. */
-export const MANY = 6;
+export const MANY_VALUES = 6;
 
 /** What at least one version takes. */
-export interface SettingForm {
+export interface SettingSyntax {
   readonly counts: readonly number[];
   /** If its value is one of some words. */
   readonly words?: readonly string[] | undefined;
@@ -19,13 +19,13 @@ export interface SettingForm {
 }
 
 /** The newest servers from which the table was made. */
-export const TABLE_END: Readonly<Record<ServerVersion['product'], readonly [number, number]>> = {
+export const NEWEST_KNOWN_VERSIONS: Readonly<Record<ServerVersion['product'], readonly [number, number]>> = {
   redis: [8, 8],
   valkey: [9, 1],
 };
 
 /** Some settings of later releases, from their documentation. */
-const LATER: readonly (SettingForm & { readonly names: string })[] = [
+const SETTINGS_OF_LATER_RELEASES: readonly (SettingSyntax & { readonly names: string })[] = [
   {
     counts: [1],
     isNumber: true,
@@ -43,12 +43,14 @@ const LATER: readonly (SettingForm & { readonly names: string })[] = [
 ];
 
 /** The words that a server takes for a setting besides those in the table. */
-export const laterWords = (name: string, server: ServerVersion | undefined): string[] =>
-  name === 'rdbcompression' && server?.product === 'valkey' && atLeast(server, 9, 2) ? ['lz4'] : [];
+export const valuesOfLaterReleases = (name: string, server: ServerVersion | undefined): string[] =>
+  name === 'rdbcompression' && server?.product === 'valkey' && isVersionAtLeast(server, 9, 2) ? ['lz4'] : [];
 
 /** By the name in lower case, such as `appendonly` or `sentinel monitor`. */
-export const KNOWN_SETTINGS: ReadonlyMap<string, SettingForm> = new Map(
-  [...LATER, ...table].flatMap(({ names, ...form }) => names.split(',').map((name) => [name, form] as const)),
+export const KNOWN_SETTINGS: ReadonlyMap<string, SettingSyntax> = new Map(
+  [...SETTINGS_OF_LATER_RELEASES, ...table].flatMap(({ names, ...syntax }) =>
+    names.split(',').map((name) => [name, syntax] as const),
+  ),
 );
 
 /** A module's settings have its name and a period before them, except those of the modules that come with Redis 8. */

@@ -5,8 +5,8 @@
  * 127.0.0.1, and passes connections on over the container's network, so that a disconnect cuts them too.
  */
 
-import { atLeast, type ServerVersion } from '../images/server-version';
-import { DATA_CONF, DATA_DIR } from './node-paths';
+import { isVersionAtLeast, type ServerVersion } from '../images/server-version';
+import { DATA_CONF_PATH, DATA_DIR } from './node-paths';
 
 /**
  * Perl, because the official Debian images have no other program that can listen; it needs only `perl-base`. The command
@@ -14,7 +14,7 @@ import { DATA_CONF, DATA_DIR } from './node-paths';
  * nodes.conf once a second. A socket with an abstract name keeps a second relay from starting. Nodes at loopback
  * addresses, as on the built-in engine, share 127.0.0.1 anyway, and their ports must stay free for them.
  */
-const RELAY = String.raw`use strict; use Errno; use Fcntl; use POSIX 'setsid';
+const RELAY_SCRIPT = String.raw`use strict; use Errno; use Fcntl; use POSIX 'setsid';
 use Socket qw(:DEFAULT IPPROTO_TCP TCP_NODELAY);
 socket(my $lock, AF_UNIX, SOCK_STREAM, 0) or die "socket: $!\n";
 bind($lock, pack_sockaddr_un("\0loopback-relay")) or $!{EADDRINUSE} ? exit : die "bind: $!\n";
@@ -66,27 +66,27 @@ for (my $followed = time; ; ) {
 }`;
 
 /** The locale of the image may not be installed, which Perl warns about. */
-const RUN_RELAY = 'command -v perl >/dev/null && LC_ALL=C perl -e "$0"';
+const RUN_RELAY_SHELL = 'command -v perl >/dev/null && LC_ALL=C perl -e "$0"';
 
 /** Starts the relay in a node's container unless it runs already. Exits with 0 if it runs then. */
-export const START_RELAY: readonly string[] = ['sh', '-c', RUN_RELAY, RELAY];
+export const START_RELAY_COMMAND: readonly string[] = ['sh', '-c', RUN_RELAY_SHELL, RELAY_SCRIPT];
 
 /** An entry point that starts the relay on cluster nodes, and then runs the given one. */
 export const relayingEntryPoint = (entryPoint: readonly string[]): string[] => [
   'sh',
   '-c',
-  `grep -qs '^cluster-enabled yes' ${DATA_CONF} && ${RUN_RELAY}; exec "$@"`,
-  RELAY,
+  `grep -qs '^cluster-enabled yes' ${DATA_CONF_PATH} && ${RUN_RELAY_SHELL}; exec "$@"`,
+  RELAY_SCRIPT,
   ...entryPoint,
 ];
 
 /** The command that such an entry point runs in the end; any other command as it is. */
 export const withoutRelay = (command: readonly string[]): string[] =>
-  command.slice(command.indexOf(RELAY) + 1);
+  command.slice(command.indexOf(RELAY_SCRIPT) + 1);
 
 /** Whether the search module that comes with a server connects to the endpoints that nodes announce to clients. */
-export const bundlesAnnouncedSearch = (server: ServerVersion): boolean =>
-  server.product === 'redis' && atLeast(server, 8, 0) && !atLeast(server, 8, 9);
+export const bundledSearchNeedsRelay = (server: ServerVersion): boolean =>
+  server.product === 'redis' && isVersionAtLeast(server, 8, 0) && !isVersionAtLeast(server, 8, 9);
 
 /** The same, by the version of the module `search`: 80213 is 8.2.13. Earlier ones search only their own node. */
-export const isAnnouncedSearch = (version: number): boolean => version >= 80_000 && version < 80_900;
+export const searchVersionNeedsRelay = (version: number): boolean => version >= 80_000 && version < 80_900;

@@ -1,7 +1,7 @@
 import { type Text, text } from '../text';
 import { groupBy } from '../util/collections';
-import { directivesIn, lastOf, linesOf } from './directives';
-import type { SettingChange } from './edit';
+import { directiveLines, lastDirectiveArgs, parseDirectives } from './directives';
+import type { ConfigSetting } from './edit';
 
 /** How a server that was created elsewhere is configured when it starts. Contains secrets. */
 export interface StartConfig {
@@ -21,34 +21,35 @@ export interface StartConfig {
 /** Why a restart would undo a change. `uncertain`: it is written to the file, but that may not be enough. */
 export type SaveObstacle = 'noFile' | 'readOnly' | 'shared' | 'overridden' | 'uncertain';
 
-export interface Unsaved {
+export interface UnsavedChange {
   readonly node: string;
   readonly obstacle: SaveObstacle;
 }
 
 /** Undefined if a restart keeps these changes once they are written to the file. */
-export function saveObstacle(
-  start: StartConfig,
-  changes: readonly SettingChange[],
+export function findSaveObstacle(
+  startConfig: StartConfig,
+  changes: readonly ConfigSetting[],
 ): SaveObstacle | undefined {
   // A bare --sentinel sets nothing.
   const settingIn = (name: string, lines: string) =>
-    lastOf(
+    lastDirectiveArgs(
       name,
-      directivesIn(lines).filter((words) => words.length > 1),
+      parseDirectives(lines).filter((words) => words.length > 1),
     )?.join(' ');
-  if (changes.some(({ name, value }) => (settingIn(name, start.options) ?? value) !== value))
+  if (changes.some(({ name, value }) => (settingIn(name, startConfig.options) ?? value) !== value))
     return 'overridden';
-  const all = `${start.content}\n${start.options}`;
-  const isNew = changes.some(({ name, value }) => (settingIn(name, all) ?? '') !== value);
-  if (start.path === undefined) return isNew || start.isScripted ? 'noFile' : undefined;
-  if (isNew && start.isShared) return 'shared';
-  if (isNew && !start.isWritable) return 'readOnly';
-  const mayBeIncluded = linesOf('include', all).length > 0 && changes.some(({ value }) => value === '');
-  return start.isScripted || mayBeIncluded ? 'uncertain' : undefined;
+  const fullConfig = `${startConfig.content}\n${startConfig.options}`;
+  const isNew = changes.some(({ name, value }) => (settingIn(name, fullConfig) ?? '') !== value);
+  if (startConfig.path === undefined) return isNew || startConfig.isScripted ? 'noFile' : undefined;
+  if (isNew && startConfig.isShared) return 'shared';
+  if (isNew && !startConfig.isWritable) return 'readOnly';
+  const mayBeIncluded =
+    directiveLines('include', fullConfig).length > 0 && changes.some(({ value }) => value === '');
+  return startConfig.isScripted || mayBeIncluded ? 'uncertain' : undefined;
 }
 
-const REMARKS: Readonly<Record<SaveObstacle, Text>> = {
+const REMARKS_BY_OBSTACLE: Readonly<Record<SaveObstacle, Text>> = {
   noFile: text(
     'On {0}, this change lasts only until the next restart, because there is no configuration file.',
   ),
@@ -65,24 +66,28 @@ const REMARKS: Readonly<Record<SaveObstacle, Text>> = {
 };
 
 /** One sentence for each obstacle. */
-export function unsavedRemarks(unsaved: readonly Unsaved[]): Text[] {
+export function unsavedRemarks(unsaved: readonly UnsavedChange[]): Text[] {
   return groupBy(unsaved, ({ obstacle }) => obstacle).map((group) => {
     const names = new Set(group.map(({ node }) => node));
-    return { ...REMARKS[group[0].obstacle], args: [[...names].join(', ')] };
+    return { ...REMARKS_BY_OBSTACLE[group[0].obstacle], args: [[...names].join(', ')] };
   });
 }
 
-export const unsavedPassword = (names: string): Text =>
+export const unsavedPasswordRemark = (names: string): Text =>
   text(
     'On {0}, this change lasts only until the next restart, because the password is not written to a file.',
     names,
   );
 
 /** Whether a remark says that a change could not be saved. A patch for the files makes up for that. */
-export const isAboutSaving = ({ key }: Text): boolean =>
-  [unsavedPassword(''), REMARKS.noFile, REMARKS.readOnly, REMARKS.shared, REMARKS.overridden].some(
-    (remark) => remark.key === key,
-  );
+export const isUnsavedRemark = ({ key }: Text): boolean =>
+  [
+    unsavedPasswordRemark(''),
+    REMARKS_BY_OBSTACLE.noFile,
+    REMARKS_BY_OBSTACLE.readOnly,
+    REMARKS_BY_OBSTACLE.shared,
+    REMARKS_BY_OBSTACLE.overridden,
+  ].some((remark) => remark.key === key);
 
 /** Whether a server's error only says that it could not write its file. The command itself has taken effect. */
 export const isSaveError = (message: string): boolean =>

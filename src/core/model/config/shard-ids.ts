@@ -14,7 +14,7 @@ export function withMastersShardIds(nodesConf: string): string {
   const corrected = nodes.map((node) => {
     // During a failover, a replica's master may be listed as a replica itself.
     const chain = new Set([node]);
-    for (const one of chain) chain.add(byId.get(one.master) ?? one);
+    for (const member of chain) chain.add(byId.get(member.master) ?? member);
     const [shardId] = SHARD_ID.exec([...chain].at(-1)?.line ?? '') ?? [];
     return shardId ? node.line.replace(SHARD_ID, shardId) : node.line;
   });

@@ -2,54 +2,70 @@
 
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { keysOf } from '../topology';
-import { descendsFrom, isLevelWith } from './proofs';
-import { copyInReply } from './running-copy';
+import { keyCountOf } from '../topology';
+import { hasAllStreamWritesOf, provablyHasAllWrites } from './proofs';
+import { copyFromAnswer } from './running-copy';
 
-function holds(
-  proof: typeof descendsFrom,
-  { answer: own }: NodeSnapshot,
-  { answer: its }: NodeSnapshot,
+function checkProof(
+  proof: typeof provablyHasAllWrites,
+  { answer }: NodeSnapshot,
+  { answer: otherAnswer }: NodeSnapshot,
 ): boolean {
-  if (own.kind !== 'data' || its.kind !== 'data') return false;
-  const a = copyInReply(own.server, own.replication);
-  const b = copyInReply(its.server, its.replication);
+  if (answer.kind !== 'data' || otherAnswer.kind !== 'data') return false;
+  const copy = copyFromAnswer(answer.server, answer.replication);
+  const otherCopy = copyFromAnswer(otherAnswer.server, otherAnswer.replication);
   // A master normally counts as having its whole stream, since a replica that was asked later may show a higher offset.
   // Against another master, only the offset that it has reported counts.
-  const reaches = its.replication.role === 'master' ? [...a.endsAt, ...a.reaches.slice(1)] : a.reaches;
-  return proof({ ...a, reaches }, b, [...a.links, ...b.links]);
+  const reaches =
+    otherAnswer.replication.role === 'master' ? [...copy.endsAt, ...copy.reaches.slice(1)] : copy.reaches;
+  return proof({ ...copy, reaches }, otherCopy, [...copy.links, ...otherCopy.links]);
 }
 
 /** Whether replication ids and offsets prove that a node has every write of another one, deletions included. */
 export const hasAllWritesOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
-  holds(descendsFrom, node, other);
+  checkProof(provablyHasAllWrites, node, other);
 
 /** Whether `other` certainly loses no key by copying `node`. If it has none, it may get back keys that it has deleted. */
 export const hasAllKeysOf = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
   hasAllWritesOf(node, other) ||
-  (node.answer.kind === 'data' && other.answer.kind === 'data' && keysOf(other) === 0);
+  (node.answer.kind === 'data' && other.answer.kind === 'data' && keyCountOf(other) === 0);
 
 /** A hint: whether a replica still heard from their common master when the other had restarted, never to connect again. */
-export function wasLinkedLater({ answer: own }: NodeSnapshot, { answer: its }: NodeSnapshot): boolean {
-  if (own.kind !== 'data' || its.kind !== 'data') return false;
-  const a = own.replication;
-  const b = its.replication;
-  if (a.role !== 'replica' || b.role !== 'replica' || b.linkDownSeconds !== NEVER_LINKED) return false;
-  const silence = a.linkDownSeconds ?? a.lastIoSeconds ?? NEVER_LINKED;
-  const haveOneMaster = a.masterHost === b.masterHost && a.masterPort === b.masterPort;
-  const { uptimeSeconds } = its.server;
-  return haveOneMaster && silence !== NEVER_LINKED && uptimeSeconds !== undefined && silence < uptimeSeconds;
+export function wasLinkedLater({ answer }: NodeSnapshot, { answer: otherAnswer }: NodeSnapshot): boolean {
+  if (answer.kind !== 'data' || otherAnswer.kind !== 'data') return false;
+  const replication = answer.replication;
+  const otherReplication = otherAnswer.replication;
+  if (
+    replication.role !== 'replica' ||
+    otherReplication.role !== 'replica' ||
+    otherReplication.linkDownSeconds !== NEVER_LINKED
+  )
+    return false;
+  const silentSeconds = replication.linkDownSeconds ?? replication.lastIoSeconds ?? NEVER_LINKED;
+  const haveSameMaster =
+    replication.masterHost === otherReplication.masterHost &&
+    replication.masterPort === otherReplication.masterPort;
+  const { uptimeSeconds } = otherAnswer.server;
+  return (
+    haveSameMaster &&
+    silentSeconds !== NEVER_LINKED &&
+    uptimeSeconds !== undefined &&
+    silentSeconds < uptimeSeconds
+  );
 }
 
 /** The `master_link_down_since_seconds` of a replica that has not been connected since it started. */
 const NEVER_LINKED = -1;
 
 /** Whether it is known which of two nodes is further along in their replication stream. */
-export const areComparable = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
-  holds(isLevelWith, a, b) || holds(isLevelWith, b, a);
+export const haveComparableOffsets = (a: NodeSnapshot, b: NodeSnapshot): boolean =>
+  checkProof(hasAllStreamWritesOf, a, b) || checkProof(hasAllStreamWritesOf, b, a);
 
 /** Whether two nodes have ever been in the same replication stream, as far as they remember. */
-export function shareHistory(a: Pick<NodeSnapshot, 'answer'>, b: Pick<NodeSnapshot, 'answer'>): boolean {
+export function shareReplicationHistory(
+  a: Pick<NodeSnapshot, 'answer'>,
+  b: Pick<NodeSnapshot, 'answer'>,
+): boolean {
   const idsOf = ({ answer }: Pick<NodeSnapshot, 'answer'>): string[] =>
     answer.kind === 'data'
       ? [answer.replication.replicationId, answer.replication.former?.id ?? []].flat()
@@ -58,7 +74,7 @@ export function shareHistory(a: Pick<NodeSnapshot, 'answer'>, b: Pick<NodeSnapsh
 }
 
 /** A node whose data will be replaced by that of another, which is not known to have all of it. Both by id. */
-export interface Overwrite {
+export interface PlannedOverwrite {
   readonly node: string;
   readonly by: string;
   /** Set if nothing shows which of the two is right, so that the user has to accept a difference. */

@@ -1,7 +1,7 @@
 /** What is known of one node's data. Times are in ms since 1970. */
 
 /** A point in a replication stream. */
-export interface Position {
+export interface StreamPosition {
   readonly replicationId: string;
   /** In bytes. */
   readonly offset: number;
@@ -11,29 +11,31 @@ export interface Position {
 export const END_OFFSET = Number.MAX_SAFE_INTEGER;
 
 /** After the last write of a stream, wherever that is. */
-export const endOf = (replicationId: string): Position => ({ replicationId, offset: END_OFFSET });
+export const endOfStream = (replicationId: string): StreamPosition => ({ replicationId, offset: END_OFFSET });
 
 /** Whoever has reached `from` has every write up to `to` as well. That stays true, whichever node has told it. */
-export interface Implication {
-  readonly from: Position;
-  readonly to: Position;
+export interface PositionLink {
+  readonly from: StreamPosition;
+  readonly to: StreamPosition;
 }
 
-export const implicationsOf = (from: Position, positions: readonly Position[]): Implication[] =>
-  positions.map((to) => ({ from, to }));
+export const positionLinksFrom = (
+  from: StreamPosition,
+  positions: readonly StreamPosition[],
+): PositionLink[] => positions.map((to) => ({ from, to }));
 
 /** Where a copy lies in replication streams. */
-export interface Bounds {
+export interface StreamBounds {
   /** It has every write up to each of these. */
-  readonly reaches: readonly Position[];
+  readonly reaches: readonly StreamPosition[];
   /** It has no write after any of these. */
-  readonly endsAt: readonly Position[];
+  readonly endsAt: readonly StreamPosition[];
 }
 
-export const NO_BOUNDS: Bounds = { reaches: [], endsAt: [] };
+export const NO_BOUNDS: StreamBounds = { reaches: [], endsAt: [] };
 
 /** The data of a node: in its memory while it runs, and otherwise what it would load from disk. */
-export interface Copy extends Bounds {
+export interface DataCopy extends StreamBounds {
   /**
    * `whole`: all that the server has, or had when it exited. `cutShort`: the append-only file of a killed server, which
    * may lack its last writes. `stale`: whatever it saved earlier, if anything.
@@ -46,19 +48,19 @@ export interface Copy extends Bounds {
   readonly content: 'blank' | 'empty' | 'data' | 'unknown';
   /** How many it has. Undefined until they are counted, and NaN if they cannot be. */
   readonly keys?: number | undefined;
-  readonly links: readonly Implication[];
+  readonly links: readonly PositionLink[];
   /** The position that its snapshot itself records. */
-  readonly savedAt?: Position | undefined;
+  readonly savedAt?: StreamPosition | undefined;
   /** Its server runs, and continues an earlier stream, as after a promotion. */
   readonly hasFormerStream?: boolean;
   /** With `replica-read-only no`, clients can write to a replica, and no offset counts that. */
   readonly isWritableReplica?: boolean;
   /** Undefined until its log and its files have been read, which can add bounds and links too. */
-  readonly hints?: Hints | undefined;
+  readonly hints?: RecencyHints | undefined;
 }
 
 /** What suggests which of two copies is the later one, but proves nothing. */
-export interface Hints {
+export interface RecencyHints {
   /** It got no write after this. */
   readonly changedAt: number | undefined;
   /** Whether it got one then. A snapshot or a rewrite may be from long after the last write. */
@@ -69,4 +71,4 @@ export interface Hints {
   readonly hasReplicated: boolean;
 }
 
-export const UNKNOWN_COPY: Copy = { ...NO_BOUNDS, kind: 'stale', content: 'unknown', links: [] };
+export const UNKNOWN_COPY: DataCopy = { ...NO_BOUNDS, kind: 'stale', content: 'unknown', links: [] };

@@ -3,47 +3,54 @@
  * messages are in Redis' replication.c and server.c, and Valkey has the same with "primary".
  */
 
-import { type Bounds, endOf, type Implication, implicationsOf, NO_BOUNDS, type Position } from './copy';
+import {
+  endOfStream,
+  NO_BOUNDS,
+  type PositionLink,
+  positionLinksFrom,
+  type StreamBounds,
+  type StreamPosition,
+} from './copy';
 
-export type FileKind = 'aof' | 'rdb';
+export type PersistenceFileKind = 'aof' | 'rdb';
 
 /** Times are in ms since 1970. */
 export type DataEvent =
-  | { readonly kind: 'started'; readonly loaded: FileKind | undefined }
-  | { readonly kind: 'exited'; readonly at: number; readonly saved: readonly FileKind[] }
+  | { readonly kind: 'started'; readonly loaded: PersistenceFileKind | undefined }
+  | { readonly kind: 'exited'; readonly at: number; readonly saved: readonly PersistenceFileKind[] }
   /** A master begins a stream for its first replica. A promoted replica continues its `former` one. */
-  | { readonly kind: 'leads'; readonly stream: string; readonly former?: Position | undefined }
+  | { readonly kind: 'leads'; readonly stream: string; readonly former?: StreamPosition | undefined }
   /** It accepts writes that are part of no stream. */
   | { readonly kind: 'writable' }
   /** It has dropped its data for a full synchronization. */
   | { readonly kind: 'replaced' }
   /** It has asked to continue at this position, which is therefore exactly where it is. */
-  | { readonly kind: 'asked'; readonly position: Position }
+  | { readonly kind: 'asked'; readonly position: StreamPosition }
   /** It follows a stream from here on. The log of a full synchronization does not always say which. */
-  | { readonly kind: 'synced'; readonly position: Position | undefined }
+  | { readonly kind: 'synced'; readonly position: StreamPosition | undefined }
   /** The stream that it has just joined goes on under another id. */
   | { readonly kind: 'renamed'; readonly stream: string }
   | { readonly kind: 'unlinked'; readonly at: number };
 
 /** The bounds are those of the data in its memory, at the end of the log. */
-export interface DataHistory extends Bounds {
-  readonly links: readonly Implication[];
+export interface DataHistory extends StreamBounds {
+  readonly links: readonly PositionLink[];
   /** The bounds of what it loaded at its last start. */
-  readonly loaded: Bounds;
+  readonly loaded: StreamBounds;
   /** The files that it completed as it exited. Undefined if it is running or was killed. */
-  readonly saved?: readonly FileKind[] | undefined;
+  readonly saved?: readonly PersistenceFileKind[] | undefined;
   /** When it last heard from a master, unless it has been one since. Infinity if it still does, or did when it was killed. */
   readonly linkedUntil?: number | undefined;
   readonly hasReplicated?: boolean;
   /** It has been the master of a stream. */
-  readonly hasLed?: boolean;
+  readonly hasBeenMaster?: boolean;
   /** It has dropped its data for a synchronization that has not succeeded. Its replication id is still that of the old data. */
   readonly isEmptied?: boolean;
 }
 
 export const NO_HISTORY: DataHistory = { ...NO_BOUNDS, links: [], loaded: NO_BOUNDS };
 
-export function afterEvent(history: DataHistory, event: DataEvent): DataHistory {
+export function applyDataEvent(history: DataHistory, event: DataEvent): DataHistory {
   const { reaches, endsAt, links, saved, linkedUntil } = history;
   const isLinked = linkedUntil === Number.POSITIVE_INFINITY;
   switch (event.kind) {
@@ -60,16 +67,16 @@ export function afterEvent(history: DataHistory, event: DataEvent): DataHistory 
       return { ...history, saved: event.saved, linkedUntil: isLinked ? event.at : linkedUntil };
     case 'leads': {
       const { stream, former } = event;
-      const begin = { replicationId: stream, offset: former?.offset ?? 0 };
+      const streamStart = { replicationId: stream, offset: former?.offset ?? 0 };
       return {
         ...history,
-        hasLed: true,
+        hasBeenMaster: true,
         linkedUntil: undefined,
-        reaches: [endOf(stream)],
-        endsAt: [endOf(stream)],
+        reaches: [endOfStream(stream)],
+        endsAt: [endOfStream(stream)],
         links: [
           ...links,
-          ...implicationsOf(begin, [...reaches, ...(former && !history.isEmptied ? [former] : [])]),
+          ...positionLinksFrom(streamStart, [...reaches, ...(former && !history.isEmptied ? [former] : [])]),
         ],
       };
     }
@@ -80,18 +87,18 @@ export function afterEvent(history: DataHistory, event: DataEvent): DataHistory 
     case 'asked':
       // Say a former master asks to continue after offset 500.
       // Then its stream ended there, and any node that has reached 500 has all of its writes.
-      return { ...history, links: [...links, ...implicationsOf(event.position, reaches)] };
+      return { ...history, links: [...links, ...positionLinksFrom(event.position, reaches)] };
     case 'synced': {
       const { position } = event;
       const linked = { hasReplicated: true, isEmptied: false, linkedUntil: Number.POSITIVE_INFINITY };
-      const bounds = position && { reaches: [position], endsAt: [endOf(position.replicationId)] };
+      const bounds = position && { reaches: [position], endsAt: [endOfStream(position.replicationId)] };
       return { ...history, ...(bounds ?? NO_BOUNDS), ...linked };
     }
     case 'renamed': {
       const [former] = reaches;
       if (!former) return history;
       const position = { replicationId: event.stream, offset: former.offset };
-      const renamed = afterEvent(history, { kind: 'synced', position });
+      const renamed = applyDataEvent(history, { kind: 'synced', position });
       return { ...renamed, links: [...links, { from: position, to: former }] };
     }
     case 'unlinked':

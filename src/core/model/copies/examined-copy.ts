@@ -1,77 +1,83 @@
 /** Describes a copy by all that can be read: INFO, its files, its log, and our record of its last stop. Times are in ms since 1970. */
 
-import { hasCopiedNobody, type Info } from '../parse/info';
+import { hasNeverReplicated, type Info } from '../parse/info';
 import {
-  type Bounds,
-  type Copy,
-  endOf,
-  type Hints,
-  type Implication,
-  implicationsOf,
+  type DataCopy,
+  endOfStream,
   NO_BOUNDS,
-  type Position,
+  type PositionLink,
+  positionLinksFrom,
+  type RecencyHints,
+  type StreamBounds,
+  type StreamPosition,
 } from './copy';
-import type { DataHistory, FileKind } from './data-history';
-import type { Farewell } from './read-log';
-import { appendsNow, copyInMemory, hasRunNoWrite, isUnchanged, withLoaded } from './running-copy';
-import { boundsByRecord, type FilePart, type StopRecord } from './stop-record';
+import type { DataHistory, PersistenceFileKind } from './data-history';
+import type { SyncedShutdown } from './read-log';
+import {
+  copyFromInfo,
+  hasRunNoWrite,
+  isAofCurrent,
+  isUnchangedSinceStart,
+  withLoadedBounds,
+} from './running-copy';
+import { boundsByRecord, type DataFilePart, type StopRecord } from './stop-record';
 
 /** What a server would load. Paths are those in its container. */
 export interface DataFiles {
-  readonly kind: FileKind;
+  readonly kind: PersistenceFileKind;
   /** The file, or the folder of an append-only file with several parts. */
   readonly path: string;
   /** Of an append-only file, in the order in which they are loaded. */
-  readonly parts: readonly FilePart[];
-  readonly content: Copy['content'];
+  readonly parts: readonly DataFilePart[];
+  readonly content: DataCopy['content'];
   readonly changedAt: number;
   readonly bytes: number;
-  readonly position?: Position | undefined;
+  readonly position?: StreamPosition | undefined;
   /** A snapshot whose compression is unknown, so that it may have a position all the same. */
   readonly isUndecoded?: boolean;
 }
 
 /** Each file by itself; none if the server has saved nothing. */
-export const listFiles = (files: DataFiles | undefined): readonly FilePart[] =>
+export const listDataFiles = (files: DataFiles | undefined): readonly DataFilePart[] =>
   files?.kind === 'rdb'
     ? [{ path: files.path, bytes: files.bytes, changedAt: files.changedAt }]
     : (files?.parts ?? []);
 
-export interface Evidence {
+export interface CopyEvidence {
   readonly files: DataFiles | undefined;
   readonly history: DataHistory | undefined;
   readonly stopRecord: StopRecord | undefined;
 }
 
-const linksIn = ({ history, stopRecord }: Evidence): Implication[] => [
+const linksIn = ({ history, stopRecord }: CopyEvidence): PositionLink[] => [
   ...(history?.links ?? []),
   ...(stopRecord?.links ?? []),
 ];
 
 /** @param info its reply to INFO ALL, from before its files were read */
-export function runningCopy(info: Info, evidence: Evidence): Copy {
+export function runningCopy(info: Info, evidence: CopyEvidence): DataCopy {
   const { files, history, stopRecord } = evidence;
-  const isAppendOnly = files?.kind === 'aof' && appendsNow(info);
-  const isWritten = isAppendOnly && info.get('aof_buffer_length') === '0';
+  const isAppendOnly = files?.kind === 'aof' && isAofCurrent(info);
+  const isAofFlushed = isAppendOnly && info.get('aof_buffer_length') === '0';
   const recorded = isAppendOnly ? boundsByRecord(stopRecord, files.parts) : NO_BOUNDS;
-  const logged = history && hasCopiedNobody(info) ? history.loaded : NO_BOUNDS;
-  const copy = withLoaded(copyInMemory(info), info, {
+  const logged = history && hasNeverReplicated(info) ? history.loaded : NO_BOUNDS;
+  const copy = withLoadedBounds(copyFromInfo(info), info, {
     reaches: [...recorded.reaches, ...logged.reaches],
-    endsAt: [...(isWritten ? recorded.endsAt : []), ...(hasRunNoWrite(info) ? logged.endsAt : [])],
+    endsAt: [...(isAofFlushed ? recorded.endsAt : []), ...(hasRunNoWrite(info) ? logged.endsAt : [])],
   });
-  const isAsLoaded = hasCopiedNobody(info) && isUnchanged(info);
-  const writtenAt = isWritten || isAsLoaded ? files?.changedAt : Number.POSITIVE_INFINITY;
+  const isAsLoaded = hasNeverReplicated(info) && isUnchangedSinceStart(info);
+  const writtenAt = isAofFlushed || isAsLoaded ? files?.changedAt : Number.POSITIVE_INFINITY;
   const linkedUntil = info.get('role') === 'master' ? undefined : linkedUntilOf(info, history);
   return {
     ...copy,
-    content: isWritten && files.content === 'blank' && copy.content === 'empty' ? 'blank' : copy.content,
+    content: isAofFlushed && files.content === 'blank' && copy.content === 'empty' ? 'blank' : copy.content,
     links: [...copy.links, ...linksIn(evidence)],
-    hints: { ...hintsOf(writtenAt, linkedUntil, evidence), isAppendOnly: isWritten },
+    hints: { ...hintsOf(writtenAt, linkedUntil, evidence), isAppendOnly: isAofFlushed },
   };
 }
 
-export interface Exit {
-  readonly kind: Copy['kind'];
+export interface ServerExit {
+  readonly kind: DataCopy['kind'];
   readonly at: number;
   readonly wasMaster: boolean;
   readonly wasEmptied: boolean | undefined;
@@ -80,25 +86,29 @@ export interface Exit {
 }
 
 /** Files that are newer than their server's exit by this much were put there by somebody else. In ms. */
-const REPLACED_MS = 1000;
+const FILE_TIME_TOLERANCE_MS = 1000;
 
 /** Whether its files can be those that its log ends with. A copy may keep its time, so that alone does not tell. */
-function fitsLog({ at, areFilesReplaced }: Exit, files: DataFiles | undefined, { endsAt }: Bounds): boolean {
+function filesMatchLog(
+  { at, areFilesReplaced }: ServerExit,
+  files: DataFiles | undefined,
+  { endsAt }: StreamBounds,
+): boolean {
   const isOfOtherStream =
     files?.kind === 'rdb' &&
     !files.isUndecoded &&
     endsAt.length > 0 &&
     endsAt.every(({ replicationId }) => replicationId !== files.position?.replicationId);
-  return !areFilesReplaced && !isOfOtherStream && (files?.changedAt ?? 0) < at + REPLACED_MS;
+  return !areFilesReplaced && !isOfOtherStream && (files?.changedAt ?? 0) < at + FILE_TIME_TOLERANCE_MS;
 }
 
 /** Without files, its content is unknown. */
-export function stoppedCopy(exit: Exit, evidence: Evidence): Copy {
+export function stoppedCopy(exit: ServerExit, evidence: CopyEvidence): DataCopy {
   const { kind, at, wasMaster, wasEmptied } = exit;
   const { files, history, stopRecord } = evidence;
   const inSnapshot = files?.position ? [files.position] : [];
   const recorded = boundsByRecord(stopRecord, files?.parts ?? []);
-  const logged = history && kind !== 'stale' && fitsLog(exit, files, history) ? history : NO_BOUNDS;
+  const logged = history && kind !== 'stale' && filesMatchLog(exit, files, history) ? history : NO_BOUNDS;
   const isBlankSnapshot = files?.kind === 'rdb' && files.content === 'blank';
   const linkedUntil = wasMaster ? undefined : history?.linkedUntil && Math.min(history.linkedUntil, at);
   return {
@@ -112,21 +122,21 @@ export function stoppedCopy(exit: Exit, evidence: Evidence): Copy {
   };
 }
 
-const timeOn = (info: Info): number => Number(info.get('server_time_usec')) / 1000;
+const serverTimeOf = (info: Info): number => Number(info.get('server_time_usec')) / 1000;
 
 function linkedUntilOf(info: Info, history: DataHistory | undefined): number | undefined {
   if (info.get('master_link_status') === 'up') return Number.POSITIVE_INFINITY;
   if (Number.isFinite(history?.linkedUntil)) return history?.linkedUntil;
   const seconds = Number(info.get('master_link_down_since_seconds'));
-  return seconds >= 0 ? timeOn(info) - seconds * 1000 : undefined;
+  return seconds >= 0 ? serverTimeOf(info) - seconds * 1000 : undefined;
 }
 
 /** @param writtenAt when its files last changed; Infinity if its memory may have changed since */
 function hintsOf(
   writtenAt: number | undefined,
   linkedUntil: number | undefined,
-  { files, history }: Evidence,
-): Hints {
+  { files, history }: CopyEvidence,
+): RecencyHints {
   const endsWithCommand = (files?.parts.at(-1)?.bytes ?? 0) > 0;
   return {
     changedAt: linkedUntil === undefined ? writtenAt : Math.min(writtenAt ?? linkedUntil, linkedUntil),
@@ -141,15 +151,19 @@ function hintsOf(
  * If a replica was in sync when its master exited, and has run ever since, its offset is the end of that master's stream.
  * @param infoAt gives the reply of the node at an address, if it runs
  */
-export function impliedByFarewell(
-  { stream, replicas, at }: Farewell,
+export function linksFromSyncedShutdown(
+  { stream, replicas, at }: SyncedShutdown,
   infoAt: (address: string) => Info | undefined,
-): Implication[] {
+): PositionLink[] {
   return replicas.flatMap((address) => {
     const info = infoAt(address);
-    if (!info || hasCopiedNobody(info) || !(timeOn(info) - Number(info.get('uptime_in_seconds')) * 1000 < at))
+    if (
+      !info ||
+      hasNeverReplicated(info) ||
+      !(serverTimeOf(info) - Number(info.get('uptime_in_seconds')) * 1000 < at)
+    )
       return [];
-    const positions = copyInMemory(info).reaches.filter(({ replicationId }) => replicationId === stream);
-    return positions.flatMap((position) => implicationsOf(position, [endOf(stream)]));
+    const positions = copyFromInfo(info).reaches.filter(({ replicationId }) => replicationId === stream);
+    return positions.flatMap((position) => positionLinksFrom(position, [endOfStream(stream)]));
   });
 }

@@ -14,12 +14,12 @@
  * 3. **Equal contents** (topologies/compare-data/compare-contents.ts). Dropping one of two equal copies changes nothing.
  */
 
-import { type Copy, END_OFFSET, type Implication, type Position } from './copy';
+import { type DataCopy, END_OFFSET, type PositionLink, type StreamPosition } from './copy';
 
-const isAtOrAfter = (at: Position, position: Position): boolean =>
-  at.replicationId === position.replicationId && at.offset >= position.offset;
+const isAtOrAfter = (reached: StreamPosition, position: StreamPosition): boolean =>
+  reached.replicationId === position.replicationId && reached.offset >= position.offset;
 
-function reachedBy({ reaches }: Copy, links: readonly Implication[]): Position[] {
+function positionsReachedBy({ reaches }: DataCopy, links: readonly PositionLink[]): StreamPosition[] {
   // Iterating a Set also visits entries added during the loop, so this follows chains of links: A to B, then B to C.
   const reached = new Set(reaches);
   for (const at of reached) for (const { from, to } of links) if (isAtOrAfter(at, from)) reached.add(to);
@@ -27,27 +27,39 @@ function reachedBy({ reaches }: Copy, links: readonly Implication[]): Position[]
 }
 
 /** Whether a copy has every write up to a position. @param links those of all nodes that are known */
-export const hasReached = (copy: Copy, position: Position, links: readonly Implication[]): boolean =>
-  reachedBy(copy, links).some((at) => isAtOrAfter(at, position));
+export const hasReachedPosition = (
+  copy: DataCopy,
+  position: StreamPosition,
+  links: readonly PositionLink[],
+): boolean => positionsReachedBy(copy, links).some((at) => isAtOrAfter(at, position));
 
 /** Whether `b` is at a later offset than the snapshot of `a`. Then that was replaced, if its log says that it has all. */
-const isPastSnapshot = ({ savedAt }: Copy, b: Copy, links: readonly Implication[]): boolean =>
+const isPastSnapshot = ({ savedAt }: DataCopy, other: DataCopy, links: readonly PositionLink[]): boolean =>
   savedAt !== undefined &&
-  reachedBy(b, links).some(
+  positionsReachedBy(other, links).some(
     (at) => isAtOrAfter(at, savedAt) && at.offset > savedAt.offset && at.offset < END_OFFSET,
   );
 
 /** Whether `a` has all that `b` has received or written as part of a replication stream. */
-export const isLevelWith = (a: Copy, b: Copy, links: readonly Implication[]): boolean =>
-  b.content === 'blank' ||
-  (b.endsAt.some((end) => hasReached(a, end, links)) && !isPastSnapshot(a, b, links));
+export const hasAllStreamWritesOf = (
+  copy: DataCopy,
+  other: DataCopy,
+  links: readonly PositionLink[],
+): boolean =>
+  other.content === 'blank' ||
+  (other.endsAt.some((end) => hasReachedPosition(copy, end, links)) && !isPastSnapshot(copy, other, links));
 
 /** Whether the first two kinds of proof show that `a` has every write of `b`. "No" can also mean that nothing tells. */
-export const descendsFrom = (a: Copy, b: Copy, links: readonly Implication[]): boolean =>
-  b.content === 'blank' || (!b.isWritableReplica && isLevelWith(a, b, links));
+export const provablyHasAllWrites = (
+  copy: DataCopy,
+  other: DataCopy,
+  links: readonly PositionLink[],
+): boolean =>
+  other.content === 'blank' || (!other.isWritableReplica && hasAllStreamWritesOf(copy, other, links));
 
 /**
  * The one hint that overrules a proof, as a net for mistakes in them: a former master's copy is backed up if the copy that
  * stays has fewer than half as many keys.
  */
-export const hasLostMostKeys = (staying: number, ofMaster: number): boolean => staying < ofMaster / 2;
+export const hasLostMostKeys = (keptKeyCount: number, masterKeyCount: number): boolean =>
+  keptKeyCount < masterKeyCount / 2;

@@ -1,10 +1,16 @@
 /** Finds the events of data-history.ts in a server's log. */
 
-import type { Position } from './copy';
-import { afterEvent, type DataEvent, type DataHistory, type FileKind, NO_HISTORY } from './data-history';
+import type { StreamPosition } from './copy';
+import {
+  applyDataEvent,
+  type DataEvent,
+  type DataHistory,
+  NO_HISTORY,
+  type PersistenceFileKind,
+} from './data-history';
 
 /** A master has exited, and these replicas had acknowledged all of its stream (server.c, `finishShutdown`; since Redis 7). */
-export interface Farewell {
+export interface SyncedShutdown {
   readonly stream: string;
   /** As `host:port`. */
   readonly replicas: readonly string[];
@@ -18,41 +24,44 @@ export interface LoggedHistory extends DataHistory {
   /** The address of the master that it has last synchronized with. */
   readonly source: string | undefined;
   /** The last one. */
-  readonly farewell: Farewell | undefined;
+  readonly syncedShutdown: SyncedShutdown | undefined;
 }
 
 /** Redis 8 does not log the stream of a full synchronization over an RDB channel. */
-export const hasUnnamedSync = (log: string): boolean => log.includes('initialize RDB channel');
+export const hasRdbChannelSync = (log: string): boolean => log.includes('initialize RDB channel');
 
 /** The engine's timestamp if there is one, the role, the server's local time, the level, and the message. */
-const LINE = /^(?:(\d{4}-\S+) )?\d+:([MSC]) (.{10,32}?) ([#*]) (.*)$/;
+const LOG_LINE = /^(?:(\d{4}-\S+) )?\d+:([MSC]) (.{10,32}?) ([#*]) (.*)$/;
 
 /**
  * @param log the end of a server's log
  * @param snapshot the position in its snapshot, which names the stream of the last synchronization if that came through a file
  * @returns undefined if the log does not tell, as with `logfile` or `loglevel warning`
  */
-export function historyIn(log: string, snapshot?: Position): LoggedHistory | undefined {
-  const reader = new LogReader();
+export function parseDataHistory(log: string, snapshot?: StreamPosition): LoggedHistory | undefined {
+  const reader = new DataHistoryReader();
   let hasNotices = false;
   for (const line of log.split(/\r?\n/)) {
-    const [, stamp, role, localTime = '', level, message] = LINE.exec(line) ?? [];
+    const [, engineTimestamp, role, localTime = '', level, message] = LOG_LINE.exec(line) ?? [];
     if (message === undefined) continue;
-    if (FIRST_LINES.test(message)) reader.beginRun();
+    if (STARTUP_LINE.test(message)) reader.beginProcess();
     // Redis marks a line with C if it comes from a child process, as for BGSAVE, or from before the server knows its role.
     if (role === 'C') continue;
     hasNotices ||= level === '*';
-    reader.read(message, role === 'M', () => timeOf(localTime, stamp));
+    reader.read(message, role === 'M', () => parseLogTime(localTime, engineTimestamp));
   }
   return hasNotices ? reader.history(snapshot) : undefined;
 }
 
 /** Versions differ in which comes first. */
-const FIRST_LINES = /^(oO0OoO0OoO0Oo|WARNING Memory overcommit|Server initialized)/;
+const STARTUP_LINE = /^(oO0OoO0OoO0Oo|WARNING Memory overcommit|Server initialized)/;
 
-const positionIn = ([, replicationId = '', offset]: RegExpExecArray, less = 0): Position => ({
+const positionIn = (
+  [, replicationId = '', offset]: RegExpExecArray,
+  offsetCorrection = 0,
+): StreamPosition => ({
   replicationId,
-  offset: Number(offset) - less,
+  offset: Number(offset) - offsetCorrection,
 });
 
 const PROMOTED = /^Setting secondary replication ID to (\w+), valid up to offset: (\d+)\D+ is (\w+)/;
@@ -63,20 +72,20 @@ const REPLICA_LEFT = /^(?:Connection with|Lagging) replica (\S+) (?:lost|reporte
 const REPLICAS_IN_SYNC = /^(\d+) of \d+ replicas are in sync when shutting down/;
 
 /** What one process of the server has logged so far. */
-interface Run {
+interface ProcessState {
   isReady: boolean;
   /** Every cluster node starts as a master, but accepts no writes before it finds the cluster to be working. */
   awaitsCluster: boolean;
-  loaded?: FileKind;
-  saved: FileKind[];
+  loaded?: PersistenceFileKind;
+  saved: PersistenceFileKind[];
   /** As a master. */
   stream?: string | undefined;
   readonly replicas: Set<string>;
   /** As a replica: the attempt to synchronize that is under way. */
-  sync: { address?: string; asked?: Position; full?: Position; isToDisk?: boolean };
+  sync: { address?: string; asked?: StreamPosition; full?: StreamPosition; isToDisk?: boolean };
 }
 
-const newRun = (isReady: boolean): Run => ({
+const newProcessState = (isReady: boolean): ProcessState => ({
   isReady,
   awaitsCluster: false,
   saved: [],
@@ -84,38 +93,40 @@ const newRun = (isReady: boolean): Run => ({
   sync: {},
 });
 
-class LogReader {
+class DataHistoryReader {
   readonly #events: DataEvent[] = [];
-  #run = newRun(true);
+  #process = newProcessState(true);
   #isMaster = false;
   /** The last `synced` event, if only the snapshot names its stream. */
-  #unnamed: DataEvent | undefined;
+  #syncWithoutId: DataEvent | undefined;
   #source: string | undefined;
-  #farewell: Farewell | undefined;
+  #syncedShutdown: SyncedShutdown | undefined;
 
-  beginRun(): void {
-    if (this.#run.isReady) this.#run = newRun(false);
+  beginProcess(): void {
+    if (this.#process.isReady) this.#process = newProcessState(false);
   }
 
   read(message: string, isMaster: boolean, time: () => number): void {
     this.#isMaster = isMaster;
-    if (!isMaster) this.#run.stream = undefined;
+    if (!isMaster) this.#process.stream = undefined;
     this.#add(
-      this.#ofProcess(message, time) ?? this.#ofReplica(message, time) ?? this.#ofMaster(message, time),
+      this.#readProcessMessage(message, time) ??
+        this.#readReplicaMessage(message, time) ??
+        this.#readMasterMessage(message, time),
     );
-    const { isReady, awaitsCluster, stream } = this.#run;
+    const { isReady, awaitsCluster, stream } = this.#process;
     if (isMaster && isReady && !awaitsCluster && stream === undefined) this.#add({ kind: 'writable' });
   }
 
-  history(snapshot: Position | undefined): LoggedHistory {
+  history(snapshot: StreamPosition | undefined): LoggedHistory {
     const events = this.#events.map(
-      (event): DataEvent => (event === this.#unnamed ? { kind: 'synced', position: snapshot } : event),
+      (event): DataEvent => (event === this.#syncWithoutId ? { kind: 'synced', position: snapshot } : event),
     );
     return {
-      ...events.reduce(afterEvent, NO_HISTORY),
+      ...events.reduce(applyDataEvent, NO_HISTORY),
       isMaster: this.#isMaster,
       source: this.#source,
-      farewell: this.#farewell,
+      syncedShutdown: this.#syncedShutdown,
     };
   }
 
@@ -125,75 +136,79 @@ class LogReader {
     // Its snapshot no longer tells whose data it last copied: a master may have saved its own replication id, and another
     // synchronization has put its file there.
     if (event.kind === 'writable' || event.kind === 'leads' || event.kind === 'replaced')
-      this.#unnamed = undefined;
-    if (event.kind === 'synced') this.#source = this.#run.sync.address;
+      this.#syncWithoutId = undefined;
+    if (event.kind === 'synced') this.#source = this.#process.sync.address;
     this.#events.push(event);
   }
 
-  #ofProcess(message: string, time: () => number): DataEvent | undefined {
-    const run = this.#run;
-    if (/^(Node configuration loaded|No cluster configuration found)/.test(message)) run.awaitsCluster = true;
-    else if (message.startsWith('DB loaded from append only file')) run.loaded = 'aof';
-    else if (message.startsWith('DB loaded from disk')) run.loaded = 'rdb';
-    else if (!run.isReady && /ready to accept connections/i.test(message)) {
-      run.isReady = true;
-      return { kind: 'started', loaded: run.loaded };
-    } else if (message.startsWith('Cluster state changed: ok')) run.awaitsCluster = false;
-    else if (message.startsWith('Calling fsync() on the AOF')) run.saved.push('aof');
-    else if (message.startsWith('Saving the final RDB snapshot')) run.saved.push('rdb');
+  #readProcessMessage(message: string, time: () => number): DataEvent | undefined {
+    const state = this.#process;
+    if (/^(Node configuration loaded|No cluster configuration found)/.test(message))
+      state.awaitsCluster = true;
+    else if (message.startsWith('DB loaded from append only file')) state.loaded = 'aof';
+    else if (message.startsWith('DB loaded from disk')) state.loaded = 'rdb';
+    else if (!state.isReady && /ready to accept connections/i.test(message)) {
+      state.isReady = true;
+      return { kind: 'started', loaded: state.loaded };
+    } else if (message.startsWith('Cluster state changed: ok')) state.awaitsCluster = false;
+    else if (message.startsWith('Calling fsync() on the AOF')) state.saved.push('aof');
+    else if (message.startsWith('Saving the final RDB snapshot')) state.saved.push('rdb');
     else if (message.startsWith('Error trying to save the DB'))
-      run.saved = run.saved.filter((file) => file !== 'rdb');
+      state.saved = state.saved.filter((file) => file !== 'rdb');
     // A server that exits while it loads its files leaves them as they were.
-    else if (run.isReady && message.includes('is now ready to exit'))
-      return { kind: 'exited', at: time(), saved: run.saved };
+    else if (state.isReady && message.includes('is now ready to exit'))
+      return { kind: 'exited', at: time(), saved: state.saved };
     return undefined;
   }
 
-  #ofReplica(message: string, time: () => number): DataEvent | undefined {
-    const { sync } = this.#run;
-    const asked = /^Trying a partial resynchronization \(request (\w+):(\d+)/.exec(message);
-    if (asked) {
+  #readReplicaMessage(message: string, time: () => number): DataEvent | undefined {
+    const { sync } = this.#process;
+    const psyncRequest = /^Trying a partial resynchronization \(request (\w+):(\d+)/.exec(message);
+    if (psyncRequest) {
       // PSYNC names the first byte that the replica lacks: a request for 501 means that it is at offset 500.
-      sync.asked = positionIn(asked, 1);
+      sync.asked = positionIn(psyncRequest, 1);
       return { kind: 'asked', position: sync.asked };
     }
     if (message.startsWith('Successful partial resync')) {
-      this.#unnamed = undefined;
+      this.#syncWithoutId = undefined;
       return { kind: 'synced', position: sync.asked };
     }
     if (message.includes('REPLICA sync: Finished with success')) {
       const event = { kind: 'synced', position: sync.full } as const;
-      this.#unnamed = !sync.full && sync.isToDisk ? event : undefined;
+      this.#syncWithoutId = !sync.full && sync.isToDisk ? event : undefined;
       return event;
     }
-    const renamed = /^(?:Master|Primary) replication ID changed to (\w+)/.exec(message)?.[1];
-    if (renamed !== undefined) return { kind: 'renamed', stream: renamed };
+    const newId = /^(?:Master|Primary) replication ID changed to (\w+)/.exec(message)?.[1];
+    if (newId !== undefined) return { kind: 'renamed', stream: newId };
     if (/REPLICA sync: (Flushing old data|Loading DB in memory)/.test(message)) return { kind: 'replaced' };
     if (/^Connection with (master|primary) lost/.test(message)) return { kind: 'unlinked', at: time() };
-    const full = /^Full resync from (?:master|primary): (\w+):(\d+)/.exec(message);
-    if (full) sync.full = positionIn(full);
+    const fullSync = /^Full resync from (?:master|primary): (\w+):(\d+)/.exec(message);
+    if (fullSync) sync.full = positionIn(fullSync);
     else if (/REPLICA sync: receiving .* to disk/.test(message)) sync.isToDisk = true;
     const address = /^(?:Rec|C)onnecting to (?:MASTER|PRIMARY) (\S+)/.exec(message)?.[1];
-    if (address !== undefined) this.#run.sync = { address };
+    if (address !== undefined) this.#process.sync = { address };
     return undefined;
   }
 
-  #ofMaster(message: string, time: () => number): DataEvent | undefined {
-    const run = this.#run;
-    const promoted = PROMOTED.exec(message);
-    const stream = promoted?.[3] ?? BACKLOG_CREATED.exec(message)?.[1];
+  #readMasterMessage(message: string, time: () => number): DataEvent | undefined {
+    const state = this.#process;
+    const promotion = PROMOTED.exec(message);
+    const stream = promotion?.[3] ?? BACKLOG_CREATED.exec(message)?.[1];
     if (stream !== undefined && this.#isMaster) {
-      run.stream = stream;
-      run.replicas.clear();
-      return { kind: 'leads', stream, former: promoted ? positionIn(promoted, 1) : undefined };
+      state.stream = stream;
+      state.replicas.clear();
+      return { kind: 'leads', stream, former: promotion ? positionIn(promotion, 1) : undefined };
     }
-    const joined = REPLICA_JOINED.exec(message)?.[1];
-    const left = REPLICA_LEFT.exec(message)?.[1];
-    if (joined !== undefined) run.replicas.add(joined);
-    else if (left !== undefined) run.replicas.delete(left);
-    else if (message.startsWith('Replication backlog freed')) run.stream = undefined;
-    else if (run.stream !== undefined && Number(REPLICAS_IN_SYNC.exec(message)?.[1]) === run.replicas.size)
-      this.#farewell = { stream: run.stream, replicas: [...run.replicas], at: time() };
+    const joinedReplica = REPLICA_JOINED.exec(message)?.[1];
+    const lostReplica = REPLICA_LEFT.exec(message)?.[1];
+    if (joinedReplica !== undefined) state.replicas.add(joinedReplica);
+    else if (lostReplica !== undefined) state.replicas.delete(lostReplica);
+    else if (message.startsWith('Replication backlog freed')) state.stream = undefined;
+    else if (
+      state.stream !== undefined &&
+      Number(REPLICAS_IN_SYNC.exec(message)?.[1]) === state.replicas.size
+    )
+      this.#syncedShutdown = { stream: state.stream, replicas: [...state.replicas], at: time() };
     return undefined;
   }
 }
@@ -201,8 +216,9 @@ class LogReader {
 const QUARTER_HOUR_MS = 15 * 60_000;
 
 /** The server's own time is exact, and that of the engine shows its time zone. */
-function timeOf(localTime: string, stamp: string | undefined): number {
+function parseLogTime(localTime: string, engineTimestamp: string | undefined): number {
   const local = Date.parse(`${localTime} UTC`);
-  const zone = stamp === undefined ? 0 : Math.round((Date.parse(stamp) - local) / QUARTER_HOUR_MS);
-  return local + zone * QUARTER_HOUR_MS;
+  const zoneQuarterHours =
+    engineTimestamp === undefined ? 0 : Math.round((Date.parse(engineTimestamp) - local) / QUARTER_HOUR_MS);
+  return local + zoneQuarterHours * QUARTER_HOUR_MS;
 }

@@ -2,25 +2,32 @@
 
 import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/beside-keys';
 import { commandCounts } from '../parse/client-list';
-import { countsFromStart, type Info, replicationFacts, serverFacts } from '../parse/info';
+import { hasStatsSinceStart, type Info, parseReplicationFacts, parseServerFacts } from '../parse/info';
 import type { MasterFacts, ReplicaFacts, ServerFacts } from '../snapshot';
-import { type Bounds, type Copy, endOf, implicationsOf, type Position, UNKNOWN_COPY } from './copy';
+import {
+  type DataCopy,
+  endOfStream,
+  positionLinksFrom,
+  type StreamBounds,
+  type StreamPosition,
+  UNKNOWN_COPY,
+} from './copy';
 
 type Replication = MasterFacts | ReplicaFacts;
 
 /** Where its present stream took over from the one before. */
-export const forkOf = ({ former }: Replication): Position[] =>
+export const forkPositionOf = ({ former }: Replication): StreamPosition[] =>
   former && !former.mayBeDropped ? [{ replicationId: former.id, offset: former.until - 1 }] : [];
 
 /** A replica that has no position reports the offset 1. */
 const hasPosition = (replication: Replication): boolean =>
   replication.role === 'master' || replication.offset !== 1 || replication.link === 'up';
 
-export function copyInReply({ keys, loading }: ServerFacts, replication: Replication): Copy {
+export function copyFromAnswer({ keys, loading }: ServerFacts, replication: Replication): DataCopy {
   if (loading) return UNKNOWN_COPY;
   const { replicationId, offset } = replication;
-  const own = hasPosition(replication) ? [{ replicationId, offset }] : [];
-  const fork = forkOf(replication);
+  const current = hasPosition(replication) ? [{ replicationId, offset }] : [];
+  const fork = forkPositionOf(replication);
   const isAtFork = fork[0]?.offset === offset && !replication.former?.hasUncountedWrites;
   return {
     kind: 'whole',
@@ -28,23 +35,23 @@ export function copyInReply({ keys, loading }: ServerFacts, replication: Replica
     keys,
     // Say a master reports offset 100, and its replica, asked a moment later, 120.
     // The replica is not ahead, so a master counts as having its whole stream.
-    reaches: [...(replication.role === 'master' ? [endOf(replicationId)] : own), ...fork],
-    endsAt: [...own, ...(isAtFork ? fork : [])],
+    reaches: [...(replication.role === 'master' ? [endOfStream(replicationId)] : current), ...fork],
+    endsAt: [...current, ...(isAtFork ? fork : [])],
     links: fork.map((to) => ({ from: { replicationId, offset: to.offset }, to })),
     hasFormerStream: replication.former !== undefined,
     isWritableReplica: replication.role === 'replica' && !replication.readOnly,
   };
 }
 
-/** @param info the reply to INFO ALL, whose counters tell more than {@link copyInReply} knows */
-export function copyInMemory(info: Info): Copy {
-  const replication = replicationFacts(info);
+/** @param info the reply to INFO ALL, whose counters tell more than {@link copyFromAnswer} knows */
+export function copyFromInfo(info: Info): DataCopy {
+  const replication = parseReplicationFacts(info);
   if (!replication) return UNKNOWN_COPY;
-  const inReply = copyInReply(serverFacts(info), replication);
-  if (inReply === UNKNOWN_COPY) return inReply;
-  const copy = inReply.content === 'empty' ? { ...inReply, content: contentBesideKeys(info) } : inReply;
-  if (!isUnchanged(info)) return copy;
-  const fork = forkOf(replication);
+  const basicCopy = copyFromAnswer(parseServerFacts(info), replication);
+  if (basicCopy === UNKNOWN_COPY) return basicCopy;
+  const copy = basicCopy.content === 'empty' ? { ...basicCopy, content: contentBesideKeys(info) } : basicCopy;
+  if (!isUnchangedSinceStart(info)) return copy;
+  const fork = forkPositionOf(replication);
   const isInStream =
     replication.role === 'master'
       ? copy.hasFormerStream
@@ -56,32 +63,35 @@ export function copyInMemory(info: Info): Copy {
     content: copy.content === 'empty' && hasNoPast ? 'blank' : copy.content,
     endsAt: [...copy.endsAt, ...fork],
     // Say it was promoted at offset 100 and is at 128 without any write. The rest is pings, so a node at 100 lacks nothing.
-    links: [...copy.links, ...fork.flatMap((from) => implicationsOf(from, copy.endsAt))],
+    links: [...copy.links, ...fork.flatMap((from) => positionLinksFrom(from, copy.endsAt))],
   };
 }
 
-function contentBesideKeys(info: Info): Copy['content'] {
+function contentBesideKeys(info: Info): DataCopy['content'] {
   if (hasFunctionsOrIndexes(info)) return 'data';
   return hasUnknownModule(info) ? 'unknown' : 'empty';
 }
 
 /** Adds what is known of the data that a server has loaded at its start, and has not replaced since. */
-export function withLoaded(copy: Copy, info: Info, { reaches, endsAt }: Bounds): Copy {
-  const replication = replicationFacts(info);
+export function withLoadedBounds(copy: DataCopy, info: Info, { reaches, endsAt }: StreamBounds): DataCopy {
+  const replication = parseReplicationFacts(info);
   if (!replication) return copy;
   const { replicationId, offset, role } = replication;
   // What a master has loaded from disk is there before its stream begins, so even a replica that is far behind has it.
-  const from = { replicationId, offset: role === 'master' ? (forkOf(replication)[0]?.offset ?? 0) : offset };
+  const from = {
+    replicationId,
+    offset: role === 'master' ? (forkPositionOf(replication)[0]?.offset ?? 0) : offset,
+  };
   return {
     ...copy,
     reaches: [...copy.reaches, ...reaches],
     endsAt: [...copy.endsAt, ...endsAt],
-    links: [...copy.links, ...(hasPosition(replication) ? implicationsOf(from, reaches) : [])],
+    links: [...copy.links, ...(hasPosition(replication) ? positionLinksFrom(from, reaches) : [])],
   };
 }
 
 /** What peers, monitoring and common reads send. The commands of a script are counted by their own names too. */
-const WRITES_NOTHING = new Set(
+const NON_WRITING_COMMANDS = new Set(
   `acl auth bgrewriteaof bgsave client cluster command config dbsize dump eval eval_ro exec exists get getrange hello hget hgetall
   ft._list info keys lastsave latency lrange memory mget module multi pexpiretime ping psync pttl publish readonly replconf replicaof role save
   scan select slaveof slowlog smembers strlen subscribe ttl type wait zrange hscan sscan xrange xinfo xpending hpexpiretime time`.split(
@@ -89,7 +99,7 @@ const WRITES_NOTHING = new Set(
   ),
 );
 
-const commandsRun = (info: Info): string[] =>
+const executedCommands = (info: Info): string[] =>
   [...info].flatMap(([name, line]) =>
     line.startsWith('calls=0,') || name === 'cmdstat_function|list'
       ? []
@@ -98,14 +108,14 @@ const commandsRun = (info: Info): string[] =>
 
 /** Whether no client and no master has sent a write since the server started. */
 export const hasRunNoWrite = (info: Info): boolean =>
-  countsFromStart(info) && commandsRun(info).every((name) => WRITES_NOTHING.has(name));
+  hasStatsSinceStart(info) && executedCommands(info).every((name) => NON_WRITING_COMMANDS.has(name));
 
 /** Whether a replica was sent only keys that were deleted again, as when we check it. A DEL without effect is not sent. */
 export function hasReceivedNoKey(info: Info): boolean {
   const calls = (command: string): number => commandCounts(info).get(command)?.done ?? 0;
-  const writes = commandsRun(info).filter((name) => !WRITES_NOTHING.has(name));
+  const writes = executedCommands(info).filter((name) => !NON_WRITING_COMMANDS.has(name));
   return (
-    countsFromStart(info) &&
+    hasStatsSinceStart(info) &&
     writes.every((name) => name === 'set' || name === 'del') &&
     calls('set') <= calls('del')
   );
@@ -115,25 +125,25 @@ export function hasReceivedNoKey(info: Info): boolean {
  * The same for two replies of a server only if it has run no write in between. Unlike its count of changes, this outlasts a save.
  * Undefined if the counts were reset, or if a module may write by itself.
  */
-export function writesRunBy(info: Info): string | undefined {
-  if (!countsFromStart(info) || hasUnknownModule(info)) return undefined;
+export function writeFingerprint(info: Info): string | undefined {
+  if (!hasStatsSinceStart(info) || hasUnknownModule(info)) return undefined;
   const writes = [...info].filter((entry) =>
-    commandsRun(new Map([entry])).some((name) => !WRITES_NOTHING.has(name)),
+    executedCommands(new Map([entry])).some((name) => !NON_WRITING_COMMANDS.has(name)),
   );
   return [info.get('run_id'), info.get('master_replid'), ...writes.sort()].join();
 }
 
 /** Whether a server has applied no write since it started. Saving and flushing reset its count of changes. */
-export function isUnchanged(info: Info): boolean {
+export function isUnchangedSinceStart(info: Info): boolean {
   const wasReset =
     info.get('rdb_last_bgsave_time_sec') !== '-1' ||
-    !countsFromStart(info) ||
-    commandsRun(info).some((name) => /^(save|flush)/.test(name));
+    !hasStatsSinceStart(info) ||
+    executedCommands(info).some((name) => /^(save|flush)/.test(name));
   return info.get('rdb_changes_since_last_save') === '0' && (!wasReset || hasRunNoWrite(info));
 }
 
 /** Whether its append-only file is up to date with its memory. After a full synchronization, it is not until a rewrite ends. */
-export const appendsNow = (info: Info): boolean =>
+export const isAofCurrent = (info: Info): boolean =>
   info.get('aof_enabled') === '1' &&
   info.get('aof_last_write_status') === 'ok' &&
   info.get('aof_rewrite_in_progress') === '0' &&
@@ -141,7 +151,7 @@ export const appendsNow = (info: Info): boolean =>
   info.get('aof_last_bgrewrite_status') === 'ok';
 
 /** Differs between two replies of a server if its data has changed in between. */
-export const versionOf = (info: Info): string =>
+export const dataFingerprint = (info: Info): string =>
   [
     'run_id',
     'master_replid',

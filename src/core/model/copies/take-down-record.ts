@@ -1,15 +1,15 @@
 /** What has to outlast the process that takes a server down. core/docker/records/take-down-records.ts stores it. */
 
 import type { Hold } from '../observed/hold';
-import type { Position } from './copy';
-import type { StopMark } from './stop-record';
+import type { StreamPosition } from './copy';
+import type { StopFingerprint } from './stop-record';
 
 /** A master that we have stopped while some copy of its data was incomplete, or that would start as a replica. */
-export interface StoppedMaster extends StopMark {
+export interface StoppedMaster extends StopFingerprint {
   readonly kind: 'stop';
   readonly topology: string;
   readonly node: string;
-  readonly position: Position;
+  readonly position: StreamPosition;
   /** The replicas that had all its writes, and those that may lack some. */
   readonly complete: readonly string[];
   readonly lagging: readonly string[];
@@ -20,13 +20,13 @@ export interface StoppedMaster extends StopMark {
 }
 
 /** The user has agreed to lose the writes that only a stopped node has. It holds until that node runs or its files change. */
-export interface Consent extends StopMark, Pick<StoppedMaster, 'topology' | 'node'> {
+export interface LossConsent extends StopFingerprint, Pick<StoppedMaster, 'topology' | 'node'> {
   readonly kind: 'consent';
   /** Its id, by which a discovered node is found if its own has changed. Not recorded by 1.7.0. */
   readonly container?: string;
 }
 
-export type TakeDownRecord = Hold | StoppedMaster | Consent;
+export type TakeDownRecord = Hold | StoppedMaster | LossConsent;
 
 export const holdsIn = (records: readonly TakeDownRecord[]): Hold[] =>
   records.filter((record) => record.kind === 'hold');
@@ -35,7 +35,7 @@ export const stoppedMastersIn = (records: readonly TakeDownRecord[]): StoppedMas
   records.filter((record) => record.kind === 'stop');
 
 /** The command that gives the setting of a hold a value. */
-export const setCommand = ({ setting, masterName }: Hold, value: string): string[] =>
+export const holdSettingCommand = ({ setting, masterName }: Hold, value: string): string[] =>
   masterName === undefined
     ? ['CONFIG', 'SET', setting, value]
     : ['SENTINEL', 'SET', masterName, setting, value];

@@ -1,19 +1,19 @@
 import { shortNameList } from '../node-names';
 import type { MissingParts } from '../snapshot';
-import { holderName } from '../spec';
+import { networkHolderName } from '../spec';
 import { joinTexts, type Text, text } from '../text';
 
 /** What a topology has lost, in one sentence. */
 export function describeMissing(name: string, { nodes, network, holder }: MissingParts): Text {
   const containers = [
     ...nodes.map(({ remains }) => ({ name: remains.containerName })),
-    ...(holder ? [{ name: holderName(name) }] : []),
+    ...(holder ? [{ name: networkHolderName(name) }] : []),
   ];
-  const ofContainers =
+  const containersText =
     containers.length === 1
       ? text('The container {0} was removed', shortNameList(containers))
       : text('{0} containers were removed: {1}', containers.length, shortNameList(containers));
-  const ofNetwork = text('The network {0} was removed', name);
-  if (containers.length === 0) return ofNetwork;
-  return (network && joinTexts([ofNetwork, ofContainers], '. ')) || ofContainers;
+  const networkText = text('The network {0} was removed', name);
+  if (containers.length === 0) return networkText;
+  return (network && joinTexts([networkText, containersText], '. ')) || containersText;
 }

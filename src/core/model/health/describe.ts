@@ -1,27 +1,27 @@
 import { type PeerReport, peerReportOn } from '../answers/peer-reports';
-import { clientRefusal } from '../answers/refusals';
-import { clusterOf, ownSlots } from '../cluster-facts';
-import { describeProgress } from '../exercise-steps';
+import { clientRefusalReason } from '../answers/refusals';
+import { clusterViewOf, ownSlots } from '../cluster-facts';
+import { describeExerciseProgress } from '../exercise-steps';
 import { formatBytes, formatCount } from '../format';
 import type { Finding } from '../rules/rule';
-import { type Sizes, sizesOf } from '../sizes';
+import { countRoles, type RoleCounts } from '../sizes';
 import { countSlots, formatSlots, type SlotRange } from '../slot-ranges';
-import type { Answer, ContainerState, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { ContainerState, HealthLevel, NodeAnswer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { dataNodeCount, nodeCount, type Shape } from '../spec';
 import { type Text, text } from '../text';
 import { lagBytes, masterOf, observedRole, replicationOf } from '../topology';
-import { containerHealth, nodeHealth, whyNotAsked, withoutClock } from './node-health';
-import { shownOutage } from './shown-state';
-import { splitOf } from './sides';
-import { seriousIn } from './topology-health';
+import { containerHealth, nodeHealth, whyNotAsked, withoutDuration } from './node-health';
+import { displayOutage } from './shown-state';
+import { observedPartitionOf } from './sides';
+import { seriousFindings } from './topology-health';
 
 /** Describes a node in a few words: its current role and the one number that matters for it. */
 export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { withLag = true } = {}): Text {
   if (node.isSlow) return text('slow to reply');
-  const health = withLag ? nodeHealth(node, snapshot) : withoutClock(nodeHealth(node, snapshot));
+  const health = withLag ? nodeHealth(node, snapshot) : withoutDuration(nodeHealth(node, snapshot));
   const role = observedRole(node);
-  const said = peerReportOn(node, snapshot);
-  if (said?.isUp) return text('{0} · {1}', describeReported(said), health.sentence);
+  const report = peerReportOn(node, snapshot);
+  if (report?.isUp) return text('{0} · {1}', describePeerReport(report), health.sentence);
   if (role === undefined || containerHealth(node)) return health.sentence;
   if (role === 'sentinel')
     return health.level === 'ok' ? text('sentinel') : text('sentinel · {0}', health.sentence);
@@ -30,28 +30,28 @@ export function describeNode(node: NodeSnapshot, snapshot: TopologySnapshot, { w
     return describeMaster(node, (slots) => text('master · slots {0}', formatSlots(slots)));
   }
   const master = masterOf(node, snapshot);
-  const of = master?.name ?? masterAddress(node);
-  if (health.level !== 'ok') return text('replica of {0} · {1}', of, health.sentence);
+  const masterName = master?.name ?? masterAddress(node);
+  if (health.level !== 'ok') return text('replica of {0} · {1}', masterName, health.sentence);
   const lag = withLag ? lagBytes(node, snapshot) : undefined;
   return lag === undefined
-    ? text('replica of {0}', of)
-    : text('replica of {0} · lag {1}', of, formatBytes(lag));
+    ? text('replica of {0}', masterName)
+    : text('replica of {0} · lag {1}', masterName, formatBytes(lag));
 }
 
-function describeReported({ role, slots = [] }: PeerReport): Text {
+function describePeerReport({ role, slots = [] }: PeerReport): Text {
   if (role !== 'master') return role === 'replica' ? text('replica') : text('sentinel');
   return slots.length > 0 ? text('master · slots {0}', formatSlots(slots)) : text('master');
 }
 
-function describeMaster(node: NodeSnapshot, withSlots: (slots: readonly SlotRange[]) => Text): Text {
-  if (!clusterOf(node)) return text('master');
+function describeMaster(node: NodeSnapshot, describeWithSlots: (slots: readonly SlotRange[]) => Text): Text {
+  if (!clusterViewOf(node)) return text('master');
   const slots = ownSlots(node);
-  return slots.length > 0 ? withSlots(slots) : text('master · no slots');
+  return slots.length > 0 ? describeWithSlots(slots) : text('master · no slots');
 }
 
 function masterAddress(node: NodeSnapshot): string {
-  const r = replicationOf(node);
-  return r?.role === 'replica' ? `${r.masterHost}:${r.masterPort}` : '?';
+  const replication = replicationOf(node);
+  return replication?.role === 'replica' ? `${replication.masterHost}:${replication.masterPort}` : '?';
 }
 
 /** The states of a container that are errors, without the details that its health gives. */
@@ -62,15 +62,17 @@ const FAILED_STATES: Readonly<Partial<Record<ContainerState, Text>>> = {
 };
 
 /** A node's state in very few words, if it is unusual; undefined if all is well or the node has not been asked yet. */
-export function unusualState(node: NodeSnapshot): Text | undefined {
+export function describeUnusualState(node: NodeSnapshot): Text | undefined {
   if (node.isSlow) return text('slow to reply');
   const health = containerHealth(node);
   if (health?.level === 'error' && node.container) return FAILED_STATES[node.container.state];
   if (health) return health.sentence;
-  return clientRefusal(node) ? text('rejects clients') : (whyNotAsked(node) ?? unusualAnswer(node.answer));
+  return clientRefusalReason(node)
+    ? text('rejects clients')
+    : (whyNotAsked(node) ?? describeUnusualAnswer(node.answer));
 }
 
-function unusualAnswer(answer: Answer): Text | undefined {
+function describeUnusualAnswer(answer: NodeAnswer): Text | undefined {
   if (answer.kind === 'unreachable') {
     if (answer.reason === 'loading') return text('loading data');
     if (answer.reason === 'cutOff') return text('cut off');
@@ -90,8 +92,8 @@ function unusualAnswer(answer: Answer): Text | undefined {
 }
 
 /** A node's description in a tree row: its role, a master's slots, and its state if that is unusual. */
-export function describeInRow(node: NodeSnapshot): Text | undefined {
-  const unusual = unusualState(node);
+export function describeNodeInRow(node: NodeSnapshot): Text | undefined {
+  const unusual = describeUnusualState(node);
   const role = observedRole(node);
   if (role === 'master') {
     if (unusual && node.isSlow) return text('master · {0}', unusual);
@@ -104,31 +106,31 @@ export function describeInRow(node: NodeSnapshot): Text | undefined {
 /**
  * A topology in the few words for which a tree row has room: its shape or, if it is not healthy, its state.
  * @param level its health, findings included
- * @param doing the operation that is shown in place of its health
+ * @param operationTitle the operation that is shown in place of its health
  */
 export function describeTopologyInRow(
   snapshot: TopologySnapshot,
-  level: Level,
+  level: HealthLevel,
   findings: readonly Finding[],
-  doing?: Text,
+  operationTitle?: Text,
 ): Text {
   if (level === 'ok') return text('{0} · {1} nodes', SHAPE_NAMES[snapshot.shape], snapshot.nodes.length);
-  if (snapshot.state === 'creating' && !(doing && snapshot.exercise)) return text('being created');
-  if (doing) return shortDoing(doing, snapshot.name);
+  if (snapshot.state === 'creating' && !(operationTitle && snapshot.exercise)) return text('being created');
+  if (operationTitle) return shortOperationTitle(operationTitle, snapshot.name);
   if (snapshot.state !== 'complete') return text('incomplete');
   if (level === 'off') return text('stopped');
   if (level === 'pending' && snapshot.nodes.some((node) => node.isSlow)) return text('slow to reply');
-  if (level === 'pending') return describeProgress(snapshot) ?? text('not checked yet');
-  const split = splitOf(snapshot);
+  if (level === 'pending') return describeExerciseProgress(snapshot) ?? text('not checked yet');
+  const split = observedPartitionOf(snapshot);
   if (split) return split.rivals.length > 0 ? text('split brain') : text('partitioned');
-  const outage = shownOutage(snapshot);
+  const outage = displayOutage(snapshot);
   if (outage) {
     if (outage.isFailingOver) return text('failing over');
     return snapshot.shape === 'cluster' ? text('slots not served') : text('no master');
   }
-  const serious = seriousIn(findings).length;
-  if (serious === 0) return text('needs attention');
-  return serious === 1 ? text('1 finding') : text('{0} findings', serious);
+  const seriousCount = seriousFindings(findings).length;
+  if (seriousCount === 0) return text('needs attention');
+  return seriousCount === 1 ? text('1 finding') : text('{0} findings', seriousCount);
 }
 
 const SHAPE_NAMES: Readonly<Record<Shape, Text>> = {
@@ -157,16 +159,16 @@ export function describeShape(snapshot: TopologySnapshot): Text {
 }
 
 /** The planned sizes until creation is complete, then the actual ones. */
-function describedSizes(snapshot: TopologySnapshot): Sizes {
+function describedSizes(snapshot: TopologySnapshot): RoleCounts {
   const { spec, state } = snapshot;
-  if (!spec || state === 'complete') return sizesOf(snapshot);
+  if (!spec || state === 'complete') return countRoles(snapshot);
   const masters = spec.shape === 'cluster' ? spec.masters : 1;
-  const data = dataNodeCount(spec);
-  return { masters, replicas: data - masters, sentinels: nodeCount(spec) - data };
+  const dataNodes = dataNodeCount(spec);
+  return { masters, replicas: dataNodes - masters, sentinels: nodeCount(spec) - dataNodes };
 }
 
 /** By the template of an operation that names its topology. */
-const SHORT: Readonly<Record<string, Text>> = {
+const SHORT_TITLES: Readonly<Record<string, Text>> = {
   'Backing up the data of {0}': text('Backing up'),
   'Bringing up {0}': text('Starting'),
   'Changing {0}': text('Changing'),
@@ -179,7 +181,8 @@ const SHORT: Readonly<Record<string, Text>> = {
 };
 
 /** An operation as it is shown beside the name of its topology, which it need not repeat. */
-function shortDoing(doing: Text, topologyName: string): Text {
-  if (doing.key === 'Removing {0}' && doing.args[0] === topologyName) return text('Removing');
-  return SHORT[doing.key] ?? doing;
+function shortOperationTitle(operationTitle: Text, topologyName: string): Text {
+  if (operationTitle.key === 'Removing {0}' && operationTitle.args[0] === topologyName)
+    return text('Removing');
+  return SHORT_TITLES[operationTitle.key] ?? operationTitle;
 }

@@ -12,15 +12,15 @@ import {
 /** A replica with the replicas that copy from it instead of from the master. */
 export interface ReplicaChain {
   readonly node: NodeSnapshot;
-  readonly below: readonly ReplicaChain[];
+  readonly subReplicas: readonly ReplicaChain[];
 }
 
 /** Whether going from master to master leads back to this node. */
-export function isInLoop(node: NodeSnapshot, topology: TopologySnapshot): boolean {
-  let at: NodeSnapshot | undefined = node;
+export function isInReplicationLoop(node: NodeSnapshot, topology: TopologySnapshot): boolean {
+  let current: NodeSnapshot | undefined = node;
   return topology.nodes.some(() => {
-    at = at && masterOf(at, topology);
-    return at === node;
+    current = current && masterOf(current, topology);
+    return current === node;
   });
 }
 
@@ -30,21 +30,28 @@ export function replicaChains({ master, replicas }: Shard, snapshot: TopologySna
   for (const node of replicas) {
     const source = masterOf(node, snapshot);
     // In a shard without a master, a silent source is probably that master.
-    if (source && replicas.includes(source) && (master || observedRole(source)) && !isInLoop(node, snapshot))
+    if (
+      source &&
+      replicas.includes(source) &&
+      (master || observedRole(source)) &&
+      !isInReplicationLoop(node, snapshot)
+    )
       sources.set(node, source);
   }
-  const beneath = (source: NodeSnapshot | undefined): ReplicaChain[] =>
-    replicas.filter((node) => sources.get(node) === source).map((node) => ({ node, below: beneath(node) }));
-  return beneath(undefined);
+  const chainsUnder = (source: NodeSnapshot | undefined): ReplicaChain[] =>
+    replicas
+      .filter((node) => sources.get(node) === source)
+      .map((node) => ({ node, subReplicas: chainsUnder(node) }));
+  return chainsUnder(undefined);
 }
 
 /** A shard's nodes from top to bottom, each with the number of replicas between it and the master. */
 export function chainDepths(shard: Shard, snapshot: TopologySnapshot): Map<NodeSnapshot, number> {
   const depths = new Map<NodeSnapshot, number>(shard.master ? [[shard.master, 0]] : []);
   const visit = (chains: readonly ReplicaChain[], depth: number): void => {
-    for (const { node, below } of chains) {
+    for (const { node, subReplicas } of chains) {
       depths.set(node, depth);
-      visit(below, depth + 1);
+      visit(subReplicas, depth + 1);
     }
   };
   visit(replicaChains(shard, snapshot), 0);
@@ -52,7 +59,7 @@ export function chainDepths(shard: Shard, snapshot: TopologySnapshot): Map<NodeS
 }
 
 /** Whether a mistake has left a replica without any master, as when it or its source replicates itself. */
-export function isAstray(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
+export function isOrphanedReplica(node: NodeSnapshot, snapshot: TopologySnapshot): boolean {
   if (snapshot.shape === 'cluster' || observedRole(node) !== 'replica' || rootMaster(node, snapshot))
     return false;
   const top = snapshot.nodes.reduce((at) => masterOf(at, snapshot) ?? at, node);
@@ -61,24 +68,24 @@ export function isAstray(node: NodeSnapshot, snapshot: TopologySnapshot): boolea
 }
 
 /** The key of the shard in which such replicas are drawn. */
-export const astrayKey = ({ id }: TopologySnapshot): string => `${id}/astray`;
+export const orphanShardKey = ({ id }: TopologySnapshot): string => `${id}/astray`;
 
 /**
  * The structure for the tree and the diagram. Replicas that a mistake has left without any master stand apart, instead of
  * with the master of the shard that they were created for.
  */
-export function drawnStructure(snapshot: TopologySnapshot): TopologyStructure {
+export function displayStructure(snapshot: TopologySnapshot): TopologyStructure {
   const structure = topologyStructure(snapshot);
-  const astray = structure.shards.flatMap(({ master, replicas }) =>
-    master ? replicas.filter((node) => isAstray(node, snapshot)) : [],
+  const orphans = structure.shards.flatMap(({ master, replicas }) =>
+    master ? replicas.filter((node) => isOrphanedReplica(node, snapshot)) : [],
   );
-  if (astray.length === 0) return structure;
+  if (orphans.length === 0) return structure;
   const shards = structure.shards.map((shard) => ({
     ...shard,
-    replicas: shard.replicas.filter((node) => !astray.includes(node)),
+    replicas: shard.replicas.filter((node) => !orphans.includes(node)),
   }));
   return {
     ...structure,
-    shards: [...shards, { key: astrayKey(snapshot), master: undefined, replicas: astray }],
+    shards: [...shards, { key: orphanShardKey(snapshot), master: undefined, replicas: orphans }],
   };
 }

@@ -1,17 +1,23 @@
 import { isSlow } from '../answers/slow-nodes';
 import { shortNameList } from '../node-names';
 import { type Finding, oncePerSnapshot } from '../rules/rule';
-import type { Health, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { Health, HealthLevel, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { joinTexts, type Text, text } from '../text';
 import type { Shard } from '../topology';
-import { areMastersExplained, explainNode, explainsFinding, hasFailed, isBeingRemoved } from './explained';
-import { isSilent, troubles, worse } from './node-health';
-import { healthDuring, type Outage, outageOf } from './outage';
-import { splitOf } from './sides';
-import { diagnosedHealth, seriousIn, topologyHealth } from './topology-health';
+import {
+  areMastersExplained,
+  explainNodeSymptom,
+  hasFailedUnexpectedly,
+  isBeingRemoved,
+  isFindingExplained,
+} from './explained';
+import { isNotResponding, summarizeNodeProblems, worseLevel } from './node-health';
+import { healthDuringOutage, type Outage, outageOf } from './outage';
+import { observedPartitionOf } from './sides';
+import { diagnosedHealth, seriousFindings, topologyHealth } from './topology-health';
 
 /** A topology as the tree, the status bar and the dashboard show it: without what its operations explain. */
-export interface ShownState {
+export interface DisplayState {
   readonly health: Health;
   readonly findings: readonly Finding[];
   /** The operation that is shown in place of the health; undefined if there is none, or a problem matters more. */
@@ -20,16 +26,17 @@ export interface ShownState {
   readonly isExplained: boolean;
 }
 
-export const isAlarm = (level: Level): boolean => level === 'warning' || level === 'error';
+export const isAlarm = (level: HealthLevel): boolean => level === 'warning' || level === 'error';
 
 /**
  * A topology for the views, in which a slow node keeps its place and its last answer, and is marked. Nothing may be
  * planned from it without asking the nodes again.
  */
-export const asShown = oncePerSnapshot((snapshot: TopologySnapshot): TopologySnapshot => {
+export const toDisplaySnapshot = oncePerSnapshot((snapshot: TopologySnapshot): TopologySnapshot => {
   const nodes = snapshot.nodes.map((node): NodeSnapshot => {
     const { answer } = node;
-    if (answer.kind !== 'unreachable' || !isSlow(node, snapshot) || explainNode(node, snapshot)) return node;
+    if (answer.kind !== 'unreachable' || !isSlow(node, snapshot) || explainNodeSymptom(node, snapshot))
+      return node;
     return { ...node, isSlow: true, answer: answer.unanswered?.last ?? { kind: 'pending' } };
   });
   return nodes.some((node) => node.isSlow) ? { ...snapshot, nodes } : snapshot;
@@ -38,89 +45,112 @@ export const asShown = oncePerSnapshot((snapshot: TopologySnapshot): TopologySna
 /** Whether an operation is under way, and explains any master or slot that is out of order. */
 export const isInTransition = oncePerSnapshot(
   (snapshot: TopologySnapshot): boolean =>
-    snapshot.activities !== undefined &&
+    snapshot.runningOperations !== undefined &&
     (snapshot.state === 'creating' ||
       isBeingRemoved(snapshot) ||
-      (snapshot.state === 'complete' && !splitOf(snapshot) && areMastersExplained(snapshot))),
+      (snapshot.state === 'complete' && !observedPartitionOf(snapshot) && areMastersExplained(snapshot))),
 );
 
 /** What an outage promises, such as a failover, may not hold behind a partition, which is shown instead. */
-export const shownOutage = oncePerSnapshot((snapshot: TopologySnapshot): Outage | undefined =>
-  isInTransition(snapshot) || splitOf(snapshot) ? undefined : outageOf(snapshot),
+export const displayOutage = oncePerSnapshot((snapshot: TopologySnapshot): Outage | undefined =>
+  isInTransition(snapshot) || observedPartitionOf(snapshot) ? undefined : outageOf(snapshot),
 );
 
-export function shownNodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
-  const sentence = node.isSlow ? text('slow to reply') : explainNode(node, snapshot);
-  return sentence ? { level: 'pending', sentence } : healthDuring(shownOutage(snapshot), node, snapshot);
+export function displayNodeHealth(node: NodeSnapshot, snapshot: TopologySnapshot): Health {
+  const sentence = node.isSlow ? text('slow to reply') : explainNodeSymptom(node, snapshot);
+  return sentence
+    ? { level: 'pending', sentence }
+    : healthDuringOutage(displayOutage(snapshot), node, snapshot);
 }
 
 /** Whether it is no fault if a shard has no master now. */
 export const awaitsMaster = ({ replicas }: Shard, snapshot: TopologySnapshot): boolean =>
   (isInTransition(snapshot) || replicas.some((node) => node.isSlow)) &&
-  !replicas.some((node) => hasFailed(node, snapshot));
+  !replicas.some((node) => hasFailedUnexpectedly(node, snapshot));
 
-/** @param snapshot from {@link asShown} */
-export function shownState(snapshot: TopologySnapshot, all: readonly Finding[]): ShownState {
+/** @param snapshot from {@link toDisplaySnapshot} */
+export function displayStateOf(snapshot: TopologySnapshot, allFindings: readonly Finding[]): DisplayState {
   const state =
-    stateOfPartitioning(snapshot, all) ?? stateDuringOperations(snapshot, withoutHealed(snapshot, all));
-  const slow = snapshot.nodes.filter((node) => node.isSlow);
-  if (slow.length === 0 || state.doing || snapshot.state !== 'complete') return state;
+    stateOfPartitioning(snapshot, allFindings) ??
+    stateDuringOperations(snapshot, withoutHealedPartition(snapshot, allFindings));
+  const slowNodes = snapshot.nodes.filter((node) => node.isSlow);
+  if (slowNodes.length === 0 || state.doing || snapshot.state !== 'complete') return state;
   const hasProblem =
-    splitOf(snapshot) !== undefined ||
-    seriousIn(state.findings).length > 0 ||
+    observedPartitionOf(snapshot) !== undefined ||
+    seriousFindings(state.findings).length > 0 ||
     snapshot.nodes.some(
-      (node) => hasFailed(node, snapshot) || isAlarm(shownNodeHealth(node, snapshot).level),
+      (node) => hasFailedUnexpectedly(node, snapshot) || isAlarm(displayNodeHealth(node, snapshot).level),
     );
   if (hasProblem) return state;
   // An old answer confirms nothing, and that it contradicts newer ones is no problem.
-  const sentence = text('{0}: {1}', shortNameList(slow), text('slow to reply'));
+  const sentence = text('{0}: {1}', shortNameList(slowNodes), text('slow to reply'));
   return { health: { level: 'pending', sentence }, findings: state.findings, isExplained: true };
 }
 
 /** Findings may be a round behind the snapshot, so the one about a partition would outlast its heal. */
-function withoutHealed(snapshot: TopologySnapshot, all: readonly Finding[]): readonly Finding[] {
-  return snapshot.partition ? all : withoutPartition(all);
+function withoutHealedPartition(
+  snapshot: TopologySnapshot,
+  allFindings: readonly Finding[],
+): readonly Finding[] {
+  return snapshot.partition ? allFindings : withoutPartitionFindings(allFindings);
 }
 
-function withoutPartition(all: readonly Finding[]): readonly Finding[] {
-  const partition = all.find(({ rule }) => rule === 'partitioned');
-  return partition ? all.filter(({ id, causedBy }) => (causedBy ?? id) !== partition.id) : all;
+function withoutPartitionFindings(allFindings: readonly Finding[]): readonly Finding[] {
+  const partition = allFindings.find(({ rule }) => rule === 'partitioned');
+  return partition
+    ? allFindings.filter(({ id, causedBy }) => (causedBy ?? id) !== partition.id)
+    : allFindings;
 }
 
 /** While a cut is being made or healed, nobody can say which nodes reach each other, so the operation is shown instead. */
-function stateOfPartitioning(snapshot: TopologySnapshot, all: readonly Finding[]): ShownState | undefined {
-  const doing = snapshot.partition?.isUnfinished && snapshot.activities?.at(-1)?.doing;
+function stateOfPartitioning(
+  snapshot: TopologySnapshot,
+  allFindings: readonly Finding[],
+): DisplayState | undefined {
+  const doing = snapshot.partition?.isUnfinished && snapshot.runningOperations?.at(-1)?.doing;
   if (!doing) return undefined;
   return {
     health: { level: 'pending', sentence: doing },
-    findings: withoutPartition(all),
+    findings: withoutPartitionFindings(allFindings),
     doing,
     isExplained: true,
   };
 }
 
-function stateDuringOperations(snapshot: TopologySnapshot, all: readonly Finding[]): ShownState {
-  const { activities = [], nodes } = snapshot;
-  const running = activities.findLast(({ endedAt }) => endedAt === undefined);
-  const activity = running ?? activities.at(-1);
-  const plain = { health: diagnosedHealth(snapshot, all), findings: all, isExplained: false };
-  if (!activity || !isInTransition(snapshot)) return plain;
-  const hidden = new Set(all.filter((f) => explainsFinding(f, snapshot)).map(({ id }) => id));
-  const findings = hidden.size === 0 ? all : all.filter(({ id, causedBy }) => !hidden.has(causedBy ?? id));
-  const others = nodes.filter((node) => !explainNode(node, snapshot));
-  const unwell = others.filter((node) => isSilent(node) || isAlarm(shownNodeHealth(node, snapshot).level));
+function stateDuringOperations(snapshot: TopologySnapshot, allFindings: readonly Finding[]): DisplayState {
+  const { runningOperations = [], nodes } = snapshot;
+  const unfinishedOperation = runningOperations.findLast(({ endedAt }) => endedAt === undefined);
+  const operation = unfinishedOperation ?? runningOperations.at(-1);
+  const unexplainedState = {
+    health: diagnosedHealth(snapshot, allFindings),
+    findings: allFindings,
+    isExplained: false,
+  };
+  if (!operation || !isInTransition(snapshot)) return unexplainedState;
+  const explainedIds = new Set(
+    allFindings.filter((f) => isFindingExplained(f, snapshot)).map(({ id }) => id),
+  );
+  const findings =
+    explainedIds.size === 0
+      ? allFindings
+      : allFindings.filter(({ id, causedBy }) => !explainedIds.has(causedBy ?? id));
+  const unexplainedNodes = nodes.filter((node) => !explainNodeSymptom(node, snapshot));
+  const unhealthyNodes = unexplainedNodes.filter(
+    (node) => isNotResponding(node) || isAlarm(displayNodeHealth(node, snapshot).level),
+  );
   const isExplained =
     isBeingRemoved(snapshot) ||
-    hidden.size > 0 ||
-    others.length < nodes.length ||
+    explainedIds.size > 0 ||
+    unexplainedNodes.length < nodes.length ||
     (topologyHealth(snapshot).level === 'error' &&
-      !unwell.some((node) => node.intended === 'sentinel' || !isSilent(node)));
-  if (!isExplained && (!running || isAlarm(plain.health.level))) return plain;
-  const [worst] = seriousIn(findings);
-  const trouble = troubles(unwell, snapshot);
-  const sentence = joinTexts([...(worst ? [worst.what] : []), ...trouble.texts], '; ');
-  const { doing } = activity;
+      !unhealthyNodes.some((node) => node.intended === 'sentinel' || !isNotResponding(node)));
+  if (!isExplained && (!unfinishedOperation || isAlarm(unexplainedState.health.level)))
+    return unexplainedState;
+  const [worst] = seriousFindings(findings);
+  const problems = summarizeNodeProblems(unhealthyNodes, snapshot);
+  const sentence = joinTexts([...(worst ? [worst.what] : []), ...problems.texts], '; ');
+  const { doing } = operation;
   if (!sentence) return { health: { level: 'pending', sentence: doing }, findings, doing, isExplained };
-  const level = worse(trouble.level, worst?.severity === 'error' ? 'error' : 'warning');
+  const level = worseLevel(problems.level, worst?.severity === 'error' ? 'error' : 'warning');
   return { health: { level, sentence }, findings, isExplained };
 }

@@ -1,16 +1,23 @@
-import { isFailing, type PeerReport, peerReportsIn, serversIn } from '../answers/peer-reports';
+import { isPeerFailing, listedServersIn, type PeerReport, peerReportsIn } from '../answers/peer-reports';
 import { isStopped } from '../capabilities';
-import { epochOf, ownSlots, peersOf, reportsClusterDown } from '../cluster-facts';
+import { configEpochOf, ownSlots, peersOf, reportsClusterDown } from '../cluster-facts';
 import { shortNameList } from '../node-names';
 import { isMajority } from '../sizes';
-import { slotsInBoth } from '../slot-ranges';
+import { intersectSlots } from '../slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { nameList, type Text, text } from '../text';
-import { masterOf, mastersOf, nodeAt, observedRole, rightfulMaster, viewsOf } from '../topology';
-import { oncePer } from '../util/collections';
+import {
+  authoritativeMaster,
+  findNodeAt,
+  masterOf,
+  mastersOf,
+  observedRole,
+  sentinelViewsOf,
+} from '../topology';
+import { memoizeByObject } from '../util/collections';
 
 /** The nodes of a partition that reach each other, and what they report. */
-export interface Side {
+export interface PartitionSide {
   readonly nodes: readonly NodeSnapshot[];
   /** The nodes that they take for masters, on either side. */
   readonly masters: readonly NodeSnapshot[];
@@ -23,161 +30,178 @@ export interface Side {
 }
 
 /** Two masters for the same data, one on each side. */
-export interface Rivals {
+export interface RivalMasters {
   readonly masters: readonly [NodeSnapshot, NodeSnapshot];
   /** The one that the other has replaced, if the nodes tell. */
-  readonly old: NodeSnapshot | undefined;
+  readonly replaced: NodeSnapshot | undefined;
 }
 
 /** A recorded partition, as the nodes experience it. */
-export interface Split {
+export interface ObservedPartition {
   /** The nodes that the user has cut off come first, even if they are the larger side. */
-  readonly sides: readonly [Side, Side];
-  readonly rivals: readonly Rivals[];
+  readonly sides: readonly [PartitionSide, PartitionSide];
+  readonly rivals: readonly RivalMasters[];
   /** ms since 1970 */
   readonly since: number;
   readonly isUnfinished?: true | undefined;
 }
 
 /** Undefined if no partition is recorded, or if there is nothing that it could keep apart. */
-export const splitOf = oncePer((snapshot: TopologySnapshot): Split | undefined => {
-  const { partition, nodes, state } = snapshot;
-  if (!partition || state !== 'complete' || isStopped(snapshot)) return undefined;
-  const { chosen, rest } = Object.groupBy(nodes, ({ id }) =>
-    partition.nodes.includes(id) ? 'chosen' : 'rest',
-  );
-  if (!chosen || !rest) return undefined;
-  return {
-    sides: [sideOf(chosen, snapshot), sideOf(rest, snapshot)],
-    rivals: rivalsAmong(chosen, rest, snapshot),
-    since: partition.since,
-    // A cut or heal that is still running, or has just succeeded, was not interrupted.
-    isUnfinished: snapshot.activities?.length ? undefined : partition.isUnfinished,
-  };
-});
+export const observedPartitionOf = memoizeByObject(
+  (snapshot: TopologySnapshot): ObservedPartition | undefined => {
+    const { partition, nodes, state } = snapshot;
+    if (!partition || state !== 'complete' || isStopped(snapshot)) return undefined;
+    const { chosen, rest } = Object.groupBy(nodes, ({ id }) =>
+      partition.nodes.includes(id) ? 'chosen' : 'rest',
+    );
+    if (!chosen || !rest) return undefined;
+    return {
+      sides: [sideOf(chosen, snapshot), sideOf(rest, snapshot)],
+      rivals: rivalsAmong(chosen, rest, snapshot),
+      since: partition.since,
+      // A cut or heal that is still running, or has just succeeded, was not interrupted.
+      isUnfinished: snapshot.runningOperations?.length ? undefined : partition.isUnfinished,
+    };
+  },
+);
 
-export const isCutOff = (node: NodeSnapshot, split: Split | undefined): boolean =>
+export const isOnCutOffSide = (node: NodeSnapshot, split: ObservedPartition | undefined): boolean =>
   split?.sides[0].nodes.some(({ id }) => id === node.id) ?? false;
 
 /** The master that has replaced this one on the other side. */
-export const successorOf = (node: NodeSnapshot, split: Split | undefined): NodeSnapshot | undefined =>
-  split?.rivals.find(({ old }) => old?.id === node.id)?.masters.find(({ id }) => id !== node.id);
+export const successorAcrossPartition = (
+  node: NodeSnapshot,
+  split: ObservedPartition | undefined,
+): NodeSnapshot | undefined =>
+  split?.rivals.find(({ replaced }) => replaced?.id === node.id)?.masters.find(({ id }) => id !== node.id);
 
-type Address = Pick<PeerReport, 'ip' | 'port'>;
+type PeerAddress = Pick<PeerReport, 'ip' | 'port'>;
 
 const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
 
 const isFailedOwner = ({ slots, flags }: ClusterPeer): boolean => slots.length > 0 && flags.includes('fail');
 
-function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Side {
+function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): PartitionSide {
   // In a large cluster, each node repeats what the others say.
-  const named = (said: (node: NodeSnapshot) => readonly Address[]): NodeSnapshot[] => {
-    const addresses = new Map(nodes.flatMap(said).map((one) => [`${one.ip}:${one.port}`, one]));
-    const found = new Set(addresses.values().map(({ ip, port }) => nodeAt(snapshot, ip, port)));
-    return snapshot.nodes.filter((node) => found.has(node));
+  const nodesReportedBy = (addressesOf: (node: NodeSnapshot) => readonly PeerAddress[]): NodeSnapshot[] => {
+    const addresses = new Map(nodes.flatMap(addressesOf).map((one) => [`${one.ip}:${one.port}`, one]));
+    const reported = new Set(addresses.values().map(({ ip, port }) => findNodeAt(snapshot, ip, port)));
+    return snapshot.nodes.filter((node) => reported.has(node));
   };
   const isCluster = snapshot.shape === 'cluster';
   const masters = isCluster
-    ? named((node) => peersOf(node).filter(({ slots }) => slots.length > 0))
-    : snapshot.nodes.filter((one) => nodes.some((node) => masterNamedBy(node, snapshot) === one));
+    ? nodesReportedBy((node) => peersOf(node).filter(({ slots }) => slots.length > 0))
+    : snapshot.nodes.filter((candidate) => nodes.some((node) => masterNamedBy(node, snapshot) === candidate));
   const voters = isCluster ? masters : snapshot.nodes.filter(({ intended }) => intended === 'sentinel');
-  const here = voters.filter((node) => nodes.includes(node) && observedRole(node)).length;
+  const votersHere = voters.filter((node) => nodes.includes(node) && observedRole(node)).length;
   // Without `cluster-require-full-coverage`, a node that reaches a majority of the masters would not report the cluster down.
-  const uncovered = isMajority(here, voters.length)
-    ? named((node) => (reportsClusterDown(node) ? peersOf(node).filter(isFailedOwner) : []))
+  const uncovered = isMajority(votersHere, voters.length)
+    ? nodesReportedBy((node) => (reportsClusterDown(node) ? peersOf(node).filter(isFailedOwner) : []))
     : [];
   return {
     nodes,
     masters,
     uncovered,
-    down: named(suspectsOf),
-    votes: voters.length > 0 ? { here, all: voters.length } : undefined,
+    down: nodesReportedBy(suspectsOf),
+    votes: voters.length > 0 ? { here: votersHere, all: voters.length } : undefined,
   };
 }
 
 /** Outside a cluster. A replica of a replica names no master. */
 function masterNamedBy(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  const [view] = viewsOf(node);
-  if (view) return nodeAt(snapshot, view.masterIp, view.masterPort);
+  const [view] = sentinelViewsOf(node);
+  if (view) return findNodeAt(snapshot, view.masterIp, view.masterPort);
   const named = isMaster(node) ? node : masterOf(node, snapshot);
   return named && observedRole(named) !== 'replica' ? named : undefined;
 }
 
 /** Sentinels and cluster nodes lose a connection at once, but consider a node down only after their timeout. */
-function suspectsOf(node: NodeSnapshot): readonly Address[] {
-  const [view] = viewsOf(node);
-  if (view) return serversIn(view).filter(({ flags }) => flags.includes('s_down'));
+function suspectsOf(node: NodeSnapshot): readonly PeerAddress[] {
+  const [view] = sentinelViewsOf(node);
+  if (view) return listedServersIn(view).filter(({ flags }) => flags.includes('s_down'));
   const peers = peersOf(node);
-  return peers.length > 0 ? peers.filter(isFailing) : peerReportsIn(node.answer).filter(({ isUp }) => !isUp);
+  return peers.length > 0
+    ? peers.filter(isPeerFailing)
+    : peerReportsIn(node.answer).filter(({ isUp }) => !isUp);
 }
 
 function rivalsAmong(
   cutOff: readonly NodeSnapshot[],
   rest: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
-): Rivals[] {
-  return cutOff.filter(isMaster).flatMap((one) =>
-    rest.filter(isMaster).flatMap((other): Rivals[] => {
-      const masters = [one, other] as const;
+): RivalMasters[] {
+  return cutOff.filter(isMaster).flatMap((cutOffMaster) =>
+    rest.filter(isMaster).flatMap((otherMaster): RivalMasters[] => {
+      const masters = [cutOffMaster, otherMaster] as const;
       if (snapshot.shape === 'cluster')
-        return slotsInBoth(ownSlots(one), ownSlots(other)).length > 0
-          ? [{ masters, old: epochOf(one) < epochOf(other) ? one : other }]
+        return intersectSlots(ownSlots(cutOffMaster), ownSlots(otherMaster)).length > 0
+          ? [
+              {
+                masters,
+                replaced:
+                  configEpochOf(cutOffMaster) < configEpochOf(otherMaster) ? cutOffMaster : otherMaster,
+              },
+            ]
           : [];
-      const heir = continues(one, other) ? one : continues(other, one) ? other : rightfulMaster(snapshot);
-      return [{ masters, old: heir && masters.find((node) => node !== heir) }];
+      const successor = continuesHistoryOf(cutOffMaster, otherMaster)
+        ? cutOffMaster
+        : continuesHistoryOf(otherMaster, cutOffMaster)
+          ? otherMaster
+          : authoritativeMaster(snapshot);
+      return [{ masters, replaced: successor && masters.find((node) => node !== successor) }];
     }),
   );
 }
 
 /** Whether a node was promoted from the history that another one still writes. */
-const continues = ({ answer }: NodeSnapshot, { answer: other }: NodeSnapshot): boolean =>
+const continuesHistoryOf = ({ answer }: NodeSnapshot, { answer: other }: NodeSnapshot): boolean =>
   answer.kind === 'data' &&
   other.kind === 'data' &&
   answer.replication.former?.id === other.replication.replicationId;
 
 /** A partition in a few words. */
-export function splitHeadline({ sides: [cutOff], rivals: [first, ...more] }: Split): Text {
+export function partitionHeadline({ sides: [cutOff], rivals: [first, ...more] }: ObservedPartition): Text {
   if (!first) return text('Network partition around {0}', shortNameList(cutOff.nodes));
   if (more.length > 0) return text('Split brain: {0} shards have two masters each', more.length + 1);
-  const [one, other] = first.masters;
-  return ownSlots(one).length > 0
-    ? text('Split brain: {0} and {1} are both master of the same slots', one.name, other.name)
-    : text('Split brain: {0} and {1} are both master', one.name, other.name);
+  const [firstMaster, secondMaster] = first.masters;
+  return ownSlots(firstMaster).length > 0
+    ? text('Split brain: {0} and {1} are both master of the same slots', firstMaster.name, secondMaster.name)
+    : text('Split brain: {0} and {1} are both master', firstMaster.name, secondMaster.name);
 }
 
 /** A whole topology of the usual size can be named. */
 const MAX_NAMES = 5;
 
-export function namesOn(nodes: readonly NodeSnapshot[]): Text {
+export function sideNameList(nodes: readonly NodeSnapshot[]): Text {
   const names = nodes.map(({ name }) => name);
   if (names.length <= MAX_NAMES) return nameList(names);
   return text('{0} and {1} more', nameList(names.slice(0, MAX_NAMES - 1)), names.length - MAX_NAMES + 1);
 }
 
-export const describeSides = ({ sides: [cutOff, rest], isUnfinished }: Split): Text =>
+export const describeSides = ({ sides: [cutOff, rest], isUnfinished }: ObservedPartition): Text =>
   isUnfinished
     ? text(
         '{0} may not reach {1}, as cutting or healing has not finished',
-        namesOn(cutOff.nodes),
-        namesOn(rest.nodes),
+        sideNameList(cutOff.nodes),
+        sideNameList(rest.nodes),
       )
-    : text('{0} cannot reach {1}', namesOn(cutOff.nodes), namesOn(rest.nodes));
+    : text('{0} cannot reach {1}', sideNameList(cutOff.nodes), sideNameList(rest.nodes));
 
 /** The headline, with both sides. */
-export const describeSplit = (split: Split): Text =>
+export const describePartition = (split: ObservedPartition): Text =>
   split.rivals.length > 0
-    ? text('{0}; {1}', splitHeadline(split), describeSides(split))
+    ? text('{0}; {1}', partitionHeadline(split), describeSides(split))
     : text('Network partition: {0}', describeSides(split));
 
-const refusingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+const clusterDownMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
   mastersOf(snapshot).filter(reportsClusterDown);
 
 /** Whether clients fail or lose writes, rather than just read old data. */
-export const hurtsClients = (split: Split, snapshot: TopologySnapshot): boolean =>
-  split.rivals.length > 0 || mastersOf(snapshot).length === 0 || refusingMasters(snapshot).length > 0;
+export const hurtsClients = (split: ObservedPartition, snapshot: TopologySnapshot): boolean =>
+  split.rivals.length > 0 || mastersOf(snapshot).length === 0 || clusterDownMasters(snapshot).length > 0;
 
 /** Why a side of a cluster is down in spite of its majority; undefined if it is not. */
-export const describeUncoveredSlots = ({ uncovered }: Side): Text | undefined =>
+export const describeUncoveredSlots = ({ uncovered }: PartitionSide): Text | undefined =>
   uncovered.length > 0
     ? text(
         'no replica has taken over the slots of {0}, and cluster-require-full-coverage is yes',
@@ -186,25 +210,29 @@ export const describeUncoveredSlots = ({ uncovered }: Side): Text | undefined =>
     : undefined;
 
 /** What follows for clients, which reach both sides. */
-export function splitConsequence(split: Split, snapshot: TopologySnapshot): Text {
-  const refusing = refusingMasters(snapshot);
+export function describePartitionImpact(split: ObservedPartition, snapshot: TopologySnapshot): Text {
+  const refusing = clusterDownMasters(snapshot);
   if (refusing.length > 0) {
     const failing = text('Commands fail with CLUSTERDOWN on {0}', shortNameList(refusing));
     const cause = split.sides.map(describeUncoveredSlots).find(Boolean);
     return cause ? text('{0}; on the side with the majority, {1}', failing, cause) : failing;
   }
-  const old = split.rivals.flatMap((rivals) => rivals.old ?? []);
-  if (old.length > 0) return text('Writes to {0} will be discarded', shortNameList(old));
+  const replaced = split.rivals.flatMap((rivals) => rivals.replaced ?? []);
+  if (replaced.length > 0) return text('Writes to {0} will be discarded', shortNameList(replaced));
   if (split.rivals.length > 0) return text('Writes to one master do not reach the other');
   if (mastersOf(snapshot).length === 0) return text('Writes fail; replicas can still be read');
-  const stale = snapshot.nodes.filter((node) => hasMasterAcross(node, split, snapshot));
+  const stale = snapshot.nodes.filter((node) => hasMasterOnOtherSide(node, split, snapshot));
   return stale.length > 0
     ? text('New writes do not reach {0}', shortNameList(stale))
     : text('Each side answers with what it knows');
 }
 
 /** Whether a replica's master is on the other side. Its link may look intact until repl-timeout has passed. */
-export function hasMasterAcross(node: NodeSnapshot, split: Split, snapshot: TopologySnapshot): boolean {
+export function hasMasterOnOtherSide(
+  node: NodeSnapshot,
+  split: ObservedPartition,
+  snapshot: TopologySnapshot,
+): boolean {
   const master = masterOf(node, snapshot);
-  return master !== undefined && isCutOff(master, split) !== isCutOff(node, split);
+  return master !== undefined && isOnCutOffSide(master, split) !== isOnCutOffSide(node, split);
 }

@@ -1,20 +1,20 @@
 import { Failure } from '../failure';
 import { type Text, text } from '../text';
-import { atLeast, type ServerVersion } from './server-version';
+import { isVersionAtLeast, type ServerVersion } from './server-version';
 
 /** The newest release that the tests run on. Its tag does not move to another, so classmates get the same server. */
 export const DEFAULT_IMAGE = 'redis:8.8';
 
 /** The official tags that always refer to the newest release, which reads the data of all others. */
-export const NEWEST_REDIS = 'redis:8';
+export const NEWEST_REDIS_IMAGE = 'redis:8';
 
-export const NEWEST_VALKEY = 'valkey/valkey:9';
+export const NEWEST_VALKEY_IMAGE = 'valkey/valkey:9';
 
 /** The official images, which are offered even if they have not been pulled yet. */
 export const OFFICIAL_IMAGES: readonly string[] = [
   DEFAULT_IMAGE,
-  NEWEST_REDIS,
-  NEWEST_VALKEY,
+  NEWEST_REDIS_IMAGE,
+  NEWEST_VALKEY_IMAGE,
   'redis:8.12',
   'redis:8.10',
   'redis:8.6',
@@ -39,7 +39,7 @@ export const officialImage = ({ product, major, minor }: Omit<ServerVersion, 'fu
 export const CHOOSE_OFFICIAL_IMAGE = text(
   'Choose an image such as {0} or {1}.',
   DEFAULT_IMAGE,
-  NEWEST_VALKEY,
+  NEWEST_VALKEY_IMAGE,
 );
 
 /** The official Redis and Valkey images among an engine's, also under a mirror's name. Higher versions come first. */
@@ -51,18 +51,18 @@ export const serverImagesAmong = (images: readonly string[]): string[] =>
 type Release = Pick<ServerVersion, 'major' | 'minor'>;
 
 /** The newest releases that the tests have run on (docs/compatibility.md). */
-export const NEWEST_TESTED: Readonly<Record<ServerVersion['product'], Release>> = {
+export const NEWEST_TESTED_RELEASES: Readonly<Record<ServerVersion['product'], Release>> = {
   redis: { major: 8, minor: 8 },
   valkey: { major: 9, minor: 1 },
 };
 
 const testedImage = ({ product }: ServerVersion): string =>
-  officialImage({ product, ...NEWEST_TESTED[product] });
+  officialImage({ product, ...NEWEST_TESTED_RELEASES[product] });
 
 /** Says that a server is newer than any that was tested; undefined if it is not. */
-export function untestedNote(server: ServerVersion): Text | undefined {
-  const { major, minor } = NEWEST_TESTED[server.product];
-  if (!atLeast(server, major, minor + 1)) return undefined;
+export function untestedVersionRemark(server: ServerVersion): Text | undefined {
+  const { major, minor } = NEWEST_TESTED_RELEASES[server.product];
+  if (!isVersionAtLeast(server, major, minor + 1)) return undefined;
   return text(
     '{0} {1} is newer than any version that Topology Lab was tested with, which may be the cause. The newest tested image is {2}.',
     server.product === 'valkey' ? 'Valkey' : 'Redis',
@@ -75,13 +75,13 @@ export function untestedNote(server: ServerVersion): Text | undefined {
 export class UntestedVersion extends Failure {
   constructor(
     failure: Failure,
-    note: Text,
+    remark: Text,
     readonly image: string,
     readonly testedImage: string,
   ) {
     super(failure.what, {
       ...(failure.why !== undefined && { why: failure.why }),
-      next: failure.next ? text('{0} {1}', failure.next, note) : note,
+      next: failure.next ? text('{0} {1}', failure.next, remark) : remark,
       remedies: ['chooseImage', ...failure.remedies],
       cause: failure,
     });
@@ -89,7 +89,7 @@ export class UntestedVersion extends Failure {
 }
 
 /** The failure of a server to start from an image, with the advice to use a tested one if the server is newer. */
-export function onUntestedVersion(failure: Failure, image: string, server: ServerVersion): Failure {
-  const note = untestedNote(server);
-  return note ? new UntestedVersion(failure, note, image, testedImage(server)) : failure;
+export function withUntestedVersionAdvice(failure: Failure, image: string, server: ServerVersion): Failure {
+  const remark = untestedVersionRemark(server);
+  return remark ? new UntestedVersion(failure, remark, image, testedImage(server)) : failure;
 }

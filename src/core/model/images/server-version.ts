@@ -10,15 +10,15 @@ export interface ServerVersion {
  * "Valkey server v=9.1.2 sha=…"; undefined if it is neither.
  */
 export function parseServerVersion(output: string): ServerVersion | undefined {
-  const found = /\b(redis|valkey) server v=((\d+)\.(\d+)[^\s]*)/i.exec(output);
-  if (!found) return undefined;
-  const [, name = '', full = '', major, minor] = found;
+  const match = /\b(redis|valkey) server v=((\d+)\.(\d+)[^\s]*)/i.exec(output);
+  if (!match) return undefined;
+  const [, name = '', full = '', major, minor] = match;
   const product = name.toLowerCase() === 'valkey' ? 'valkey' : 'redis';
   return { product, full, major: Number(major), minor: Number(minor) };
 }
 
 /** The version that a running server reports. */
-export const versionOf = (facts: {
+export const serverVersionOf = (facts: {
   readonly product: string;
   readonly version: string;
 }): ServerVersion | undefined => parseServerVersion(`${facts.product} server v=${facts.version}`);
@@ -27,8 +27,8 @@ export const versionOf = (facts: {
  * Whether a server has at least this version. Works for both products, because Valkey continued Redis' numbering from
  * 7.2 on.
  */
-export function atLeast(v: ServerVersion, major: number, minor: number): boolean {
-  return v.major > major || (v.major === major && v.minor >= minor);
+export function isVersionAtLeast(version: ServerVersion, major: number, minor: number): boolean {
+  return version.major > major || (version.major === major && version.minor >= minor);
 }
 
 export interface TaggedVersion extends ServerVersion {
@@ -47,9 +47,9 @@ export function versionInTag(reference: string): TaggedVersion | undefined {
   if (/^[\d.]*\?/.test(tag) && !/^\d+\.\d+\./.test(tag)) return undefined;
   const product = /valkey[^/]*$/.test(name) ? 'valkey' : 'redis';
   const [, major, minor] = /^(\d+)(?:\.(\d+))?(?:$|[.-])/.exec(tag) ?? [];
-  const known = minor === undefined ? LAST_MINOR[major ?? ''] : Number(minor);
-  if (known !== undefined)
-    return { product, major: Number(major), minor: known, full: tag, isFloating: false };
+  const knownMinor = minor === undefined ? LAST_MINOR[major ?? ''] : Number(minor);
+  if (knownMinor !== undefined)
+    return { product, major: Number(major), minor: knownMinor, full: tag, isFloating: false };
   if (digest !== undefined) return undefined;
   const newest = Number.POSITIVE_INFINITY;
   return { product, major: major ? Number(major) : newest, minor: newest, full: tag, isFloating: true };

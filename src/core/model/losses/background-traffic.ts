@@ -6,11 +6,11 @@
 import { commandCounts } from '../parse/client-list';
 import type { Info } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
-import { hostOf, sentinelNodes, viewsOf } from '../topology';
+import { hostOf, sentinelNodes, sentinelViewsOf } from '../topology';
 
 export type WritesInRange = 'none' | 'possible' | 'certain';
 
-export interface RangeFacts {
+export interface DiscardedRangeFacts {
   readonly bytes: number;
   /** From when the heir noticed that its link was gone until the range ended. */
   readonly seconds: number;
@@ -27,7 +27,7 @@ const PING_BYTES = 14;
 /** Nothing, one SELECT, or the REPLCONF GETACK of a WAIT or a shutdown. */
 const EXTRA_BYTES = [0, 23, 37] as const;
 
-const HELLO_SECONDS = 2;
+const HELLO_INTERVAL_SECONDS = 2;
 
 /** The PUBLISH of a hello message without its two addresses, two epochs and the master's name (sentinel.c, sentinelSendHello). */
 const HELLO_FRAME_BYTES = 49 + 40 + 7;
@@ -41,34 +41,37 @@ const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 const MAX_SPREAD_BYTES = 6;
 
 /** The deletion of an expired or evicted key is assumed to be no larger. */
-const DELETION_BYTES = 300;
+const MAX_DELETION_BYTES = 300;
 
-interface Background {
+interface BackgroundTraffic {
   readonly pings: number;
   readonly hellos: number;
   readonly helloBytes: readonly [least: number, most: number];
 }
 
-export function writesInRange(topology: TopologySnapshot, facts: RangeFacts): WritesInRange {
+export function writesInRange(topology: TopologySnapshot, facts: DiscardedRangeFacts): WritesInRange {
   const { bytes, seconds, info } = facts;
-  const usual = backgroundOf(topology, facts, seconds + detectionSeconds(topology));
-  const utmost = facts.wasLinkAlive
-    ? usual
-    : backgroundOf(topology, facts, seconds + detectionSeconds(topology) + REPL_TIMEOUT_SECONDS);
-  if (addsUpTo(bytes, usual, MAX_SPREAD_BYTES)) return 'none';
+  const expectedTraffic = estimateBackgroundTraffic(topology, facts, seconds + detectionSeconds(topology));
+  const maxTraffic = facts.wasLinkAlive
+    ? expectedTraffic
+    : estimateBackgroundTraffic(topology, facts, seconds + detectionSeconds(topology) + REPL_TIMEOUT_SECONDS);
+  if (matchesBackgroundTraffic(bytes, expectedTraffic, MAX_SPREAD_BYTES)) return 'none';
   if (!info || hasOtherPublishers(info, sentinelNodes(topology).length)) return 'possible';
   const deletions = ['expired_keys', 'expired_subkeys', 'evicted_keys'].map((field) =>
     Number(info.get(field) ?? 0),
   );
-  const deletionBytes = deletions.reduce((sum, count) => sum + count * DELETION_BYTES, 0);
+  const deletionBytes = deletions.reduce((sum, count) => sum + count * MAX_DELETION_BYTES, 0);
   // One digit that we have miscounted in a hello message must not turn into a verdict.
-  const isWithinUsual = (usual.hellos > 0 || deletionBytes > 0) && bytes <= mostBytes(usual) + deletionBytes;
-  return isWithinUsual || addsUpTo(bytes, utmost, Number.POSITIVE_INFINITY) ? 'possible' : 'certain';
+  const isWithinExpected =
+    (expectedTraffic.hellos > 0 || deletionBytes > 0) && bytes <= maxBytesOf(expectedTraffic) + deletionBytes;
+  return isWithinExpected || matchesBackgroundTraffic(bytes, maxTraffic, Number.POSITIVE_INFINITY)
+    ? 'possible'
+    : 'certain';
 }
 
 /** How long a master is silent before it is replaced, with a margin for the election. */
 function detectionSeconds({ nodes, spec }: TopologySnapshot): number {
-  const timeoutsMs = nodes.flatMap(viewsOf).map(({ downAfterMs }) => downAfterMs);
+  const timeoutsMs = nodes.flatMap(sentinelViewsOf).map(({ downAfterMs }) => downAfterMs);
   return (
     Math.max(
       ...(timeoutsMs.length > 0
@@ -80,17 +83,21 @@ function detectionSeconds({ nodes, spec }: TopologySnapshot): number {
   );
 }
 
-function backgroundOf(topology: TopologySnapshot, { pingSeconds }: RangeFacts, seconds: number): Background {
+function estimateBackgroundTraffic(
+  topology: TopologySnapshot,
+  { pingSeconds }: DiscardedRangeFacts,
+  seconds: number,
+): BackgroundTraffic {
   return {
     pings: Math.floor(seconds / pingSeconds) + 1,
     // After a failover, each sentinel sends one ahead of time.
-    hellos: sentinelNodes(topology).length * (Math.floor(seconds / HELLO_SECONDS) + 2),
+    hellos: sentinelNodes(topology).length * (Math.floor(seconds / HELLO_INTERVAL_SECONDS) + 2),
     helloBytes: helloBytesOf(topology),
   };
 }
 
-function helloBytesOf(topology: TopologySnapshot): Background['helloBytes'] {
-  const views = topology.nodes.flatMap(viewsOf);
+function helloBytesOf(topology: TopologySnapshot): BackgroundTraffic['helloBytes'] {
+  const views = topology.nodes.flatMap(sentinelViewsOf);
   const peers = views.flatMap(({ otherSentinels }) => otherSentinels);
   const sentinels =
     peers.length > 0 ? peers : sentinelNodes(topology).map((node) => ({ ip: hostOf(node), port: node.port }));
@@ -116,10 +123,10 @@ function helloBytesOf(topology: TopologySnapshot): Background['helloBytes'] {
   return views.length > 0 ? [sizeWith(Math.min), sizeWith(Math.max)] : [120, 300];
 }
 
-const mostBytes = ({ pings, hellos, helloBytes: [, most] }: Background): number =>
+const maxBytesOf = ({ pings, hellos, helloBytes: [, most] }: BackgroundTraffic): number =>
   pings * PING_BYTES + hellos * most + Math.max(...EXTRA_BYTES);
 
-function addsUpTo(bytes: number, background: Background, maxSpread: number): boolean {
+function matchesBackgroundTraffic(bytes: number, background: BackgroundTraffic, maxSpread: number): boolean {
   const [least, most] = background.helloBytes;
   for (let pings = 0; pings <= background.pings && pings * PING_BYTES <= bytes; pings++)
     for (const extra of EXTRA_BYTES) {
@@ -139,6 +146,6 @@ function addsUpTo(bytes: number, background: Background, maxSpread: number): boo
 /** Messages are replicated too, except in a cluster. A replica gets each hello message twice: directly, and from its master. */
 function hasOtherPublishers(info: Info, sentinels: number): boolean {
   const calls = (command: string): number => commandCounts(info).get(command)?.done ?? 0;
-  const hellos = sentinels * (2 * (Number(info.get('uptime_in_seconds')) / HELLO_SECONDS) + 10);
+  const hellos = sentinels * (2 * (Number(info.get('uptime_in_seconds')) / HELLO_INTERVAL_SECONDS) + 10);
   return info.get('cluster_enabled') !== '1' && calls('publish') + calls('spublish') > hellos;
 }

@@ -43,38 +43,39 @@ interface Takeover {
   readonly backup?: string | undefined;
 }
 
-export const isCertain = (loss: DataLoss): boolean =>
+export const isCertainLoss = (loss: DataLoss): boolean =>
   loss.kind === 'restartedEmpty' ? loss.keys !== undefined : loss.writes.least > 0;
 
-export const backupOf = (loss: DataLoss): string | undefined => ('heir' in loss ? loss.backup : undefined);
+export const backupNameOf = (loss: DataLoss): string | undefined =>
+  'heir' in loss ? loss.backup : undefined;
 
 /** Whether it is the proof that a replaced master had no writes of its own. */
-export const isNothing = (loss: DataLoss): boolean =>
+export const isZeroLoss = (loss: DataLoss): boolean =>
   loss.kind !== 'restartedEmpty' && loss.writes.most === 0;
 
 /** How well the writes are counted: from the backlog, by polling, as a size in the logs, or not at all. */
 function precisionOf(loss: DataLoss): number {
-  if (isNothing(loss) || (loss.kind === 'discarded' && loss.listedAfter !== undefined)) return 4;
+  if (isZeroLoss(loss) || (loss.kind === 'discarded' && loss.listedAfter !== undefined)) return 4;
   const isSize = 'bytes' in loss && loss.bytes !== undefined;
-  if (isCertain(loss)) return isSize ? 2 : 3;
+  if (isCertainLoss(loss)) return isSize ? 2 : 3;
   return isSize ? 1 : 0;
 }
 
 /** Higher for the account of a loss that says more. */
-export function knowledgeOf(loss: DataLoss): number {
+export function lossDetailScore(loss: DataLoss): number {
   const facts = loss.kind === 'discarded' ? [true, loss.hasOverflowed, loss.wasRequested] : [];
-  return precisionOf(loss) * 10 + [...facts, backupOf(loss)].filter(Boolean).length;
+  return precisionOf(loss) * 10 + [...facts, backupNameOf(loss)].filter(Boolean).length;
 }
 
 /** Unites two accounts of the same loss. */
-export function mergeLosses(known: DataLoss, found: DataLoss): DataLoss {
-  const [better, other] = precisionOf(found) > precisionOf(known) ? [found, known] : [known, found];
+export function mergeLosses(known: DataLoss, incoming: DataLoss): DataLoss {
+  const [better, other] = precisionOf(incoming) > precisionOf(known) ? [incoming, known] : [known, incoming];
   if (!('heir' in better && 'heir' in other)) return { ...better, at: known.at };
   const { writes, bytes } = better;
-  const united = { at: known.at, writes, bytes, backup: better.backup ?? other.backup };
-  if (other.kind !== 'discarded') return { ...better, ...united };
+  const merged = { at: known.at, writes, bytes, backup: better.backup ?? other.backup };
+  if (other.kind !== 'discarded') return { ...better, ...merged };
   // A master that was first taken for crashed has turned out to have gone on beside its heir.
-  if (better.kind !== 'discarded') return { ...other, ...united };
+  if (better.kind !== 'discarded') return { ...other, ...merged };
   const hasOverflowed = better.hasOverflowed || other.hasOverflowed;
-  return { ...better, ...united, hasOverflowed, wasRequested: better.wasRequested || other.wasRequested };
+  return { ...better, ...merged, hasOverflowed, wasRequested: better.wasRequested || other.wasRequested };
 }

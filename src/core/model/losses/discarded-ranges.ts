@@ -1,11 +1,11 @@
 /** Finds the parts of replication streams that nodes have discarded, from their replies, their logs and the backups. */
 
 import type { Backup } from '../backup';
-import { endOf, type Position } from '../copies/copy';
+import { endOfStream, type StreamPosition } from '../copies/copy';
 import type { TopologySnapshot } from '../snapshot';
-import { dataNodes, mastersOf, nodeAt, observedRole } from '../topology';
-import { type FailedResync, knownForks, type Promotion, type ReplicationLogs } from './replication-log';
-import { type Fork, lastSharedOffset, positionOf } from './stream-forks';
+import { dataNodes, findNodeAt, mastersOf, observedRole } from '../topology';
+import { type FailedResync, knownForks, type LoggedPromotion, type ReplicationLogs } from './replication-log';
+import { lastSharedOffset, type StreamFork, streamPositionOf } from './stream-forks';
 
 /** A part of a master's stream that the master which replaced it does not have. Nodes are given by id. */
 export interface DiscardedRange {
@@ -14,36 +14,36 @@ export interface DiscardedRange {
   readonly heir: string;
   /** The offset of the last byte before it. */
   readonly after: number;
-  readonly end: Position;
+  readonly end: StreamPosition;
   /** False if only a replica discarded it, after the master had gone. */
   readonly wasMaster: boolean;
   /** When it was discarded, by the server's clock. Undefined if no log tells. */
   readonly at: number | undefined;
   /** The promotion at which the streams parted, if a log has it. */
-  readonly promotion: Partial<Promotion> | undefined;
+  readonly promotion: Partial<LoggedPromotion> | undefined;
   readonly backup: Backup | undefined;
 }
 
 /** Both ends of a link that still works notice its end within this time. */
-const SAME_MOMENT_MS = 1000;
+const LINK_LOSS_TOLERANCE_MS = 1000;
 
 /** Whether the heir heard from the master until their link ended. Otherwise, the range may have begun long before that. */
 export const wasLinkAlive = ({ node, promotion }: DiscardedRange, logs: ReplicationLogs): boolean =>
   logs
     .get(node)
     ?.replicaLostTimes.some(
-      (at) => Math.abs(at - (promotion?.linkLostAt ?? Number.NaN)) <= SAME_MOMENT_MS,
+      (at) => Math.abs(at - (promotion?.linkLostAt ?? Number.NaN)) <= LINK_LOSS_TOLERANCE_MS,
     ) === true;
 
-interface Parting {
+interface Divergence {
   readonly heir: string;
   readonly after: number;
 }
 
-interface History {
+interface StreamHistory {
   readonly topology: TopologySnapshot;
   readonly logs: ReplicationLogs;
-  readonly forks: readonly (Fork & Partial<Promotion>)[];
+  readonly forks: readonly (StreamFork & Partial<LoggedPromotion>)[];
 }
 
 /** At most one for each stream. @param backups newest first */
@@ -53,84 +53,94 @@ export function findDiscardedRanges(
   backups: readonly Backup[],
 ): DiscardedRange[] {
   const history = { topology, logs, forks: knownForks(topology, logs) };
-  const own = backups.filter((backup) => backup.topology.id === topology.id);
+  const topologyBackups = backups.filter((backup) => backup.topology.id === topology.id);
   const ranges = [
     ...[...logs].flatMap(([node, { failedResyncs }]) =>
       failedResyncs.flatMap((one) => rangeInLog(history, node, one) ?? []),
     ),
-    ...own.flatMap((backup) => rangeInBackup(history, backup) ?? []),
+    ...topologyBackups.flatMap((backup) => rangeInBackup(history, backup) ?? []),
   ].filter(({ after, end }) => after < end.offset && (closestMaster(history, end)?.after ?? 0) < end.offset);
-  return [...Map.groupBy(ranges, ({ end }) => end.replicationId).values()].map(uniteRanges);
+  return [...Map.groupBy(ranges, ({ end }) => end.replicationId).values()].map(mergeRanges);
 }
 
 /** The master's own account comes before those of its replicas, which may have received less. */
-function uniteRanges(ranges: readonly DiscardedRange[]): DiscardedRange {
+function mergeRanges(ranges: readonly DiscardedRange[]): DiscardedRange {
   const best = ranges.reduce((a, b) =>
     (Number(b.wasMaster) - Number(a.wasMaster) || b.end.offset - a.end.offset) > 0 ? b : a,
   );
   return { ...best, backup: ranges.find(({ backup }) => backup)?.backup };
 }
 
-function rangeInLog(history: History, node: string, resync: FailedResync): DiscardedRange | undefined {
+function rangeInLog(history: StreamHistory, node: string, resync: FailedResync): DiscardedRange | undefined {
   const { position: end, wasMaster, at } = resync;
-  const parting = partingOf(history, end);
-  if (!parting) return undefined;
-  const promotion = promotionAt(history, end, parting);
+  const divergence = findDivergence(history, end);
+  if (!divergence) return undefined;
+  const promotion = promotionAt(history, end, divergence);
   // Without a promotion, the master has restarted, and an append-only file may have had more than its offset tells.
-  const author = wasMaster ? node : promotion?.master && nodeAt(history.topology, ...promotion.master)?.id;
-  if (author === undefined || author === parting.heir) return undefined;
-  return { node: author, ...parting, end, wasMaster, at, promotion, backup: undefined };
+  const writerId = wasMaster
+    ? node
+    : promotion?.master && findNodeAt(history.topology, ...promotion.master)?.id;
+  if (writerId === undefined || writerId === divergence.heir) return undefined;
+  return { node: writerId, ...divergence, end, wasMaster, at, promotion, backup: undefined };
 }
 
 /** A paused master was backed up with its position, and has become a replica since. */
-function rangeInBackup(history: History, backup: Backup): DiscardedRange | undefined {
+function rangeInBackup(history: StreamHistory, backup: Backup): DiscardedRange | undefined {
   const end = backup.ownWrites?.end;
   const node = dataNodes(history.topology).find(({ name }) => name === backup.shards[0]?.node);
-  const parting = end && node && observedRole(node) === 'replica' ? partingOf(history, end) : undefined;
-  if (!end || !node || !parting) return undefined;
-  const promotion = promotionAt(history, end, parting);
-  return { node: node.id, ...parting, end, wasMaster: true, at: undefined, promotion, backup };
+  const divergence =
+    end && node && observedRole(node) === 'replica' ? findDivergence(history, end) : undefined;
+  if (!end || !node || !divergence) return undefined;
+  const promotion = promotionAt(history, end, divergence);
+  return { node: node.id, ...divergence, end, wasMaster: true, at: undefined, promotion, backup };
 }
 
 const promotionAt = (
-  { forks }: History,
-  end: Position,
-  { after }: Parting,
-): History['forks'][number] | undefined =>
+  { forks }: StreamHistory,
+  end: StreamPosition,
+  { after }: Divergence,
+): StreamHistory['forks'][number] | undefined =>
   forks.find(({ parent }) => parent.offset === after && lastSharedOffset(end, parent, forks) === after);
 
 /** Where the master that refused to continue from a position had left that stream; without such a refusal, today's master. */
-function partingOf(history: History, position: Position): Parting | undefined {
+function findDivergence(history: StreamHistory, position: StreamPosition): Divergence | undefined {
   const { logs, forks } = history;
-  const partings = [...logs].flatMap(([refuser, { refusals }]) =>
-    refusals.flatMap((refusal): Partial<Parting>[] => {
+  const divergences = [...logs].flatMap(([refusingNode, { refusals }]) =>
+    refusals.flatMap((refusal): Partial<Divergence>[] => {
       if (refusal.kind === 'otherId') {
         if (refusal.askedId !== position.replicationId) return [];
         // A replica refuses its own replicas too, so the heir is whoever began the stream.
-        const heir = forks.find(({ replicationId }) => replicationId === refusal.ownId)?.node ?? refuser;
-        const after = lastSharedOffset(position, endOf(refusal.ownId), forks);
-        return [after === undefined ? {} : { heir, after }];
+        const successor =
+          forks.find(({ replicationId }) => replicationId === refusal.ownId)?.node ?? refusingNode;
+        const after = lastSharedOffset(position, endOfStream(refusal.ownId), forks);
+        return [after === undefined ? {} : { heir: successor, after }];
       }
       const { askedOffset, lastOffset } = refusal;
-      const isItsFork = ({ node, parent }: Fork): boolean =>
-        node === refuser && parent.replicationId === position.replicationId && parent.offset === lastOffset;
-      return askedOffset === position.offset && forks.some(isItsFork)
-        ? [{ heir: refuser, after: lastOffset }]
+      const isForkOfRefusingNode = ({ node, parent }: StreamFork): boolean =>
+        node === refusingNode &&
+        parent.replicationId === position.replicationId &&
+        parent.offset === lastOffset;
+      return askedOffset === position.offset && forks.some(isForkOfRefusingNode)
+        ? [{ heir: refusingNode, after: lastOffset }]
         : [];
     }),
   );
   // A refusal by a master of unknown descent proves nothing: it may have restarted with all of the data.
-  return partings.length > 0
-    ? partings.find((one): one is Parting => one.heir !== undefined)
+  return divergences.length > 0
+    ? divergences.find((one): one is Divergence => one.heir !== undefined)
     : closestMaster(history, position);
 }
 
 /** The responding master that has most of what leads up to a position. */
-function closestMaster({ topology, forks }: History, position: Position): Parting | undefined {
+function closestMaster({ topology, forks }: StreamHistory, position: StreamPosition): Divergence | undefined {
   return mastersOf(topology)
     .flatMap((master) => {
       // Its reply may be older than the position, so it counts as having all of its own stream.
-      const after = lastSharedOffset(position, endOf(positionOf(master)?.replicationId ?? ''), forks);
+      const after = lastSharedOffset(
+        position,
+        endOfStream(streamPositionOf(master)?.replicationId ?? ''),
+        forks,
+      );
       return after === undefined ? [] : [{ heir: master.id, after }];
     })
     .sort((a, b) => b.after - a.after)[0];

@@ -1,23 +1,23 @@
 import type { Backup } from '../backup';
-import type { Position } from '../copies/copy';
-import { forkOf } from '../copies/running-copy';
+import type { StreamPosition } from '../copies/copy';
+import { forkPositionOf } from '../copies/running-copy';
 import type { WriteCount } from '../format';
-import { isUp } from '../node-presence';
+import { hasProcess } from '../node-presence';
 import { areSeparated } from '../observed/partition';
 import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
-import { dataNodes, sentinelsMaster } from '../topology';
+import { dataNodes, masterChosenBySentinels } from '../topology';
 import type { DataLoss } from './data-loss';
 import { WriteHistory, writesBetween } from './write-history';
 
 /** One server process under one replication id. Times are in ms since 1970. */
-interface Stream {
+interface TrackedStream {
   readonly node: string;
   readonly id: string;
   /** Whether it has been the master of this stream. */
-  readonly isAuthor: boolean;
+  readonly wasMaster: boolean;
   readonly history: WriteHistory;
   /** What it had received as a replica, before it was promoted. */
-  readonly followed: WriteHistory | undefined;
+  readonly replicaHistory: WriteHistory | undefined;
   readonly firstReplyAt: number;
   reply: DataAnswer;
   counters: WriteCounters;
@@ -25,36 +25,41 @@ interface Stream {
   /** Whether a partition separated it from other nodes at its last reply. */
   isCutOff?: boolean;
   /** The two replies between which it last wrote. */
-  wrote?: readonly [after: number, before: number];
+  lastWriteWindow?: readonly [after: number, before: number];
   /** For how long we have not polled the topology since the last reply, ms. */
   unwatchedMs: number;
   /** What its backlog has told of the time before polling began. */
-  counted?: CountedWrites;
+  backlogCount?: CountedWrites;
   /** The node that was last seen to continue this stream as master. */
-  heir?: Heir | undefined;
+  heir?: Successor | undefined;
   /** Set once the process is gone. With `clean`, it had waited for its replicas. */
   exit?: 'clean' | 'unknown' | undefined;
   /** Set once it has copied another master: when, which stream, and how many writes it may have run unseen before. */
-  copied?: { readonly at: number; readonly id: string; readonly isFull: boolean; readonly unseen: number };
+  resync?: {
+    readonly at: number;
+    readonly id: string;
+    readonly isFull: boolean;
+    readonly unseenWrites: number;
+  };
 }
 
 /** How many writes a master has run between an offset and a later position. */
 export interface CountedWrites {
   readonly after: number;
-  readonly end: Position;
+  readonly end: StreamPosition;
   readonly count: number;
 }
 
 type Crash = Extract<DataLoss, { kind: 'crashed' }>;
 
-interface Heir {
-  readonly stream: Stream;
+interface Successor {
+  readonly stream: TrackedStream;
   /** The last offset that it has of the former stream. */
   readonly offset: number;
 }
 
 /** What the store knows besides the topology. */
-export interface Circumstances {
+export interface LossContext {
   /** ms since 1970 */
   readonly now: number;
   readonly backups: readonly Backup[];
@@ -63,35 +68,36 @@ export interface Circumstances {
 }
 
 /** After a longer break in polling, a whole failover may have gone unseen. ms */
-const PAUSE_MS = 10_000;
+const POLL_GAP_TOLERANCE_MS = 10_000;
 
 /** Polls are at most a minute apart. After a longer break, the last count of keys says nothing. ms */
-const STALE_MS = 65_000;
+const MAX_KEY_COUNT_AGE_MS = 65_000;
 
 /** A client whose last write was seen longer before a master's last reply had stopped writing. ms */
-const WRITING_MS = 1500;
+const MAX_LAST_WRITE_AGE_MS = 1500;
 
-const isWriting = ({ wrote, reply }: Stream): boolean =>
-  wrote !== undefined && reply.at - wrote[1] <= WRITING_MS;
+const isWriting = ({ lastWriteWindow, reply }: TrackedStream): boolean =>
+  lastWriteWindow !== undefined && reply.at - lastWriteWindow[1] <= MAX_LAST_WRITE_AGE_MS;
 
 /** A promotion can be seen before the exit that led to it, so only a later reply proves that there were two masters. */
-const hasRepliedSincePromotion = ({ heir, reply }: Stream): boolean =>
+const hasRepliedSincePromotion = ({ heir, reply }: TrackedStream): boolean =>
   heir !== undefined && reply.at >= heir.stream.firstReplyAt;
 
-const isMaster = ({ reply, exit }: Stream): boolean => reply.replication.role === 'master' && !exit;
+const isMaster = ({ reply, exit }: TrackedStream): boolean => reply.replication.role === 'master' && !exit;
 
-const originOf = ({ reply }: Stream): Position | undefined => forkOf(reply.replication)[0];
+const forkPointOf = ({ reply }: TrackedStream): StreamPosition | undefined =>
+  forkPositionOf(reply.replication)[0];
 
-const countOf = ({ least, most }: WriteCount): WriteCount =>
+const toWriteCount = ({ least, most }: WriteCount): WriteCount =>
   Number.isFinite(most) ? { least, most } : { least };
 
-function writesWithout(
-  { stream, offset }: Heir,
-  { history, counted }: Stream,
+function writesMissingFrom(
+  { stream, offset }: Successor,
+  { history, backlogCount }: TrackedStream,
 ): { least: number; most: number } {
-  if (counted?.after !== offset) return history.after(offset, stream.followed);
-  const { least, most } = history.after(counted.end.offset);
-  return { least: counted.count + least, most: counted.count + most };
+  if (backlogCount?.after !== offset) return history.writesAfter(offset, stream.replicaHistory);
+  const { least, most } = history.writesAfter(backlogCount.end.offset);
+  return { least: backlogCount.count + least, most: backlogCount.count + most };
 }
 
 /** The name of the newest backup that was made of a node since a time. */
@@ -101,10 +107,10 @@ const backupOfNode = (backups: readonly Backup[], node: string, since: number): 
       at >= since && shards.some((shard) => `${topology.id}/${shard.node}` === node),
   )?.name;
 
-function exitOf(node: NodeSnapshot): Stream['exit'] {
+function exitOf(node: NodeSnapshot): TrackedStream['exit'] {
   const { container, answer } = node;
   if (!container) return answer.kind === 'unreachable' && answer.reason === 'refused' ? 'unknown' : undefined;
-  if (isUp(node)) return undefined;
+  if (hasProcess(node)) return undefined;
   return /^\w+ \(0\)/.test(container.status) ? 'clean' : 'unknown';
 }
 
@@ -112,11 +118,11 @@ function exitOf(node: NodeSnapshot): Stream['exit'] {
  * Counts a replaced master's writes while it runs, and remembers from polling what the servers no longer know afterwards: how
  * many writes a discarded stream had, and what a master had before it crashed. activity/find-losses.ts asks them the rest.
  */
-export class LossWatch {
+export class LossTracker {
   /** The present stream of each node. */
-  readonly #streams = new Map<string, Stream>();
+  readonly #streams = new Map<string, TrackedStream>();
   /** The streams of masters that have ended, until it is clear what became of their data. */
-  readonly #ended = new Set<Stream>();
+  readonly #ended = new Set<TrackedStream>();
   /** The masters that another node has taken over from while they were down. */
   readonly #replaced = new Set<string>();
   /** By node id, the losses of crashed masters that have not copied their heirs yet. A start may still back them up. */
@@ -127,24 +133,25 @@ export class LossWatch {
    * @param isPoll whether a node has just been asked
    * @returns the losses that have become known, and by node id the writes that only a replaced master has
    */
-  see(
+  onSnapshot(
     snapshot: TopologySnapshot,
     isPoll: boolean,
-    circumstances: Circumstances,
+    context: LossContext,
   ): { losses: DataLoss[]; soleWrites: Map<string, WriteCount> } {
-    const { now } = circumstances;
-    const running = snapshot.activities?.filter(({ endedAt }) => endedAt === undefined) ?? [];
+    const { now } = context;
+    const running = snapshot.runningOperations?.filter(({ endedAt }) => endedAt === undefined) ?? [];
     const replacesData = running.some(({ effects }) => effects.loads || effects.removesAll);
     if (replacesData || snapshot.unfinishedRestore || snapshot.state === 'creating') {
-      for (const known of [this.#streams, this.#ended, this.#replaced, this.#crashes]) known.clear();
+      for (const collection of [this.#streams, this.#ended, this.#replaced, this.#crashes])
+        collection.clear();
       return { losses: [], soleWrites: new Map() };
     }
-    const pause = now - (this.#polledAt ?? now);
+    const pollGapMs = now - (this.#polledAt ?? now);
     if (isPoll) this.#polledAt = now;
-    if (pause > PAUSE_MS)
-      for (const stream of this.#streams.values()) if (!stream.exit) stream.unwatchedMs = pause;
+    if (pollGapMs > POLL_GAP_TOLERANCE_MS)
+      for (const stream of this.#streams.values()) if (!stream.exit) stream.unwatchedMs = pollGapMs;
     for (const node of snapshot.nodes) {
-      this.#follow(node, now);
+      this.#trackNode(node, now);
       const stream = this.#streams.get(node.id);
       if (stream && !stream.exit && node.answer.kind === 'data')
         stream.isCutOff = dataNodes(snapshot).some(
@@ -152,69 +159,69 @@ export class LossWatch {
         );
     }
     if (!isPoll) this.#dropAbsent(snapshot);
-    const soleWrites = this.#soleWrites(snapshot);
+    const soleWrites = this.#countSoleWrites(snapshot);
     // An operation passes through states that look like a loss, and may yet make a backup.
     if (running.length > 0) return { losses: [], soleWrites };
-    const losses = [...this.#ended].flatMap((one) => this.#judge(one, snapshot, circumstances));
-    return { losses: [...losses, ...this.#backedUpCrashes(circumstances)], soleWrites };
+    const losses = [...this.#ended].flatMap((one) => this.#resolveEndedStream(one, snapshot, context));
+    return { losses: [...losses, ...this.#backedUpCrashes(context)], soleWrites };
   }
 
   /** Reports the loss of a crashed master once more if its data was backed up before it copied its heir. */
-  #backedUpCrashes({ backups }: Circumstances): DataLoss[] {
+  #backedUpCrashes({ backups }: LossContext): DataLoss[] {
     return [...this.#crashes.values()].flatMap((crash) => {
       const backup = backupOfNode(backups, crash.node, crash.at);
-      const present = this.#streams.get(crash.node);
-      const replication = present?.id === crash.stream ? undefined : present?.reply.replication;
+      const currentStream = this.#streams.get(crash.node);
+      const replication = currentStream?.id === crash.stream ? undefined : currentStream?.reply.replication;
       if (backup || (replication?.role === 'replica' && replication.link === 'up'))
         this.#crashes.delete(crash.node);
       return backup ? [{ ...crash, backup }] : [];
     });
   }
 
-  count(counted: CountedWrites): void {
+  setBacklogCount(counted: CountedWrites): void {
     for (const stream of this.#streams.values())
-      if (stream.isAuthor && stream.id === counted.end.replicationId) stream.counted = counted;
+      if (stream.wasMaster && stream.id === counted.end.replicationId) stream.backlogCount = counted;
   }
 
-  #follow(node: NodeSnapshot, now: number): void {
+  #trackNode(node: NodeSnapshot, now: number): void {
     const { answer } = node;
-    const known = this.#streams.get(node.id);
+    const tracked = this.#streams.get(node.id);
     if (answer.kind !== 'data') {
-      if (known) this.#exit(known, exitOf(node));
+      if (tracked) this.#markExited(tracked, exitOf(node));
       return;
     }
     const { server, replication } = answer;
     const counters = server.writes;
-    if (!counters || counters === known?.counters) return;
-    const isSameProcess = known?.reply.server.runId === server.runId;
+    if (!counters || counters === tracked?.counters) return;
+    const isSameProcess = tracked?.reply.server.runId === server.runId;
     // Of a process that we did not see start, all that is known is whether it has ever written.
-    const sinceStart = known || counters.commands === 0 ? counters.commands : undefined;
+    const sinceStart = tracked || counters.commands === 0 ? counters.commands : undefined;
     const writes = isSameProcess
-      ? writesBetween(known.counters, counters)
+      ? writesBetween(tracked.counters, counters)
       : (sinceStart ?? Number.POSITIVE_INFINITY);
     const hasReplicas = Boolean(replication.replicas?.length);
     if (hasReplicas || replication.role === 'replica') this.#replaced.delete(node.id);
-    if (isSameProcess && known.id === replication.replicationId) {
-      if (known.exit) this.#ended.delete(known);
-      known.history.add(counters.offset, writes, () => this.#offsetsIn(known));
-      if (writes > 0) known.wrote = [known.reply.at, answer.at];
-      Object.assign(known, { reply: answer, counters, unwatchedMs: 0, exit: undefined });
-      known.hadReplicas ||= hasReplicas;
+    if (isSameProcess && tracked.id === replication.replicationId) {
+      if (tracked.exit) this.#ended.delete(tracked);
+      tracked.history.add(counters.offset, writes, () => this.#offsetsIn(tracked));
+      if (writes > 0) tracked.lastWriteWindow = [tracked.reply.at, answer.at];
+      Object.assign(tracked, { reply: answer, counters, unwatchedMs: 0, exit: undefined });
+      tracked.hadReplicas ||= hasReplicas;
       return;
     }
-    const continues = isSameProcess && replication.former?.id === known.id;
-    if (known && !isSameProcess) this.#exit(known, 'unknown');
-    else if (known?.isAuthor && !continues && replication.role === 'replica') {
-      const unseen = isMaster(known) ? writes : 0;
-      known.copied = { at: now, id: replication.replicationId, isFull: !replication.former, unseen };
-      this.#ended.add(known);
+    const continuesStream = isSameProcess && replication.former?.id === tracked.id;
+    if (tracked && !isSameProcess) this.#markExited(tracked, 'unknown');
+    else if (tracked?.wasMaster && !continuesStream && replication.role === 'replica') {
+      const unseenWrites = isMaster(tracked) ? writes : 0;
+      tracked.resync = { at: now, id: replication.replicationId, isFull: !replication.former, unseenWrites };
+      this.#ended.add(tracked);
     }
     this.#streams.set(node.id, {
       node: node.id,
       id: replication.replicationId,
-      isAuthor: replication.role === 'master',
+      wasMaster: replication.role === 'master',
       history: new WriteHistory(counters.offset, writes),
-      followed: continues ? known.history : undefined,
+      replicaHistory: continuesStream ? tracked.history : undefined,
       firstReplyAt: answer.at,
       reply: answer,
       counters,
@@ -223,56 +230,59 @@ export class LossWatch {
     });
   }
 
-  #exit(stream: Stream, exit: Stream['exit']): void {
+  #markExited(stream: TrackedStream, exit: TrackedStream['exit']): void {
     if (!exit) return;
-    if (!stream.exit && stream.isAuthor) this.#ended.add(stream);
+    if (!stream.exit && stream.wasMaster) this.#ended.add(stream);
     if (stream.exit !== 'clean') stream.exit = exit;
   }
 
   /** A node that has left the topology has not crashed, unless its container is missing. */
   #dropAbsent({ nodes, missing }: TopologySnapshot): void {
     for (const [id, stream] of this.#streams) {
-      if (missing?.nodes.some((node) => node.id === id)) this.#exit(stream, 'unknown');
+      if (missing?.nodes.some((node) => node.id === id)) this.#markExited(stream, 'unknown');
       else if (!nodes.some((node) => node.id === id)) this.#streams.delete(id);
     }
   }
 
-  #offsetsIn({ id, heir }: Stream): number[] {
+  #offsetsIn({ id, heir: successor }: TrackedStream): number[] {
     const followers = [...this.#streams.values()].filter((other) => other.id === id);
-    return [...followers.map(({ history }) => history.offset), ...(heir ? [heir.offset] : [])];
+    return [...followers.map(({ history }) => history.offset), ...(successor ? [successor.offset] : [])];
   }
 
   /** By replication id, the master that has most of that stream among those that continue it. */
-  #heirs(): Map<string, Heir> {
-    const heirs = new Map<string, Heir>();
+  #findSuccessors(): Map<string, Successor> {
+    const successors = new Map<string, Successor>();
     for (const stream of this.#streams.values()) {
-      const origin = isMaster(stream) && originOf(stream);
-      if (origin && origin.offset > (heirs.get(origin.replicationId)?.offset ?? -1))
-        heirs.set(origin.replicationId, { stream, offset: origin.offset });
+      const origin = isMaster(stream) && forkPointOf(stream);
+      if (origin && origin.offset > (successors.get(origin.replicationId)?.offset ?? -1))
+        successors.set(origin.replicationId, { stream, offset: origin.offset });
     }
-    return heirs;
+    return successors;
   }
 
-  #soleWrites(snapshot: TopologySnapshot): Map<string, WriteCount> {
+  #countSoleWrites(snapshot: TopologySnapshot): Map<string, WriteCount> {
     const counts = new Map<string, WriteCount>();
-    const heirs = this.#heirs();
+    const successors = this.#findSuccessors();
     for (const stream of this.#streams.values()) {
-      if (!stream.isAuthor || stream.exit) continue;
+      if (!stream.wasMaster || stream.exit) continue;
       // The heir forgets where it came from at the next failover, and is none once it follows its master again.
-      const isBack = stream.heir && this.#streams.get(stream.heir.stream.node)?.id === stream.id;
-      stream.heir = heirs.get(stream.id) ?? (isBack ? undefined : stream.heir);
+      const isSuccessorReplicaAgain =
+        stream.heir && this.#streams.get(stream.heir.stream.node)?.id === stream.id;
+      stream.heir = successors.get(stream.id) ?? (isSuccessorReplicaAgain ? undefined : stream.heir);
       const isReplaced = this.#replaced.has(stream.node) && snapshot.shape !== 'cluster';
-      const writes = stream.heir ? writesWithout(stream.heir, stream) : isReplaced && stream.history.all;
-      if (writes && writes.most > 0 && sentinelsMaster(snapshot)?.id !== stream.node)
-        counts.set(stream.node, countOf(writes));
+      const writes = stream.heir
+        ? writesMissingFrom(stream.heir, stream)
+        : isReplaced && stream.history.totalWrites;
+      if (writes && writes.most > 0 && masterChosenBySentinels(snapshot)?.id !== stream.node)
+        counts.set(stream.node, toWriteCount(writes));
     }
     return counts;
   }
 
-  #judge(stream: Stream, snapshot: TopologySnapshot, circumstances: Circumstances): DataLoss[] {
-    const verdict = stream.copied
-      ? this.#afterCopy(stream, stream.copied, snapshot, circumstances)
-      : this.#afterExit(stream, snapshot, circumstances);
+  #resolveEndedStream(stream: TrackedStream, snapshot: TopologySnapshot, context: LossContext): DataLoss[] {
+    const verdict = stream.resync
+      ? this.#lossAfterResync(stream, stream.resync, snapshot, context)
+      : this.#lossAfterExit(stream, snapshot, context);
     if (verdict === 'open') return [];
     this.#ended.delete(stream);
     if (verdict?.kind === 'crashed') this.#crashes.set(verdict.node, verdict);
@@ -280,57 +290,66 @@ export class LossWatch {
   }
 
   /** A master has become a replica, and could not simply continue its own stream. */
-  #afterCopy(
-    stream: Stream,
-    copied: NonNullable<Stream['copied']>,
-    { shape, activities }: TopologySnapshot,
-    { now, backups }: Circumstances,
+  #lossAfterResync(
+    stream: TrackedStream,
+    resync: NonNullable<TrackedStream['resync']>,
+    { shape, runningOperations }: TopologySnapshot,
+    { now, backups }: LossContext,
   ): DataLoss | 'open' | undefined {
-    const { node, history, reply, wrote } = stream;
-    const source = this.#streams.values().find(({ id, isAuthor }) => isAuthor && id === copied.id);
-    if (!source && now - copied.at <= PAUSE_MS) return 'open';
-    const origin = source && originOf(source);
-    const heir =
+    const { node, history, reply, lastWriteWindow } = stream;
+    const source = this.#streams.values().find(({ id, wasMaster }) => wasMaster && id === resync.id);
+    if (!source && now - resync.at <= POLL_GAP_TOLERANCE_MS) return 'open';
+    const origin = source && forkPointOf(source);
+    const successor =
       source && origin?.replicationId === stream.id ? { stream: source, offset: origin.offset } : stream.heir;
     // In a cluster, a master without replicas becomes one itself when it has handed over its slots.
-    const wasAlone = !stream.hadReplicas && copied.isFull && shape !== 'cluster' && reply.server.keys > 0;
-    const successor = source ?? heir?.stream;
-    const seen = heir ? writesWithout(heir, stream) : wasAlone && history.all;
-    if (!seen || !successor) return undefined;
-    if (seen.least === 0) {
-      const isOurs = activities?.some(({ effects }) => effects.switches?.includes(node));
-      const isUnseen = heir && history.offset < heir.offset && isWriting(stream) && copied.unseen > 0;
-      const isInDoubt = isUnseen || (heir && seen.most > 0 && Number.isFinite(seen.most));
-      if (!isInDoubt || isOurs || !copied.isFull || stream.unwatchedMs > 0) return undefined;
+    const wasAlone = !stream.hadReplicas && resync.isFull && shape !== 'cluster' && reply.server.keys > 0;
+    const newMasterStream = source ?? successor?.stream;
+    const observedWrites = successor ? writesMissingFrom(successor, stream) : wasAlone && history.totalWrites;
+    if (!observedWrites || !newMasterStream) return undefined;
+    if (observedWrites.least === 0) {
+      const isOurSwitch = runningOperations?.some(({ effects }) => effects.switches?.includes(node));
+      const mayHaveUnseenWrites =
+        successor && history.offset < successor.offset && isWriting(stream) && resync.unseenWrites > 0;
+      const isInDoubt =
+        mayHaveUnseenWrites || (successor && observedWrites.most > 0 && Number.isFinite(observedWrites.most));
+      if (!isInDoubt || isOurSwitch || !resync.isFull || stream.unwatchedMs > 0) return undefined;
     }
-    const writes = countOf({ least: seen.least, most: seen.most + copied.unseen });
-    const loss = { node, stream: stream.id, at: copied.at, heir: successor.node, writes };
-    return { kind: 'discarded', ...loss, backup: wrote && backupOfNode(backups, node, wrote[0]) };
+    const writes = toWriteCount({
+      least: observedWrites.least,
+      most: observedWrites.most + resync.unseenWrites,
+    });
+    const loss = { node, stream: stream.id, at: resync.at, heir: newMasterStream.node, writes };
+    return {
+      kind: 'discarded',
+      ...loss,
+      backup: lastWriteWindow && backupOfNode(backups, node, lastWriteWindow[0]),
+    };
   }
 
   /** A master's process is gone. What it wrote after its last reply is unknown. */
-  #afterExit(
-    stream: Stream,
+  #lossAfterExit(
+    stream: TrackedStream,
     snapshot: TopologySnapshot,
-    { now, drills }: Circumstances,
+    { now, drills }: LossContext,
   ): DataLoss | 'open' | undefined {
     const { node, history } = stream;
-    const heir = this.#heirs().get(stream.id);
-    const hasMore = (other: Stream): boolean =>
-      other.id === stream.id && !other.exit && other.history.offset > (heir?.offset ?? -1);
+    const successor = this.#findSuccessors().get(stream.id);
+    const hasMoreWrites = (other: TrackedStream): boolean =>
+      other.id === stream.id && !other.exit && other.history.offset > (successor?.offset ?? -1);
     // A replica that still has the writes may yet be promoted.
-    if (this.#streams.values().some(hasMore)) return 'open';
+    if (this.#streams.values().some(hasMoreWrites)) return 'open';
     const loss = { node, stream: stream.id, at: now };
-    if (heir && heir.stream.node !== node) {
+    if (successor && successor.stream.node !== node) {
       this.#replaced.add(node);
-      const { least } = writesWithout(heir, stream);
+      const { least } = writesMissingFrom(successor, stream);
       const isInDoubt =
         stream.exit !== 'clean' && isWriting(stream) && !drills.some((one) => one.node === node);
       return least > 0 || isInDoubt
         ? {
             kind: 'crashed',
             ...loss,
-            heir: heir.stream.node,
+            heir: successor.stream.node,
             writes: { least },
             wasSplit: stream.isCutOff || hasRepliedSincePromotion(stream),
           }
@@ -340,18 +359,18 @@ export class LossWatch {
     if (!restarted || restarted === stream) return 'open';
     const { replication } = restarted.reply;
     if (replication.role === 'replica') return replication.link === 'up' ? undefined : 'open';
-    if (heir && heir.offset >= history.offset) return undefined;
+    if (successor && successor.offset >= history.offset) return undefined;
     const { keys } = stream.reply.server;
     if (restarted.counters.hasLoadedNothing) {
       const isEverywhere = dataNodes(snapshot).every(({ id }) => this.#streams.get(id)?.id === restarted.id);
-      const isLost = keys > 0 && stream.unwatchedMs <= STALE_MS;
+      const isLost = keys > 0 && stream.unwatchedMs <= MAX_KEY_COUNT_AGE_MS;
       return isLost ? { kind: 'restartedEmpty', ...loss, keys, isEverywhere } : undefined;
     }
     // A snapshot tells where in which stream it was taken. An append-only file goes on from there.
-    const loaded = originOf(restarted)?.replicationId;
-    const isOlder = loaded !== undefined && loaded === originOf(stream)?.replicationId;
-    if (restarted.reply.server.appendOnlyFile || !(heir || isOlder)) return undefined;
-    const { least } = heir ? history.after(heir.offset) : history.all;
+    const loadedStreamId = forkPointOf(restarted)?.replicationId;
+    const isOlder = loadedStreamId !== undefined && loadedStreamId === forkPointOf(stream)?.replicationId;
+    if (restarted.reply.server.appendOnlyFile || !(successor || isOlder)) return undefined;
+    const { least } = successor ? history.writesAfter(successor.offset) : history.totalWrites;
     if (least === 0 && stream.counters.changes === 0) return undefined;
     return { kind: 'restartedStale', ...loss, writes: { least: Math.max(least, 1) } };
   }

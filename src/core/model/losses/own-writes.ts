@@ -1,8 +1,8 @@
 /** The writes that a master has, and that other nodes lack. They are read from its replication backlog. */
 
-import type { OwnWritesSummary } from '../backup';
-import type { Bytes } from '../slots/key-names';
-import type { CommandWords } from '../slots/key-positions';
+import type { UnreplicatedWritesSummary } from '../backup';
+import type { ByteString } from '../slots/key-names';
+import type { CommandArgs } from '../slots/key-positions';
 
 /** A write as it was replicated, which is its effect: a script appears as the commands that it ran. */
 export interface ReplicatedWrite {
@@ -12,37 +12,43 @@ export interface ReplicatedWrite {
   readonly database: number | undefined;
   /** In capitals. */
   readonly command: string;
-  readonly keys: readonly Bytes[];
+  readonly keys: readonly ByteString[];
 }
 
-export interface OwnWrites extends OwnWritesSummary {
+export interface UnreplicatedWrites extends UnreplicatedWritesSummary {
   /** In order, from the lowest offset that has a count. */
   readonly writes: readonly ReplicatedWrite[];
 }
 
-export const summarize = ({ end, after, overflowedBacklog }: OwnWrites): OwnWritesSummary => ({
+export const summarizeUnreplicatedWrites = ({
+  end,
+  after,
+  overflowedBacklog,
+}: UnreplicatedWrites): UnreplicatedWritesSummary => ({
   end,
   after,
   overflowedBacklog,
 });
 
 /** How many writes a node lacks; undefined if the backlog does not tell. */
-export const countOwnWrites = (own: OwnWritesSummary | undefined, nodeId: string): number | undefined =>
-  own?.after.find(({ node }) => node === nodeId)?.count;
+export const countUnreplicatedWrites = (
+  summary: UnreplicatedWritesSummary | undefined,
+  nodeId: string,
+): number | undefined => summary?.after.find(({ node }) => node === nodeId)?.count;
 
 /** What a master replicates besides writes. */
-const NOT_WRITES: ReadonlySet<string> = new Set(
+const NON_WRITE_COMMANDS: ReadonlySet<string> = new Set(
   'CLUSTER EXEC MULTI PING PUBLISH REPLCONF SCRIPT SELECT SPUBLISH'.split(' '),
 );
 
-export const isWrite = ({ name }: CommandWords): boolean => !NOT_WRITES.has(name);
+export const isReplicatedWrite = ({ name }: CommandArgs): boolean => !NON_WRITE_COMMANDS.has(name);
 
 /** A server replicates the expiry of a key in exactly this form, which a client can send too. */
-export const looksLikeExpiry = ({ length, word }: CommandWords): boolean =>
+export const looksLikeExpiry = ({ length, word }: CommandArgs): boolean =>
   length === 2 && (word(0) === 'DEL' || word(0) === 'UNLINK');
 
 /** When the key of a replicated command expires, in ms since 1970; undefined if the command sets no such time. */
-export function expiryIn({ name, length, word }: CommandWords): number | undefined {
+export function expiryIn({ name, length, word }: CommandArgs): number | undefined {
   if (name === 'PEXPIREAT' || name === 'RESTORE') return Number(word(2)) || undefined;
   if (name !== 'SET') return undefined;
   // Redis 6.2 replicates the time that is left, which counts as passed.

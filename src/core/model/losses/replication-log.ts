@@ -1,11 +1,11 @@
 /** What a server's log tells of its replication streams. Times are the server's, in ms since 1970. */
 
-import type { Position } from '../copies/copy';
-import type { LogEntry } from '../observed/evidence';
+import type { StreamPosition } from '../copies/copy';
+import type { ServerLogEntry } from '../observed/evidence';
 import type { TopologySnapshot } from '../snapshot';
-import { type Fork, forksInReplies } from './stream-forks';
+import { forksInReplies, type StreamFork } from './stream-forks';
 
-export interface Promotion extends Omit<Fork, 'node'> {
+export interface LoggedPromotion extends Omit<StreamFork, 'node'> {
   readonly at: number;
   /** When it noticed that the link to its master was gone, which may be long after it last heard from that. */
   readonly linkLostAt: number;
@@ -18,7 +18,7 @@ export interface Promotion extends Omit<Fork, 'node'> {
 /** A request to continue from a position, which the server's master did not grant. */
 export interface FailedResync {
   readonly at: number;
-  readonly position: Position;
+  readonly position: StreamPosition;
   /** Whether the server had been the master of that stream until then. */
   readonly wasMaster: boolean;
   /** The last time that it synchronized with the master at the same address; undefined if that is a new one. */
@@ -26,7 +26,7 @@ export interface FailedResync {
   /** Whether the last snapshot that it had loaded had keys. */
   readonly hadLoadedKeys?: boolean;
   /** Its promotion, if it has been no replica since. A restart does not end that. */
-  readonly promotion?: Promotion | undefined;
+  readonly promotion?: LoggedPromotion | undefined;
   /** When it started, if it was a master from then until it was told to follow this one. */
   readonly masterSince?: number | undefined;
 }
@@ -38,15 +38,15 @@ export interface MasterStart {
 }
 
 /** Why a master did not grant it. */
-export type Refusal = { readonly start: MasterStart | undefined } & (
+export type PsyncRefusal = { readonly start: MasterStart | undefined } & (
   | { readonly kind: 'tooFar'; readonly askedOffset: number; readonly lastOffset: number }
   | { readonly kind: 'otherId'; readonly askedId: string; readonly ownId: string }
 );
 
 export interface ReplicationLog {
-  readonly promotions: readonly Promotion[];
+  readonly promotions: readonly LoggedPromotion[];
   readonly failedResyncs: readonly FailedResync[];
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly PsyncRefusal[];
   /** When it noticed that the link to a replica was gone. */
   readonly replicaLostTimes: readonly number[];
   /** When it synchronized as a replica. */
@@ -59,7 +59,7 @@ export interface ReplicationLog {
 export type ReplicationLogs = ReadonlyMap<string, ReplicationLog>;
 
 /** From replication.c and cluster_legacy.c of Redis and Valkey. Their offsets are those of the next byte. */
-const LINES = {
+const LINE_PATTERNS = {
   promoted:
     /^Setting secondary replication ID to (\w{40}), valid up to offset: (\d+)\. New replication ID is (\w{40})/,
   elected: /^(?:Failover election won|Taking over the (?:master|primary))/,
@@ -80,21 +80,21 @@ const LINES = {
 
 /** Finds the lines that matter among thousands, before they are parsed. */
 export const REPLICATION_LINE = new RegExp(
-  Object.values(LINES)
+  Object.values(LINE_PATTERNS)
     .map(({ source }) => source.replace(/^\^/, ''))
     .join('|'),
 );
 
-export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLog {
-  const promotions: Promotion[] = [];
+export function parseReplicationLog(entries: readonly ServerLogEntry[]): ReplicationLog {
+  const promotions: LoggedPromotion[] = [];
   const failedResyncs: FailedResync[] = [];
-  const refusals: Refusal[] = [];
+  const refusals: PsyncRefusal[] = [];
   const replicaLostTimes: number[] = [];
   const linkTimes: number[] = [];
-  let master: Promotion['master'];
+  let master: LoggedPromotion['master'];
   let linkedAt: number | undefined;
   let hadLoadedKeys = false;
-  let promotion: Promotion | undefined;
+  let promotion: LoggedPromotion | undefined;
   let start: MasterStart | undefined;
   let linkLostAt: number | undefined;
   let isElected = false;
@@ -103,8 +103,8 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
   let isReady = false;
   let request: FailedResync | undefined;
   for (const { at = 0, message } of entries) {
-    const fields = (line: RegExp): string[] | undefined => line.exec(message)?.slice(1);
-    const [parentId, until, newId] = fields(LINES.promoted) ?? [];
+    const matchGroups = (pattern: RegExp): string[] | undefined => pattern.exec(message)?.slice(1);
+    const [parentId, until, newId] = matchGroups(LINE_PATTERNS.promoted) ?? [];
     if (parentId && newId) {
       const parent = { replicationId: parentId, offset: Number(until) - 1 };
       promotion = {
@@ -117,45 +117,51 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
       };
       promotions.push(promotion);
     }
-    const [requestedId, from] = fields(LINES.requested) ?? [];
+    const [requestedId, from] = matchGroups(LINE_PATTERNS.requested) ?? [];
     if (requestedId) {
       const position = { replicationId: requestedId, offset: Number(from) - 1 };
       request = { at, position, wasMaster, linkedAt, hadLoadedKeys, promotion, masterSince };
     }
-    if (request && LINES.fullResync.test(message)) failedResyncs.push(request);
-    const [asked, last] = fields(LINES.tooFar) ?? [];
-    if (asked)
-      refusals.push({ kind: 'tooFar', askedOffset: Number(asked) - 1, lastOffset: Number(last) - 1, start });
-    const [askedId, ownId] = fields(LINES.otherId) ?? [];
+    if (request && LINE_PATTERNS.fullResync.test(message)) failedResyncs.push(request);
+    const [askedOffset, lastOffset] = matchGroups(LINE_PATTERNS.tooFar) ?? [];
+    if (askedOffset)
+      refusals.push({
+        kind: 'tooFar',
+        askedOffset: Number(askedOffset) - 1,
+        lastOffset: Number(lastOffset) - 1,
+        start,
+      });
+    const [askedId, ownId] = matchGroups(LINE_PATTERNS.otherId) ?? [];
     if (askedId && ownId) refusals.push({ kind: 'otherId', askedId, ownId, start });
-    const [host, port] = fields(LINES.connecting) ?? [];
+    const [host, port] = matchGroups(LINE_PATTERNS.connecting) ?? [];
     if (host) {
       if (host !== master?.[0] || Number(port) !== master[1]) linkedAt = undefined;
       master = [host, Number(port)];
       start = undefined;
     }
-    if (LINES.started.test(message)) {
+    if (LINE_PATTERNS.started.test(message)) {
       start = { at, loaded: 'nothing' };
       isReady = false;
     }
-    isReady ||= LINES.ready.test(message);
+    isReady ||= LINE_PATTERNS.ready.test(message);
     // A server that starts as a replica logs this line too, while it loads its snapshot.
-    if (isReady && LINES.demoted.test(message)) masterSince = start?.at;
-    const [keys] = fields(LINES.keysLoaded) ?? [];
+    if (isReady && LINE_PATTERNS.demoted.test(message)) masterSince = start?.at;
+    const [keys] = matchGroups(LINE_PATTERNS.keysLoaded) ?? [];
     if (keys) hadLoadedKeys = keys !== '0';
     if (start && keys && hadLoadedKeys) start = { ...start, loaded: 'snapshot' };
-    if (start && LINES.appendOnlyFileLoaded.test(message)) start = { ...start, loaded: 'appendOnlyFile' };
-    if (LINES.linked.test(message)) {
+    if (start && LINE_PATTERNS.appendOnlyFileLoaded.test(message))
+      start = { ...start, loaded: 'appendOnlyFile' };
+    if (LINE_PATTERNS.linked.test(message)) {
       linkTimes.push(at);
       linkedAt = at;
       promotion = undefined;
     }
-    if (LINES.linkLost.test(message)) linkLostAt ??= at;
-    if (LINES.replicaLost.test(message)) replicaLostTimes.push(at);
-    isElected ||= LINES.elected.test(message);
-    wasMaster ||= LINES.demoted.test(message);
-    if (LINES.fullResync.test(message)) request = undefined;
-    if (parentId || LINES.linked.test(message) || LINES.started.test(message)) {
+    if (LINE_PATTERNS.linkLost.test(message)) linkLostAt ??= at;
+    if (LINE_PATTERNS.replicaLost.test(message)) replicaLostTimes.push(at);
+    isElected ||= LINE_PATTERNS.elected.test(message);
+    wasMaster ||= LINE_PATTERNS.demoted.test(message);
+    if (LINE_PATTERNS.fullResync.test(message)) request = undefined;
+    if (parentId || LINE_PATTERNS.linked.test(message) || LINE_PATTERNS.started.test(message)) {
       linkLostAt = undefined;
       isElected = false;
       wasMaster = false;
@@ -168,17 +174,23 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
 }
 
 /** The replication id of the master that refused to continue from a position in a stream that it did not know. */
-export const refusingStream = (logs: ReplicationLogs, position: Position): string | undefined =>
-  [...logs.values()].flatMap(({ refusals }) => streamsRefusing(refusals, position))[0];
+export const findRefusingStreamId = (logs: ReplicationLogs, position: StreamPosition): string | undefined =>
+  [...logs.values()].flatMap(({ refusals }) => refusingStreamIds(refusals, position))[0];
 
 /** The replication ids that a server had when it refused a position, because it did not know that stream. */
-export const streamsRefusing = (refusals: readonly Refusal[], { replicationId }: Position): string[] =>
+export const refusingStreamIds = (
+  refusals: readonly PsyncRefusal[],
+  { replicationId }: StreamPosition,
+): string[] =>
   refusals.flatMap((one) => (one.kind === 'otherId' && one.askedId === replicationId ? one.ownId : []));
 
 /** The forks in the logs, and those in INFO of which the logs say nothing. */
-export function knownForks(topology: TopologySnapshot, logs: ReplicationLogs): (Fork & Partial<Promotion>)[] {
+export function knownForks(
+  topology: TopologySnapshot,
+  logs: ReplicationLogs,
+): (StreamFork & Partial<LoggedPromotion>)[] {
   const logged = [...logs].flatMap(([node, { promotions }]) => promotions.map((one) => ({ ...one, node })));
-  const isLogged = (fork: Fork): boolean =>
+  const isLogged = (fork: StreamFork): boolean =>
     logged.some(({ replicationId }) => replicationId === fork.replicationId);
   return [
     ...logged.filter(({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster'),

@@ -6,26 +6,26 @@ import type { ReplicationLogs } from './replication-log';
 /**
  * The losses of masters that were cut off, came back from a restart as masters, and then had to copy another one. Such a
  * master has forgotten its stream, so only the record of the partition links its log to the writes that it had.
- * @param explained the replication ids of the streams whose ends the logs explain by themselves
+ * @param explainedStreams the replication ids of the streams whose ends the logs explain by themselves
  */
 export function lossesAfterRestart(
   topology: TopologySnapshot,
   logs: ReplicationLogs,
-  explained: readonly string[],
+  explainedStreams: readonly string[],
   now: number,
 ): DataLoss[] {
   const { since = now, masters = [] } = topology.unhealed ?? {};
   return masters.flatMap(({ id, stream }): DataLoss[] => {
     const node = topology.nodes.find((one) => one.id === id);
-    const heir = node && masterOf(node, topology);
+    const successor = node && masterOf(node, topology);
     const hasCopied = logs
       .get(id)
       ?.failedResyncs.some(
         ({ at, wasMaster, position: { replicationId } }) =>
-          wasMaster && at >= since && replicationId !== stream && !explained.includes(replicationId),
+          wasMaster && at >= since && replicationId !== stream && !explainedStreams.includes(replicationId),
       );
-    return heir && hasCopied
-      ? [{ kind: 'discarded', node: id, heir: heir.id, stream, at: now, writes: { least: 0 } }]
+    return successor && hasCopied
+      ? [{ kind: 'discarded', node: id, heir: successor.id, stream, at: now, writes: { least: 0 } }]
       : [];
   });
 }
@@ -50,21 +50,21 @@ export function rollbacksIn(logs: ReplicationLogs): Rollback[] {
     failedResyncs.flatMap(({ at, position, wasMaster, linkedAt, hadLoadedKeys = false }): Rollback[] => {
       if (wasMaster || linkedAt === undefined) return [];
       const refusal = refusals.find(
-        ({ start, ...one }) =>
+        ({ start, ...candidate }) =>
           start &&
           start.at > linkedAt &&
           start.at <= at &&
           start.loaded !== 'appendOnlyFile' &&
-          (one.kind === 'tooFar'
-            ? one.askedOffset === position.offset
-            : one.askedId === position.replicationId),
+          (candidate.kind === 'tooFar'
+            ? candidate.askedOffset === position.offset
+            : candidate.askedId === position.replicationId),
       );
       if (!refusal) return [];
-      const lost = { node: refusal.node, stream: position.replicationId, at };
+      const lossBase = { node: refusal.node, stream: position.replicationId, at };
       const loss: Rollback['loss'] =
         refusal.start?.loaded === 'nothing'
-          ? { kind: 'restartedEmpty', ...lost, isEverywhere: false }
-          : { kind: 'restartedStale', ...lost, writes: { least: 0 } };
+          ? { kind: 'restartedEmpty', ...lossBase, isEverywhere: false }
+          : { kind: 'restartedStale', ...lossBase, writes: { least: 0 } };
       const bytes = refusal.kind === 'tooFar' ? refusal.askedOffset - refusal.lastOffset : undefined;
       return [{ loss, replica, offset: position.offset, linkedAt, hadLoadedKeys, bytes }];
     }),

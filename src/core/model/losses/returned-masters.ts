@@ -3,13 +3,13 @@
  * Offsets do not count the writes that it accepts until it is demoted, but its command statistics do.
  */
 
-import { endOf, type Position } from '../copies/copy';
+import { endOfStream, type StreamPosition } from '../copies/copy';
 import type { WriteCount } from '../format';
 import { commandCounts } from '../parse/client-list';
 import type { Info } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
-import { nodeAt } from '../topology';
-import { knownForks, type ReplicationLogs, refusingStream } from './replication-log';
+import { findNodeAt } from '../topology';
+import { findRefusingStreamId, knownForks, type ReplicationLogs } from './replication-log';
 import type { Rollback } from './restarted-masters';
 import { lastSharedOffset } from './stream-forks';
 
@@ -20,7 +20,7 @@ export interface ReturnedMaster {
   /** The replication id that it had in between. */
   readonly stream: string;
   /** How much the heir has of the stream from before the restart. */
-  readonly inherited: Position;
+  readonly inherited: StreamPosition;
   readonly startedAt: number;
   readonly demotedAt: number;
   /** Whether it has neither been promoted nor copied a master again since. */
@@ -35,19 +35,23 @@ export function findReturnedMasters(topology: TopologySnapshot, logs: Replicatio
     failedResyncs.flatMap(({ at, position, masterSince, promotion }) => {
       if (masterSince === undefined) return [];
       const lastLinkedAt = linkTimes.findLast((time) => time <= masterSince) ?? Number.NEGATIVE_INFINITY;
-      const ofItsReplica = forks.findLast(
+      const replicaPromotion = forks.findLast(
         (fork) =>
           fork.master !== undefined &&
-          nodeAt(topology, ...fork.master)?.id === node &&
+          findNodeAt(topology, ...fork.master)?.id === node &&
           fork.at !== undefined &&
           fork.at > lastLinkedAt &&
           fork.at <= at,
       );
       // Sentinels can also replace a promoted node by one that has never followed it.
-      const heirStream = promotion && refusingStream(logs, position);
-      const replacement = ofItsReplica ?? forks.find(({ replicationId }) => replicationId === heirStream);
+      const successorStream = promotion && findRefusingStreamId(logs, position);
+      const replacement =
+        replicaPromotion ?? forks.find(({ replicationId }) => replicationId === successorStream);
       // If a node has continued its new stream, offsets tell what was discarded.
-      if (!replacement || lastSharedOffset(position, endOf(replacement.replicationId), forks) !== undefined)
+      if (
+        !replacement ||
+        lastSharedOffset(position, endOfStream(replacement.replicationId), forks) !== undefined
+      )
         return [];
       const hasSameCopy = [...failedResyncs, ...promotions].every((event) => event.at <= at);
       const stream = position.replicationId;

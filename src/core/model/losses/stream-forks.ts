@@ -1,35 +1,35 @@
 /** Each promotion starts a replication stream with a new id, which continues the old one from some offset. */
 
-import type { Position } from '../copies/copy';
-import { forkOf } from '../copies/running-copy';
+import type { StreamPosition } from '../copies/copy';
+import { forkPositionOf } from '../copies/running-copy';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { mastersOf, replicationOf } from '../topology';
 
-export interface Fork {
+export interface StreamFork {
   /** The id of the node that started the stream. */
   readonly node: string;
   readonly replicationId: string;
   /** The last byte that it has of the earlier stream. */
-  readonly parent: Position;
+  readonly parent: StreamPosition;
 }
 
 /** A replica's second id only tells how far that replica had come, so masters alone are asked. */
-export const forksInReplies = (topology: TopologySnapshot): Fork[] =>
+export const forksInReplies = (topology: TopologySnapshot): StreamFork[] =>
   mastersOf(topology).flatMap((node) => {
     const replication = replicationOf(node);
     if (!replication) return [];
     const { replicationId } = replication;
-    return forkOf(replication).map((parent) => ({ node: node.id, replicationId, parent }));
+    return forkPositionOf(replication).map((parent) => ({ node: node.id, replicationId, parent }));
   });
 
 /** Where a responding data node stands. A replica that has never synchronized stands nowhere. */
-export function positionOf(node: NodeSnapshot): Position | undefined {
+export function streamPositionOf(node: NodeSnapshot): StreamPosition | undefined {
   const replication = replicationOf(node);
   return replication && { replicationId: replication.replicationId, offset: replication.offset };
 }
 
 /** A position, followed by the points at which its stream and each earlier one began. */
-function ancestry(position: Position, forks: readonly Fork[]): Position[] {
+function ancestry(position: StreamPosition, forks: readonly StreamFork[]): StreamPosition[] {
   const path = [position];
   for (let current = position; ;) {
     const parent = forks.find(({ replicationId }) => replicationId === current.replicationId)?.parent;
@@ -40,7 +40,11 @@ function ancestry(position: Position, forks: readonly Fork[]): Position[] {
 }
 
 /** The offset of the last byte that two copies have in common; undefined if they have no known history in common. */
-export function lastSharedOffset(a: Position, b: Position, forks: readonly Fork[]): number | undefined {
+export function lastSharedOffset(
+  a: StreamPosition,
+  b: StreamPosition,
+  forks: readonly StreamFork[],
+): number | undefined {
   const pathOfB = ancestry(b, forks);
   for (const { replicationId, offset } of ancestry(a, forks)) {
     const other = pathOfB.find((one) => one.replicationId === replicationId);

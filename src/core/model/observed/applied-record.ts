@@ -11,18 +11,18 @@ export interface AppliedRecord {
 
 /**
  * The recorded spec, with what additions and removals have changed since.
- * @param counted the spec from the labels, with the current sizes
+ * @param labelSpec the spec from the labels, with the current sizes
  */
-export function recordedSpec(counted: Spec, nodes: readonly string[], record: AppliedRecord): Spec {
+export function recordedSpec(labelSpec: Spec, nodes: readonly string[], record: AppliedRecord): Spec {
   const { spec } = record;
-  if (spec.shape === counted.shape && nodes.join() === record.nodes.join()) return spec;
-  if (spec.shape === 'cluster' && counted.shape === 'cluster')
-    return { ...spec, masters: counted.masters, replicasPerMaster: counted.replicasPerMaster };
-  if (spec.shape === 'cluster' || counted.shape === 'cluster') return counted;
-  if (counted.shape === 'replication')
-    return spec.shape === 'replication' ? { ...spec, replicas: counted.replicas } : counted;
-  const { maxmemoryMb: _replaced, ...labeled } = counted;
-  const { shape, replicas, sentinels } = counted;
-  const { quorum } = spec.shape === 'sentinel' && spec.sentinels === sentinels ? spec : counted;
-  return { ...labeled, ...spec, shape, replicas, sentinels, quorum };
+  if (spec.shape === labelSpec.shape && nodes.join() === record.nodes.join()) return spec;
+  if (spec.shape === 'cluster' && labelSpec.shape === 'cluster')
+    return { ...spec, masters: labelSpec.masters, replicasPerMaster: labelSpec.replicasPerMaster };
+  if (spec.shape === 'cluster' || labelSpec.shape === 'cluster') return labelSpec;
+  if (labelSpec.shape === 'replication')
+    return spec.shape === 'replication' ? { ...spec, replicas: labelSpec.replicas } : labelSpec;
+  const { maxmemoryMb: _replaced, ...labelFields } = labelSpec;
+  const { shape, replicas, sentinels } = labelSpec;
+  const { quorum } = spec.shape === 'sentinel' && spec.sentinels === sentinels ? spec : labelSpec;
+  return { ...labelFields, ...spec, shape, replicas, sentinels, quorum };
 }

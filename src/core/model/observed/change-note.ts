@@ -25,7 +25,7 @@ export interface ChangedNode {
   readonly port?: number | undefined;
 }
 
-export interface SettingChange extends ChangedNode {
+export interface TemporarySettingChange extends ChangedNode {
   readonly kind: 'setting';
   readonly name: TemporarySetting;
   readonly before: string;
@@ -49,7 +49,7 @@ export interface RestartChange extends ChangedNode {
   readonly runId?: string | undefined;
 }
 
-export type TemporaryChange = SettingChange | LockoutChange | RestartChange;
+export type TemporaryChange = TemporarySettingChange | LockoutChange | RestartChange;
 
 /** A server's settings and users before a restart. It can contain `masterauth`, so it is kept in a file, not a label. */
 export interface SavedSettings {
@@ -80,7 +80,7 @@ interface NodeIdentity {
   readonly container?: { readonly id: string } | undefined;
 }
 
-export const changedNode = ({ id, container, port }: NodeIdentity): ChangedNode => ({
+export const toChangedNode = ({ id, container, port }: NodeIdentity): ChangedNode => ({
   node: id,
   container: container?.id,
   port,

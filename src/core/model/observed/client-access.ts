@@ -4,12 +4,12 @@ import type { Text } from '../text';
  * What a client meets at an address. `silent`: nothing replies. `refused`: the server turns it away. `other`: another server
  * or program replies. `unverified`: a server replies, but does not say which it is.
  */
-export type Arrival =
+export type ConnectionOutcome =
   | { readonly outcome: 'reached' }
   | { readonly outcome: 'silent' | 'refused' | 'other' | 'unverified'; readonly cause: string };
 
 /** What one node needs, so that clients outside its network can reach it. */
-export interface NodeCure {
+export interface NodeAccessFix {
   readonly nodeId: string;
   readonly name: string;
   /** Ports that have to be published, as `docker run -p` takes them. */
@@ -18,8 +18,8 @@ export interface NodeCure {
   readonly settings: readonly string[];
 }
 
-export interface AccessCure {
-  readonly nodes: readonly NodeCure[];
+export interface ClientAccessFix {
+  readonly nodes: readonly NodeAccessFix[];
   /** How to make those changes, and what they cost. */
   readonly notes: readonly Text[];
   /** What works without a change to any server. */
@@ -29,12 +29,12 @@ export interface AccessCure {
 }
 
 /** This machine, a container beside the servers, and another machine. */
-export const CLIENT_PLACES = ['host', 'container', 'remote'] as const;
+export const CLIENT_ORIGINS = ['host', 'container', 'remote'] as const;
 
-export type ClientPlace = (typeof CLIENT_PLACES)[number];
+export type ClientOrigin = (typeof CLIENT_ORIGINS)[number];
 
 /** Whether a client without an address map can use a topology from one place. */
-export interface Verdict {
+export interface AccessVerdict {
   readonly answer: 'yes' | 'no' | 'unknown';
   /** Whether we have connected from there. If not, it is worked out from addresses, ports and settings. */
   readonly isTried: boolean;
@@ -44,11 +44,11 @@ export interface Verdict {
   readonly way?: Text | undefined;
   /** Set for a no if nothing suggests that a client is meant to be there. */
   readonly isIntended?: boolean | undefined;
-  readonly cure?: AccessCure | undefined;
+  readonly cure?: ClientAccessFix | undefined;
 }
 
 /** It never affects the health. */
-export interface ClientAccess extends Readonly<Record<ClientPlace, Verdict>> {
+export interface ClientAccess extends Readonly<Record<ClientOrigin, AccessVerdict>> {
   /** The host name of this machine. */
   readonly machine: string;
 }

@@ -73,7 +73,7 @@ export interface RequestSummary {
   readonly hung?: boolean;
 }
 
-export interface Requests {
+export interface RequestReport {
   /** Without the query, which may hold a token. */
   readonly url: string;
   readonly summary: RequestSummary;
@@ -87,7 +87,7 @@ export interface ProgramRun {
   readonly command: string;
   /** Set if it ended by itself. */
   readonly exitCode?: number | undefined;
-  readonly requests?: Requests | undefined;
+  readonly requests?: RequestReport | undefined;
   /** Set if the drill was canceled before its end, so that the requests were not checked. */
   readonly canceled?: boolean;
 }
@@ -107,7 +107,7 @@ export interface ScriptRun {
 }
 
 /** A period in which none of a client's writes were acknowledged. */
-export interface Outage {
+export interface WriteOutage {
   /** ms after the fault began; slightly negative if the last write was acknowledged just before it. */
   readonly fromMs: number;
   readonly forMs: number;
@@ -122,7 +122,7 @@ export interface WriteError {
 /**
  * Acknowledged and failed writes per interval of `COUNTED_MS`, starting `BEFORE_FAULT_MS` before the fault.
  */
-export interface WriteCounts {
+export interface WritesPerInterval {
   readonly acknowledged: readonly number[];
   readonly failed: readonly number[];
 }
@@ -132,15 +132,15 @@ export interface ClientImpact {
   /** Name of the master it wrote to at first. */
   readonly master: string;
   /** Waits long enough for a user to notice, in chronological order. */
-  readonly waits: readonly Outage[];
+  readonly waits: readonly WriteOutage[];
   readonly acknowledged: number;
   /** Acknowledged writes that were missing afterwards; undefined: no node could be asked. */
   readonly lost: number | undefined;
   readonly refusals: readonly WriteError[];
-  readonly writes: WriteCounts;
+  readonly writes: WritesPerInterval;
 }
 
-export interface DrillResult {
+export interface DrillOutcome {
   readonly shape: Shape;
   readonly fault: Fault;
   readonly victim: NodeRef;
@@ -172,13 +172,13 @@ export interface DrillResult {
 }
 
 /** An event and its time, in ms after the fault began. */
-export interface Occurrence {
+export interface DrillEvent {
   readonly afterMs: number;
   readonly what: Text;
 }
 
 /** A drill as stored in its timeline entry. It must hold all a report needs, because nothing else is kept. */
-export interface DrillReport extends DrillResult {
+export interface DrillReport extends DrillOutcome {
   /** What happened between the fault and the end, in chronological order. */
-  readonly events: readonly Occurrence[];
+  readonly events: readonly DrillEvent[];
 }

@@ -21,17 +21,17 @@ export interface NodeEvidence {
   /** For a master: the server that its command or file tells it to replicate. */
   readonly followsAtStart?: { readonly ip: string; readonly port: number } | undefined;
   /** Undefined if its command and configuration file were not read, or not completely. */
-  readonly startsWith?: StartsWith | undefined;
+  readonly startsWith?: StartupChoices | undefined;
   /** A data node's configuration; undefined if it was not asked or refused. */
   readonly config?: ConfigEvidence | undefined;
   /**
    * A data node's counters now and about a minute ago. Not compared from round to round: rounds are most frequent when
    * things are worst.
    */
-  readonly counters?: Counters | undefined;
-  readonly earlier?: Counters | undefined;
+  readonly counters?: ReplicationCounters | undefined;
+  readonly earlier?: ReplicationCounters | undefined;
   /** The masters a sentinel monitors; undefined for other nodes. */
-  readonly monitored?: readonly MonitoredEvidence[] | undefined;
+  readonly monitored?: readonly MonitoredMasterEvidence[] | undefined;
   /** A sentinel's configuration file. */
   readonly file?: SentinelFileEvidence | undefined;
   readonly container?: ContainerEvidence | undefined;
@@ -41,7 +41,7 @@ export interface NodeEvidence {
   /** The servers of other topologies that can get at its data files. */
   readonly otherServers?: readonly OtherServer[];
   readonly client?: ClientEvidence | undefined;
-  readonly left?: LeftContainer | undefined;
+  readonly left?: LeftoverContainer | undefined;
   /** A setting that we have changed on it, and not set back. */
   readonly hold?: Hold | undefined;
   /** Whether it is a sentinel that we have paused around the start of an old master. */
@@ -57,17 +57,17 @@ export interface NodeEvidence {
   /** Set for nodes that do not answer in time: CPU use, where 1 is one full core. */
   readonly coreShare?: number | undefined;
   /** As the server reports them or, if it cannot be asked, as far as its command and file set them. */
-  readonly settings?: Settings | undefined;
+  readonly settings?: ObservedSettings | undefined;
   /** Whether a command may have changed its settings or its role since it started; undefined if it does not say. */
   readonly changedSinceStart?: { readonly settings: boolean; readonly role: boolean } | undefined;
   /** Whom it lets in, according to its ACL. */
-  readonly access?: ServerAccess | undefined;
+  readonly access?: ServerAuthRules | undefined;
   readonly deniedCommands?: readonly DeniedCommands[] | undefined;
   /** The users as which sentinels are connected to it. Asked only if some user is restricted. */
   readonly sentinelUsers?: readonly string[] | undefined;
   /** What its ACL has refused, newest first. */
   readonly aclLog?: readonly AclLogEntry[] | undefined;
-  readonly wrongClients?: WrongClients | undefined;
+  readonly wrongClients?: MisdirectedCommandCounts | undefined;
   /** Since it started, and since the previous evidence. */
   readonly errors?: ErrorCounts | undefined;
   readonly newErrors?: ErrorCounts | undefined;
@@ -77,7 +77,7 @@ export interface NodeEvidence {
    */
   readonly mayHideHostnames?: boolean | undefined;
   /** Set for a sentinel, or a replica under sentinels, that has or may have a host name for its master. */
-  readonly lookup?: LookupEvidence | undefined;
+  readonly lookup?: DnsLookupEvidence | undefined;
   /** Sentinels of other topologies that this one is mixed up with. */
   readonly foreignSentinels?: readonly ForeignSentinel[];
   /** Commands that a failover needs and that the server does not know, for example because they were renamed. */
@@ -94,7 +94,7 @@ export interface NodeEvidence {
   readonly writesPaused?: boolean | 'unknown' | undefined;
   readonly isLogUnreadable?: true;
   /** The end of its log. Read only if something is wrong with it. */
-  readonly log?: readonly LogEntry[] | undefined;
+  readonly log?: readonly ServerLogEntry[] | undefined;
   /** What the log or the engine says about why its server exited or did not start. */
   readonly fatalLine?: string | undefined;
   /** The last log line in which a replica without a link says why. */
@@ -117,7 +117,7 @@ export interface NodeEvidence {
  * The container that a node had when its recreation was interrupted. `unreplaced`: it still is the node's container.
  * `replaced`: a new one has been started.
  */
-export type LeftContainer = { readonly name: string; readonly status: string } & (
+export type LeftoverContainer = { readonly name: string; readonly status: string } & (
   | { readonly kind: 'unreplaced' }
   | { readonly kind: 'replaced'; readonly hasOwnData: boolean }
 );
@@ -200,10 +200,10 @@ const SETTING_NAMES = [
 
 export type SettingName = (typeof SETTING_NAMES)[number];
 
-export type Settings = Readonly<Partial<Record<SettingName, string>>>;
+export type ObservedSettings = Readonly<Partial<Record<SettingName, string>>>;
 
 /** The settings of a data node that may be its owner's choice. */
-export const CHOICES = [
+export const OWNER_CHOICE_SETTINGS = [
   'cluster-replica-no-failover',
   'repl-backlog-size',
   'replica-read-only',
@@ -211,19 +211,19 @@ export const CHOICES = [
 ] as const;
 
 /** What its command and configuration file say about them. */
-export type StartsWith = Readonly<Partial<Record<(typeof CHOICES)[number], string>>>;
+export type StartupChoices = Readonly<Partial<Record<(typeof OWNER_CHOICE_SETTINGS)[number], string>>>;
 
 /** Picks the settings from the lines of a configuration, each split into words. The last of several counts. */
-export function settingsIn(directives: Iterable<readonly string[]>): Settings {
+export function pickObservedSettings(directives: Iterable<readonly string[]>): ObservedSettings {
   const settings: Partial<Record<SettingName, string>> = {};
   for (const words of directives) {
-    const length = (words[0] === 'sentinel' || words[0] === 'user') && words.length > 2 ? 2 : 1;
-    const written = words.slice(0, length).join(' ').toLowerCase();
-    const name = SETTING_NAMES.find((known) => known === written);
+    const nameLength = (words[0] === 'sentinel' || words[0] === 'user') && words.length > 2 ? 2 : 1;
+    const rawName = words.slice(0, nameLength).join(' ').toLowerCase();
+    const name = SETTING_NAMES.find((known) => known === rawName);
     // The other rules of a user include its passwords.
     if (name === 'user default') settings[name] = words.findLast((w) => w === 'on' || w === 'off') ?? '';
     else if (words[0] === 'user') settings.user = words[1] ?? '';
-    else if (name) settings[name] = words.slice(length).join(' ');
+    else if (name) settings[name] = words.slice(nameLength).join(' ');
   }
   return settings;
 }
@@ -242,7 +242,7 @@ export const SENTINEL_COMMANDS = [
 ] as const;
 
 /** What sentinels send to each other to agree on a failover. */
-export const PEER_COMMANDS = ['ping', 'sentinel|is-master-down-by-addr'] as const;
+export const SENTINEL_PEER_COMMANDS = ['ping', 'sentinel|is-master-down-by-addr'] as const;
 
 export const REPLICA_COMMANDS = ['psync', 'replconf'] as const;
 
@@ -269,7 +269,7 @@ export interface AclLogEntry {
 }
 
 /** How many commands a server has refused since it started, because their clients took it for something else. */
-export interface WrongClients {
+export interface MisdirectedCommandCounts {
   /** Requests for the map of a cluster, while cluster mode is off. */
   readonly cluster: number;
   /** Writes while it was a replica. */
@@ -281,7 +281,7 @@ export interface WrongClients {
 /** Refused connections, logins and commands, by their field in INFO. */
 export type ErrorCounts = Readonly<Record<string, number>>;
 
-export interface LookupEvidence {
+export interface DnsLookupEvidence {
   /** An address if that is known to be all that it has. Nothing is looked up then. */
   readonly name: string;
   /** Set if it is not known whether it has a name at all. That of the master's container is tried instead. */
@@ -321,9 +321,9 @@ export interface ConfigEvidence {
   readonly persistent: boolean;
   /** The directory it writes its data to. */
   readonly dir: string;
-  readonly access: ServerAccess;
+  readonly access: ServerAuthRules;
   /** How it logs in to its master; undefined: without a password. */
-  readonly masterLogin: ShownLogin | undefined;
+  readonly masterLogin: MaskedLogin | undefined;
   /** 0: a master accepts writes even without replicas. */
   readonly minReplicasToWrite: number;
   /** Seconds. */
@@ -340,7 +340,7 @@ export interface ConfigEvidence {
 }
 
 /** Values that only grow, so that two samples give a rate. */
-export interface Counters {
+export interface ReplicationCounters {
   /** ms since 1970. */
   readonly at: number;
   /** Full syncs it has served to replicas since it started. */
@@ -355,7 +355,7 @@ export interface Counters {
   readonly machineMemory: number;
 }
 
-export interface MonitoredEvidence {
+export interface MonitoredMasterEvidence {
   readonly name: string;
   readonly quorum: number;
   readonly downAfterMs: number;
@@ -369,9 +369,9 @@ export interface SentinelFileEvidence {
   /** Other settings in the file, each with the master name it applies to. */
   readonly settings: readonly { readonly setting: string; readonly name: string }[];
   /** How it logs in to the servers of each master name; names without a password are left out. */
-  readonly logins: readonly (ShownLogin & { readonly name: string })[];
+  readonly logins: readonly (MaskedLogin & { readonly name: string })[];
   /** How it logs in to other sentinels. */
-  readonly peerLogin?: ShownLogin | undefined;
+  readonly peerLogin?: MaskedLogin | undefined;
   /** The commands that it sends under another name, in lower case. */
   readonly renamed?: readonly string[];
   /** Whether a sentinel has ever saved its state in the file, as it does when it first starts. */
@@ -385,7 +385,7 @@ export interface ModulesEvidence extends BundledModules {
   readonly ended: string | undefined;
 }
 
-export interface Mount {
+export interface ContainerMount {
   readonly type: string;
   readonly destination: string;
   /** The volume's name, or the path on the engine's host. */
@@ -406,7 +406,7 @@ export interface UnreadConfig {
 }
 
 /** A file in which a server keeps its state. */
-export interface DataFile {
+export interface ServerDataFile {
   /** The setting that names it. */
   readonly setting: 'dbfilename' | 'appendfilename' | 'cluster-config-file';
   /** Where it is on its machine, whatever a container calls it. */
@@ -419,11 +419,11 @@ export interface DataFile {
 export interface OtherServer {
   readonly id: string;
   readonly name: string;
-  readonly files: readonly DataFile[];
+  readonly files: readonly ServerDataFile[];
 }
 
 /** Whether a folder is the mount point itself or lies below it. */
-export const isBelow = (folder: string, mountPoint: string): boolean =>
+export const isWithinPath = (folder: string, mountPoint: string): boolean =>
   `${folder}/`.startsWith(`${mountPoint}/`);
 
 export interface NetworkEvidence {
@@ -436,7 +436,7 @@ export interface NetworkEvidence {
   readonly isFixed: boolean;
 }
 
-export interface PublishedPort {
+export interface PortBinding {
   readonly inside: number;
   readonly outside: number;
   /** The address of the host; empty or 0.0.0.0 for all. */
@@ -459,8 +459,8 @@ export interface ContainerEvidence extends ProcessFacts {
   readonly networkOwner?: string | undefined;
   /** The host names that resolve to it while it runs. */
   readonly names?: readonly string[];
-  readonly mounts: readonly Mount[];
-  readonly ports?: readonly PublishedPort[];
+  readonly mounts: readonly ContainerMount[];
+  readonly ports?: readonly PortBinding[];
   /** Another container that occupies a port this one publishes or, on the host's network, listens on. */
   readonly portTaken?: { readonly port: number; readonly by: string } | undefined;
 }
@@ -470,7 +470,7 @@ export interface SlotKeys {
   readonly keys: number;
 }
 
-export interface FoundKeys {
+export interface FoundStrandedKeys {
   readonly kind: 'found';
   readonly keys: number;
   /** Undefined if the server does not tell in which slots they are. */
@@ -478,10 +478,10 @@ export interface FoundKeys {
 }
 
 /** `moving`: a migration may explain such keys. `unknown`: the server did not count them. */
-export type StrandedKeys = FoundKeys | { readonly kind: 'none' | 'moving' | 'unknown' };
+export type StrandedKeys = FoundStrandedKeys | { readonly kind: 'none' | 'moving' | 'unknown' };
 
 /** Whom a server lets in. Shown to users, so it never holds passwords or their hashes. */
-export interface ServerAccess {
+export interface ServerAuthRules {
   /** For clients that give no user name and so become `default`: `open` to all, `password` required, or `closed`. */
   readonly unnamed: 'open' | 'password' | 'closed';
   /** Users who can log in; undefined if the server has no users (before 6.0) or does not say. */
@@ -491,18 +491,18 @@ export interface ServerAccess {
 }
 
 /** How one server logs in to another. It always sends a password; without a name it logs in as `default`. */
-export interface ShownLogin {
+export interface MaskedLogin {
   readonly user: string | undefined;
   readonly fingerprint?: string | undefined;
 }
 
-export type LoginFault = 'noPassword' | 'noName' | 'unknownName' | 'wrongPassword';
+export type LoginProblem = 'noPassword' | 'noName' | 'unknownName' | 'wrongPassword';
 
 /** Why a server would refuse this login, or a client without one; undefined if nothing speaks against it. */
-export function loginFault(
-  { unnamed, users, passwords = [] }: ServerAccess,
-  login: ShownLogin | undefined,
-): LoginFault | undefined {
+export function findLoginProblem(
+  { unnamed, users, passwords = [] }: ServerAuthRules,
+  login: MaskedLogin | undefined,
+): LoginProblem | undefined {
   if (login === undefined) return unnamed === 'open' ? undefined : 'noPassword';
   if (login.user === undefined && unnamed === 'closed') return 'noName';
   if (login.user !== undefined && users && !users.includes(login.user)) return 'unknownName';
@@ -512,16 +512,19 @@ export function loginFault(
 }
 
 /** Describes the access rules in terms of the server's own settings. */
-export function entranceWords({ unnamed, users }: ServerAccess): string {
+export function describeAuthRules({ unnamed, users }: ServerAuthRules): string {
   if (!users && unnamed !== 'closed')
     return unnamed === 'open' ? 'requirepass is not set' : 'requirepass is set';
-  const standard = {
+  const defaultUserTexts = {
     open: 'the default user needs no password: requirepass is not set',
     password: 'the default user has a password, as with requirepass',
     closed: 'user default is off',
   };
-  const named = (users ?? []).filter((user) => user !== 'default');
-  return [standard[unnamed], ...(named.length > 0 ? [`may log in: ${named.join(', ')}`] : [])].join('; ');
+  const namedUsers = (users ?? []).filter((user) => user !== 'default');
+  return [
+    defaultUserTexts[unnamed],
+    ...(namedUsers.length > 0 ? [`may log in: ${namedUsers.join(', ')}`] : []),
+  ].join('; ');
 }
 
 export interface BundledModules {
@@ -532,7 +535,7 @@ export interface BundledModules {
 }
 
 /** One message in a container's log. It is a single line without secrets or control characters. */
-export interface LogEntry {
+export interface ServerLogEntry {
   /** `plain`: written without a level, as shells do. */
   readonly level: 'warning' | 'notice' | 'plain';
   /** Set for the server's own entries, in ms since 1970. Servers log local time, which is read as UTC. */

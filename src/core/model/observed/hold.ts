@@ -1,12 +1,12 @@
 /** The settings with which a failover is held off, and their values meanwhile. */
-export const HELD = {
+export const HOLD_VALUES = {
   'replica-priority': '0',
   'cluster-replica-no-failover': 'yes',
   /** Two minutes, and a value that nobody chooses. A restart that takes longer leads to a failover after all. */
   'down-after-milliseconds': '120001',
 } as const;
 
-export type HeldSetting = keyof typeof HELD;
+export type HeldSetting = keyof typeof HOLD_VALUES;
 
 /** A setting that we have changed so that no failover loses data. Nodes are given by id. */
 export interface Hold {

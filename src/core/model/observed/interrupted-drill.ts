@@ -13,7 +13,7 @@ export interface DrillRecord {
   /** How the node kept its data, according to its server, which cannot be asked once it is killed. */
   readonly persistence?: Persistence | undefined;
   /** The networks the container was attached to, with its address and aliases there. */
-  readonly networks: readonly NetworkPlace[];
+  readonly networks: readonly NetworkAttachment[];
   /** Key prefixes of the drill's clients. */
   readonly keys: readonly string[];
   /** How many processes the container could have before a drill that limits them; -1: any number. */
@@ -22,7 +22,7 @@ export interface DrillRecord {
   readonly pausesInstead?: boolean | undefined;
 }
 
-interface NetworkPlace {
+interface NetworkAttachment {
   readonly name: string;
   readonly address?: string | undefined;
   readonly aliases?: readonly string[] | undefined;
@@ -40,7 +40,7 @@ export interface InterruptedDrill extends StoredDrill {
 }
 
 /** Save points that are never due. Without any, a server accepts writes even if it could not save its data. */
-export const NEVER_DUE = '1000000000 1';
+export const NEVER_DUE_SAVE_POINTS = '1000000000 1';
 
 /** Part of every key that a drill's clients write. No other keys are ever deleted. */
-export const DRILL_KEY = 'redis-topology-lab:drill:';
+export const DRILL_KEY_MARKER = 'redis-topology-lab:drill:';

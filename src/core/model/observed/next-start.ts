@@ -1,4 +1,4 @@
-import type { Place } from '../../startup/traced';
+import type { FilePosition } from '../../startup/traced';
 import type { Text } from '../text';
 
 /** What `docker compose down` and `up` would make of a topology, and how to change its files for the better. */
@@ -18,19 +18,19 @@ export interface NextStart {
   /** Why the files were not read, or are left alone. */
   readonly obstacle: Text | undefined;
   /** The place in a file at which reading stopped, if that is the obstacle. */
-  readonly obstaclePlace?: Place;
-  readonly patch: Patch | undefined;
+  readonly obstaclePlace?: FilePosition;
+  readonly patch: ComposePatch | undefined;
   /** Each change in words, those of the patch included. */
   readonly edits: readonly Text[];
 }
 
 /** A `NextStart` for display, without the content of any file. */
-export interface ShownStart
+export interface NextStartSummary
   extends Pick<NextStart, 'isRead' | 'outlook' | 'problems' | 'notChecked' | 'obstacle'> {
   readonly hasPatch: boolean;
 }
 
-export function shownStart(start: NextStart): ShownStart {
+export function summarizeNextStart(start: NextStart): NextStartSummary {
   const { isRead, outlook, problems, notChecked, obstacle, patch } = start;
   return { isRead, outlook, problems, notChecked, obstacle, hasPatch: patch !== undefined };
 }
@@ -40,7 +40,7 @@ export interface StartProblem {
   readonly what: Text;
   readonly losesData: boolean;
   /** The lines that cause it. */
-  readonly places: readonly (Place & Pick<PatchedFile, 'name'>)[];
+  readonly places: readonly (FilePosition & Pick<PatchedFile, 'name'>)[];
   readonly nodeIds: readonly string[];
   /** The present findings that have the same cause. */
   readonly findingIds: readonly string[];
@@ -53,7 +53,7 @@ export interface StartProblem {
   readonly byHand: readonly Text[];
 }
 
-export interface Patch {
+export interface ComposePatch {
   /** The project's folder, to which the names in the diff are relative. */
   readonly folder: string;
   readonly files: readonly PatchedFile[];
@@ -62,11 +62,11 @@ export interface Patch {
   /** The next start from the patched files. */
   readonly result: Pick<NextStart, 'outlook' | 'problems' | 'notChecked'>;
   /** What would keep each data node's keys, once the patch is applied. */
-  readonly dataKeeping: readonly DataKeeping[];
+  readonly dataKeeping: readonly DataRetention[];
   /** What Compose and the engine add to the plan. Every patch that is offered has it. */
   readonly review?: PatchReview | undefined;
   /** The servers whose data is backed up before it is applied. Every patch that is offered has them. */
-  readonly atStake?: readonly ServerAtStake[];
+  readonly atStake?: readonly ServerToBackUp[];
   /** Set once it is applied: a sentence for each backup that was made first, or that the user has done without. */
   readonly backups?: readonly Text[];
 }
@@ -77,11 +77,11 @@ export interface PatchReview {
   /** The other files that Compose reads, as they were then. Contains secrets. */
   readonly otherInputs: readonly Pick<PatchedFile, 'path' | 'before'>[];
   /** One for each project in which a container has to change. */
-  readonly steps: readonly NextStep[];
+  readonly steps: readonly PatchRolloutStep[];
 }
 
 /** The gentlest way to make a patch take effect. */
-export interface NextStep {
+export interface PatchRolloutStep {
   /** Where the commands are to be run, one after the other. */
   readonly folder: string;
   readonly commands: readonly string[];
@@ -98,7 +98,7 @@ export interface NextStep {
 }
 
 /** What would carry a data node's keys into a new container. */
-export interface DataKeeping {
+export interface DataRetention {
   readonly project: string;
   readonly service: string;
   readonly isMaster: boolean;
@@ -116,7 +116,7 @@ export interface PatchedFile {
   readonly after: string;
 }
 
-export interface ServerAtStake {
+export interface ServerToBackUp {
   readonly project: { readonly name: string; readonly folder: string };
   readonly service: string;
   /** The images that could load its files, the best first. */

@@ -16,13 +16,13 @@ export interface UnhealedPartition {
   readonly masters: readonly { readonly id: string; readonly stream: string }[];
 }
 
-type Parted = { readonly partition?: Partition | undefined };
+type WithPartition = { readonly partition?: Partition | undefined };
 
-type Identified = { readonly id: string };
+type WithId = { readonly id: string };
 
-export const isPartitioned = ({ partition }: Parted, { id }: Identified): boolean =>
+export const isPartitioned = ({ partition }: WithPartition, { id }: WithId): boolean =>
   partition?.nodes.includes(id) === true;
 
 /** Whether the partition is between two nodes. */
-export const areSeparated = (topology: Parted, a: Identified, b: Identified): boolean =>
+export const areSeparated = (topology: WithPartition, a: WithId, b: WithId): boolean =>
   isPartitioned(topology, a) !== isPartitioned(topology, b);

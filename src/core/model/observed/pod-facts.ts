@@ -57,7 +57,7 @@ export const isPodHost = ({ hosts, namespace }: PodFacts, host: string): boolean
   hosts.includes(host) || hosts.includes(withoutNamespace(host, namespace) ?? '');
 
 /** The status without its explanation, as `kubectl get pods` shows it. */
-export const shortStatus = ({ status }: PodFacts): string => status.replace(/: .*/s, '');
+export const shortPodStatus = ({ status }: PodFacts): string => status.replace(/: .*/s, '');
 
 /** A Service as it concerns one server. */
 export interface PodService {

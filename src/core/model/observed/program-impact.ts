@@ -90,7 +90,7 @@ export interface StuckLock {
 }
 
 /** How a program that did not come back ended. */
-type Ending =
+type ProgramEnding =
   /** It still sends commands, and its node refuses them. */
   | 'refused'
   /** It is connected, but sends nothing. */
@@ -101,7 +101,7 @@ type Ending =
   | 'disconnected';
 
 /** Refused commands of a node while a program was connected to it. */
-export interface Refusal {
+export interface RefusedCommands {
   readonly node: string;
   /** Such as READONLY. */
   readonly code: string;
@@ -134,8 +134,8 @@ export interface ProgramImpact extends ProgramIdentity {
   readonly fromMs: number;
   /** The node that served it afterwards; if it is gone, the one that it is still connected to. */
   readonly node: string | undefined;
-  readonly ending: Ending | undefined;
-  readonly refusals: readonly Refusal[];
+  readonly ending: ProgramEnding | undefined;
+  readonly refusals: readonly RefusedCommands[];
   /** Writes that a replaced master acknowledged and then dropped. Undefined if unknown. */
   readonly lostWrites?: number | undefined;
   /** Further dropped writes that may be those of other programs, or whose acknowledgment it may not have received. */
@@ -197,4 +197,4 @@ export interface ProgramsReport {
   readonly programs: readonly ProgramImpact[];
 }
 
-export const OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];
+export const PROGRAM_OUTCOMES: readonly ProgramImpact['outcome'][] = ['gone', 'back', 'unaffected', 'idle'];

@@ -1,9 +1,9 @@
 /** The first version of the time series module that follows the cluster by itself: a release candidate of 8.10. */
-const FOLLOWS_CLUSTER = 80_990;
+const FIRST_CLUSTER_AWARE_VERSION = 80_990;
 
 /** Whether a reply to INFO lists a time series module that knows the other masters only from TIMESERIES.REFRESHCLUSTER. */
 export const needsClusterRefresh = (info: string): boolean =>
-  Number(/^module:name=timeseries,ver=(\d+)/m.exec(info)?.[1]) < FOLLOWS_CLUSTER;
+  Number(/^module:name=timeseries,ver=(\d+)/m.exec(info)?.[1]) < FIRST_CLUSTER_AWARE_VERSION;
 
 /** What a server has been sent since its start, or since CONFIG RESETSTAT. */
 export interface TimeSeriesUse {
@@ -13,12 +13,12 @@ export interface TimeSeriesUse {
 }
 
 /** The module shows its own list of masters only to internal connections, so the command counts have to tell. */
-export function timeSeriesUse(commandStats: string): TimeSeriesUse {
+export function parseTimeSeriesUse(commandStats: string): TimeSeriesUse {
   const called = [...commandStats.toLowerCase().matchAll(/^cmdstat_(\S+?):calls=[1-9]/gm)];
-  const has = (pattern: RegExp): boolean => called.some(([, name = '']) => pattern.test(name));
+  const wasCalled = (pattern: RegExp): boolean => called.some(([, name = '']) => pattern.test(name));
   return {
-    isUsed: has(/^ts\./),
-    isQueriedByLabel: has(/^ts\.(?:mrange|mrevrange|mget|queryindex)$/),
-    wasRefreshed: has(/^timeseries\.(?:refreshcluster|clusterset)/),
+    isUsed: wasCalled(/^ts\./),
+    isQueriedByLabel: wasCalled(/^ts\.(?:mrange|mrevrange|mget|queryindex)$/),
+    wasRefreshed: wasCalled(/^timeseries\.(?:refreshcluster|clusterset)/),
   };
 }

@@ -1,10 +1,10 @@
-import { type Info, namedValues } from './info';
+import { type Info, parseKeyValuePairs } from './info';
 
 /** How all connections of this extension introduce themselves to servers (`CLIENT SETNAME`). */
 export const OWN_CLIENT_NAME = 'redis-topology-lab';
 
 /** The name of redis-cli in a terminal of the editor. It counts as one of the user's programs. */
-export const TERMINAL_NAME = 'editor-terminal';
+export const TERMINAL_CLIENT_NAME = 'editor-terminal';
 
 /**
  * A connection as its server lists it. Contains no keys or arguments: `CLIENT LIST` only has the name of the last command.
@@ -47,47 +47,47 @@ export const plainClientName = (name: string): string => name.replace(/^ioredis-
 
 export function parseClientList(reply: string): ListedClient[] {
   return reply.split('\n').flatMap((line) => {
-    const fields = namedValues(line.trim(), ' ');
-    const of = (field: string) => fields.get(field) ?? '';
-    const address = of('addr');
-    if (of('id') === '') return [];
-    const flags = of('flags');
+    const fields = parseKeyValuePairs(line.trim(), ' ');
+    const fieldValue = (field: string) => fields.get(field) ?? '';
+    const address = fieldValue('addr');
+    if (fieldValue('id') === '') return [];
+    const flags = fieldValue('flags');
     const commands = fields.get('tot-cmds');
     return {
-      id: `${of('id')} ${address}`,
-      name: plainClientName(of('name')),
-      library: [of('lib-name'), of('lib-ver')].filter(Boolean).join(' '),
+      id: `${fieldValue('id')} ${address}`,
+      name: plainClientName(fieldValue('name')),
+      library: [fieldValue('lib-name'), fieldValue('lib-ver')].filter(Boolean).join(' '),
       ...(!fields.has('lib-name') && { isLibraryUnknown: true as const }),
-      user: of('user'),
+      user: fieldValue('user'),
       host: address.slice(0, address.lastIndexOf(':')),
-      kind: kindOf(flags, of('user')),
+      kind: kindOf(flags, fieldValue('user')),
       blocked: flags.includes('b'),
       closing: flags.includes('A'),
-      command: of('cmd') === 'NULL' ? 'NULL' : of('cmd').toLowerCase(),
-      ageSeconds: Number(of('age')),
-      idleSeconds: Number(of('idle')),
+      command: fieldValue('cmd') === 'NULL' ? 'NULL' : fieldValue('cmd').toLowerCase(),
+      ageSeconds: Number(fieldValue('age')),
+      idleSeconds: Number(fieldValue('idle')),
       commands: commands === undefined ? undefined : Number(commands),
     };
   });
 }
 
 /** Where a connection comes from, with its port. */
-export const addressOf = ({ id }: ListedClient): string => id.slice(id.indexOf(' ') + 1);
+export const clientAddressOf = ({ id }: ListedClient): string => id.slice(id.indexOf(' ') + 1);
 
 /** Links that servers open to each other to move keys (MIGRATE), slots, or their data. */
-const SERVER_LINK = /^(?:restore(?:-asking)?|syncslots|cluster\|syncslots|sync|psync|replconf)$/;
+const SERVER_LINK_COMMAND = /^(?:restore(?:-asking)?|syncslots|cluster\|syncslots|sync|psync|replconf)$/;
 
 /** Whether a connection comes from Topology Lab, in any window or process, from a sentinel, or from another server. */
-export const isInternal = ({ name, kind, command }: ListedClient): boolean =>
+export const isInternalClient = ({ name, kind, command }: ListedClient): boolean =>
   name.split(':', 1)[0] === OWN_CLIENT_NAME ||
   /^sentinel-[\da-f]+-/.test(name) ||
   kind === 'master' ||
   kind === 'replica' ||
   kind === 'module' ||
-  SERVER_LINK.test(command);
+  SERVER_LINK_COMMAND.test(command);
 
 /** Our own connections and those of sentinels look like this until they have set their name. */
-export const isUndecided = ({ name, ageSeconds, command }: ListedClient): boolean =>
+export const mayBeUnnamedInternalClient = ({ name, ageSeconds, command }: ListedClient): boolean =>
   name === '' && ageSeconds < 3 && /^(?:NULL|ping|auth)$/.test(command);
 
 /** The flags are documented at redis.io/commands/client-list. */
@@ -125,7 +125,7 @@ export function commandCounts(info: Info): ReadonlyMap<string, CommandCount> {
  * The errors with which servers refuse commands for reasons of their own, not because of the command. Other codes may be
  * words of a program's scripts.
  */
-const REFUSALS = [
+const REFUSAL_CODES = [
   'READONLY',
   'MOVED',
   'ASK',
@@ -145,7 +145,7 @@ const REFUSALS = [
 /** How often a server refused commands, by code, from `INFO errorstats`. */
 export function refusalCounts(info: Info): ReadonlyMap<string, number> {
   return new Map(
-    REFUSALS.flatMap((code) => {
+    REFUSAL_CODES.flatMap((code) => {
       const value = info.get(`errorstat_${code}`);
       return value === undefined ? [] : [[code, countIn(value, 'count')]];
     }),
@@ -158,7 +158,7 @@ export function errorCounts(info: Info): ReadonlyMap<string, number> {
   for (const [field, value] of info) {
     if (!field.startsWith('errorstat_')) continue;
     const code = /^errorstat_([A-Z]+)$/.exec(field)?.[1] ?? 'ERR';
-    if (!REFUSALS.includes(code)) counts.set(code, (counts.get(code) ?? 0) + countIn(value, 'count'));
+    if (!REFUSAL_CODES.includes(code)) counts.set(code, (counts.get(code) ?? 0) + countIn(value, 'count'));
   }
   return counts;
 }
@@ -170,12 +170,15 @@ const countIn = (value: string, name: string): number =>
  * The first commands of a connection, and `NULL` before it has sent any. With the last of them, it names its library and
  * then its version.
  */
-const INTRODUCTION = /^(?:NULL|hello|auth|select|client\|set(?:name|info))$/;
+const HANDSHAKE_COMMAND = /^(?:NULL|hello|auth|select|client\|set(?:name|info))$/;
 
 /** A connection that may not have named its library yet would count as another program than the others of its name. */
-const isIntroducingItself = ({ ageSeconds, command }: ListedClient): boolean =>
-  ageSeconds < 1 && INTRODUCTION.test(command);
+const isInHandshake = ({ ageSeconds, command }: ListedClient): boolean =>
+  ageSeconds < 1 && HANDSHAKE_COMMAND.test(command);
 
 /** Whether a connection belongs to a program, not to this extension, a sentinel, or another server. */
-export const isProgram = (client: ListedClient): boolean =>
-  !isInternal(client) && client.kind !== 'monitor' && !isUndecided(client) && !isIntroducingItself(client);
+export const isProgramClient = (client: ListedClient): boolean =>
+  !isInternalClient(client) &&
+  client.kind !== 'monitor' &&
+  !mayBeUnnamedInternalClient(client) &&
+  !isInHandshake(client);

@@ -9,18 +9,19 @@ type ClusterNodes = Pick<ClusterView, 'myId' | 'peers' | 'open'>;
  * (redis.io/commands/cluster-nodes). Open slots appear as `[slot->-id]` and `[slot-<-id]`, only in the node's own line.
  * Replies, and lines, that differ only in their ping and pong times give the same object.
  */
-export const parseClusterNodes = (reply: string): ClusterNodes => nodesOf(reply.replace(TIMES, ''));
+export const parseClusterNodes = (reply: string): ClusterNodes =>
+  parseNodeLines(reply.replace(PING_PONG_TIMES, ''));
 
 /** The fifth and sixth fields of a line: the times of the last ping and pong. */
-const TIMES = / \d+ \d+(?= \d+ (?:dis)?connected)/g;
+const PING_PONG_TIMES = / \d+ \d+(?= \d+ (?:dis)?connected)/g;
 
 /** Caches what a parser returns for up to `most` texts. The cache is cleared when it is full. */
-function cached<T>(most: number, parse: (text: string) => T): (text: string) => T {
+function memoize<T>(maxEntries: number, parse: (text: string) => T): (text: string) => T {
   const results = new Map<string, T>();
   return (text) => {
-    const known = results.get(text);
-    if (known) return known;
-    if (results.size >= most) results.clear();
+    const cachedResult = results.get(text);
+    if (cachedResult) return cachedResult;
+    if (results.size >= maxEntries) results.clear();
     const result = parse(text);
     results.set(text, result);
     return result;
@@ -28,22 +29,22 @@ function cached<T>(most: number, parse: (text: string) => T): (text: string) => 
 }
 
 /** Cached because a node of a quiet cluster gives the same reply every second. */
-const nodesOf = cached(256, (reply): ClusterNodes => {
+const parseNodeLines = memoize(256, (reply): ClusterNodes => {
   const peers: ClusterPeer[] = [];
   const open: OpenSlot[] = [];
   let myId = '';
   for (const line of reply.split('\n')) {
-    const peer = peerOf(line.trimEnd());
+    const peer = parsePeerLine(line.trimEnd());
     if (!peer) continue;
     if (peer.flags.includes('myself')) myId = peer.id;
-    if (line.includes('[')) open.push(...openSlots(line));
+    if (line.includes('[')) open.push(...parseOpenSlots(line));
     peers.push(peer);
   }
   return { myId, peers, open };
 });
 
 /** Cached because when one line changes, 100 nodes each report the other 99 again. */
-const peerOf = cached(4096, (line): ClusterPeer | undefined => {
+const parsePeerLine = memoize(4096, (line): ClusterPeer | undefined => {
   const [id, address, flagText, master, epoch, link, ...slots] = line.split(' ');
   if (!id || !address || !flagText || !link?.endsWith('connected')) return undefined;
   return {
@@ -53,19 +54,19 @@ const peerOf = cached(4096, (line): ClusterPeer | undefined => {
     masterId: master === '-' ? undefined : master,
     configEpoch: Number(epoch),
     linkConnected: link === 'connected',
-    slots: slots.filter((s) => /^\d+(-\d+)?$/.test(s)).map(slotRange),
+    slots: slots.filter((s) => /^\d+(-\d+)?$/.test(s)).map(parseSlotRange),
   };
 });
 
-function slotRange(told: string): SlotRange {
-  const [first = 0, last = first] = told.split('-').map(Number);
+function parseSlotRange(field: string): SlotRange {
+  const [first = 0, last = first] = field.split('-').map(Number);
   return [first, last];
 }
 
-const openSlots = (line: string): OpenSlot[] =>
-  [...line.matchAll(/\[(\d+)-([<>])-([0-9a-f]+)\]/g)].map(([, slot, way, peerId = '']) => ({
+const parseOpenSlots = (line: string): OpenSlot[] =>
+  [...line.matchAll(/\[(\d+)-([<>])-([0-9a-f]+)\]/g)].map(([, slot, direction, peerId = '']) => ({
     slot: Number(slot),
-    kind: way === '>' ? 'migrating' : 'importing',
+    kind: direction === '>' ? 'migrating' : 'importing',
     peerId,
   }));
 
@@ -77,16 +78,16 @@ function parseAddress(field: string): Pick<ClusterPeer, 'ip' | 'port' | 'busPort
 }
 
 /** A node's view of the cluster, from CLUSTER NODES and CLUSTER INFO. Undefined if they do not tell it. */
-export function clusterView(nodes: string, infoReply: string): ClusterView | undefined {
+export function parseClusterView(nodesReply: string, infoReply: string): ClusterView | undefined {
   const info = parseInfo(infoReply);
   if (!['cluster_state', 'cluster_slots_assigned', 'cluster_current_epoch'].every((field) => info.has(field)))
     return undefined;
   // Where Dragonfly only emulates a cluster, a replica lists its master without an id. Its INFO says more.
-  if (/^ \S+ master /m.test(nodes)) return undefined;
+  if (/^ \S+ master /m.test(nodesReply)) return undefined;
   const requests = info.get('cluster_stats_messages_auth-req_sent');
   const votes = info.get('cluster_stats_messages_auth-ack_received') ?? 0;
   return {
-    ...parseClusterNodes(nodes),
+    ...parseClusterNodes(nodesReply),
     ...(requests && { voteRequests: Number(requests), votes: Number(votes) }),
     state: info.get('cluster_state') === 'ok' ? 'ok' : 'fail',
     slotsAssigned: Number(info.get('cluster_slots_assigned')),
@@ -110,8 +111,8 @@ export function configSignature(view: ClusterNodes): string {
  * Ids of the other nodes that have answered a node, from its CLUSTER NODES. The sixth field of a line is the time of
  * the last pong, 0 if there was none; the fifth is the time of a ping that is still waiting for its pong, otherwise 0.
  */
-export function answeredIn(nodes: string): string[] {
-  return nodes.split('\n').flatMap((line) => {
+export function respondingPeerIds(nodesReply: string): string[] {
+  return nodesReply.split('\n').flatMap((line) => {
     const [id = '', , flags = '', , ping, pong, , link] = line.split(' ');
     const answered = ping === '0' && pong !== '0' && link === 'connected';
     return answered && !flags.includes('myself') ? [id] : [];

@@ -1,8 +1,8 @@
 import type {
-  FormerHistory,
+  ConnectedReplica,
+  FormerReplicationHistory,
   MasterFacts,
   ReplicaFacts,
-  ReplicaSeen,
   ServerFacts,
   SyncProgress,
   WriteCounters,
@@ -26,70 +26,71 @@ export function parseInfo(reply: string): Info {
 }
 
 /** The fields of a line such as `ip=10.0.0.2,port=6379`. */
-export const namedValues = (line: string, separator: string): ReadonlyMap<string, string> =>
+export const parseKeyValuePairs = (line: string, separator: string): ReadonlyMap<string, string> =>
   new Map(line.split(separator).map((p) => [p.slice(0, p.indexOf('=')), p.slice(p.indexOf('=') + 1)]));
 
-function given(info: Info, field: string): number | undefined {
+function optionalNumber(info: Info, field: string): number | undefined {
   const value = Number.parseFloat(info.get(field) ?? '');
   return Number.isNaN(value) ? undefined : value;
 }
 
 /** For counters and limits, which servers leave out if they do not apply. */
-const number = (info: Info, field: string) => given(info, field) ?? 0;
+const numberOrZero = (info: Info, field: string) => optionalNumber(info, field) ?? 0;
 
 /** The sum of a field of the lines in INFO keyspace. */
-export function inAllDatabases(info: Info, field: RegExp): number {
+export function sumOverDatabases(info: Info, field: RegExp): number {
   let sum = 0;
   for (const [name, line] of info) if (/^db\d+$/.test(name)) sum += Number(field.exec(line)?.[1] ?? 0);
   return sum;
 }
 
-export const keysIn = (info: Info): number => inAllDatabases(info, /\bkeys=(\d+)/);
+export const keyCountIn = (info: Info): number => sumOverDatabases(info, /\bkeys=(\d+)/);
 
-export function serverFacts(info: Info): ServerFacts {
-  const valkey = info.get('valkey_version');
+export function parseServerFacts(info: Info): ServerFacts {
+  const valkeyVersion = info.get('valkey_version');
   const provider = /^Amazon (ElastiCache|MemoryDB)/.exec(info.get('os') ?? '')?.[0];
-  const keys = keysIn(info);
+  const keys = keyCountIn(info);
   return {
-    product: valkey ? 'valkey' : 'redis',
-    version: valkey ?? info.get('redis_version') ?? '?',
+    product: valkeyVersion ? 'valkey' : 'redis',
+    version: valkeyVersion ?? info.get('redis_version') ?? '?',
     ...(provider && { provider }),
     runId: info.get('run_id') ?? '',
-    uptimeSeconds: given(info, 'uptime_in_seconds'),
-    time: Math.floor(number(info, 'server_time_usec') / 1000) || undefined,
-    processId: given(info, 'process_id'),
+    uptimeSeconds: optionalNumber(info, 'uptime_in_seconds'),
+    time: Math.floor(numberOrZero(info, 'server_time_usec') / 1000) || undefined,
+    processId: optionalNumber(info, 'process_id'),
     loading: info.get('loading') === '1' || info.get('async_loading') === '1',
-    usedMemory: given(info, 'used_memory'),
-    maxMemory: number(info, 'maxmemory'),
-    opsPerSecond: number(info, 'instantaneous_ops_per_sec'),
+    usedMemory: optionalNumber(info, 'used_memory'),
+    maxMemory: numberOrZero(info, 'maxmemory'),
+    opsPerSecond: numberOrZero(info, 'instantaneous_ops_per_sec'),
     keys,
     ...(mayHaveMoreThanKeys(info) && { mayHaveMoreThanKeys: true }),
-    connectedClients: number(info, 'connected_clients'),
+    connectedClients: numberOrZero(info, 'connected_clients'),
     appendOnlyFile: info.get('aof_enabled') === '1',
     ...limitsIn(info, keys),
     ...(info.has('sync_full') && {
       syncs: {
-        full: number(info, 'sync_full'),
-        partial: number(info, 'sync_partial_ok'),
-        receivedBytes: given(info, 'total_net_repl_input_bytes'),
+        full: numberOrZero(info, 'sync_full'),
+        partial: numberOrZero(info, 'sync_partial_ok'),
+        receivedBytes: optionalNumber(info, 'total_net_repl_input_bytes'),
       },
     }),
   };
 }
 
 /** @param commands how many write commands the server has run */
-export function writeCounters(info: Info, keys: number, commands: number | undefined): WriteCounters {
-  const changes = number(info, 'rdb_changes_since_last_save');
-  const loaded = given(info, 'rdb_last_load_keys_loaded');
-  const found = (loaded ?? 0) + number(info, 'rdb_last_load_keys_expired');
+export function parseWriteCounters(info: Info, keys: number, commands: number | undefined): WriteCounters {
+  const changes = numberOrZero(info, 'rdb_changes_since_last_save');
+  const loadedKeys = optionalNumber(info, 'rdb_last_load_keys_loaded');
+  const keysOnDisk = (loadedKeys ?? 0) + numberOrZero(info, 'rdb_last_load_keys_expired');
   // Only the keys of a snapshot are counted as loaded, and only since Redis 7.
-  const isCounted = loaded !== undefined && info.get('aof_enabled') !== '1';
+  const isCounted = loadedKeys !== undefined && info.get('aof_enabled') !== '1';
   return {
     commands,
     changes,
     lastSave: `${info.get('rdb_last_save_time')} ${info.get('rdb_saves')} ${info.get('rdb_bgsave_in_progress')}`,
-    offset: number(info, 'master_repl_offset'),
-    hasLoadedNothing: found === 0 && (isCounted || keys + changes + number(info, 'expired_keys') === 0),
+    offset: numberOrZero(info, 'master_repl_offset'),
+    hasLoadedNothing:
+      keysOnDisk === 0 && (isCounted || keys + changes + numberOrZero(info, 'expired_keys') === 0),
   };
 }
 
@@ -97,11 +98,11 @@ function limitsIn(
   info: Info,
   keys: number,
 ): Pick<ServerFacts, 'connections' | 'unevictableMemory' | 'failedSave'> {
-  const limit = number(info, 'maxclients');
+  const limit = numberOrZero(info, 'maxclients');
   const used =
-    number(info, 'connected_clients') +
-    number(info, 'connected_slaves') +
-    number(info, 'cluster_connections');
+    numberOrZero(info, 'connected_clients') +
+    numberOrZero(info, 'connected_slaves') +
+    numberOrZero(info, 'cluster_connections');
   const statuses =
     info.get('aof_enabled') === '1'
       ? ['aof_last_write_status', 'rdb_last_bgsave_status', 'aof_last_bgrewrite_status']
@@ -110,10 +111,11 @@ function limitsIn(
   return {
     ...(limit > 0 && { connections: { used, limit } }),
     ...(failedSave !== undefined && { failedSave }),
-    ...(number(info, 'maxmemory') > 0 &&
+    ...(numberOrZero(info, 'maxmemory') > 0 &&
       info.has('used_memory') &&
       !canEvict(info, keys) && {
-        unevictableMemory: number(info, 'used_memory') - number(info, 'mem_not_counted_for_evict'),
+        unevictableMemory:
+          numberOrZero(info, 'used_memory') - numberOrZero(info, 'mem_not_counted_for_evict'),
       }),
   };
 }
@@ -133,14 +135,14 @@ function canEvict(info: Info, keys: number): boolean {
  */
 export const BACKLOG_READER_PORT = 65536;
 
-function replicasSeen(info: Info): ReplicaSeen[] {
-  const seen: ReplicaSeen[] = [];
+function parseConnectedReplicas(info: Info): ConnectedReplica[] {
+  const replicas: ConnectedReplica[] = [];
   for (let i = 0; ; i++) {
     const line = info.get(`slave${i}`);
-    if (line === undefined) return seen;
-    const parts = namedValues(line, ',');
+    if (line === undefined) return replicas;
+    const parts = parseKeyValuePairs(line, ',');
     if (Number(parts.get('port')) === BACKLOG_READER_PORT) continue;
-    seen.push({
+    replicas.push({
       ip: parts.get('ip') ?? '',
       port: Number(parts.get('port') ?? 0),
       state: parts.get('state') ?? '',
@@ -151,18 +153,19 @@ function replicasSeen(info: Info): ReplicaSeen[] {
 }
 
 /** Without a former history, servers report an id of zeros and the offset -1. */
-function formerHistory(info: Info): FormerHistory | undefined {
+function parseFormerHistory(info: Info): FormerReplicationHistory | undefined {
   const id = info.get('master_replid2') ?? '';
   const until = Number(info.get('second_repl_offset') ?? -1);
   if (/^0*$/.test(id) || !(until >= 0)) return undefined;
   // A save resets the count of changes. At its start, a server takes that moment for its last save.
-  const startedAt = number(info, 'server_time_usec') / 1e6 - number(info, 'uptime_in_seconds');
+  const startedAt = numberOrZero(info, 'server_time_usec') / 1e6 - numberOrZero(info, 'uptime_in_seconds');
   const isUnchanged =
-    info.get('rdb_changes_since_last_save') === '0' && number(info, 'rdb_last_save_time') <= startedAt + 1;
+    info.get('rdb_changes_since_last_save') === '0' &&
+    numberOrZero(info, 'rdb_last_save_time') <= startedAt + 1;
   const hasNoBacklog = info.get('repl_backlog_active') === '0';
   const hasUncountedWrites = hasNoBacklog && !isUnchanged;
   // A replica frees its backlog before it empties itself (replication.c, readSyncBulkPayload).
-  const mayBeDropped = hasNoBacklog && !hasCopiedNobody(info);
+  const mayBeDropped = hasNoBacklog && !hasNeverReplicated(info);
   return {
     id,
     until,
@@ -176,12 +179,12 @@ export const startTimeOf = (info: Info | undefined): number =>
   Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
 
 /** Whether a server's statistics are those since its start. */
-export const countsFromStart = (info: Info): boolean => !info.has('cmdstat_config|resetstat');
+export const hasStatsSinceStart = (info: Info): boolean => !info.has('cmdstat_config|resetstat');
 
 /** Whether a server has received nothing from a master since it started. */
-export function hasCopiedNobody(info: Info): boolean {
+export function hasNeverReplicated(info: Info): boolean {
   const received = info.get('total_net_repl_input_bytes');
-  if (received !== undefined) return received === '0' && countsFromStart(info);
+  if (received !== undefined) return received === '0' && hasStatsSinceStart(info);
   // Before Redis 7: a master that was never promoted, or a replica that never had a link.
   if (info.get('role') === 'master') return info.get('second_repl_offset') === '-1';
   return info.get('master_link_down_since_seconds') === '-1' && Number(info.get('slave_repl_offset')) <= 1;
@@ -190,43 +193,43 @@ export function hasCopiedNobody(info: Info): boolean {
 /**
  * `master_sync_total_bytes` is -1 before the transfer starts, and 0 if the size is unknown (redis, genRedisInfoString).
  */
-function syncProgress(info: Info): SyncProgress | undefined {
+function parseSyncProgress(info: Info): SyncProgress | undefined {
   if (info.get('master_sync_in_progress') !== '1') return undefined;
   const total = Number(info.get('master_sync_total_bytes') ?? 0);
   return {
-    readBytes: number(info, 'master_sync_read_bytes'),
+    readBytes: numberOrZero(info, 'master_sync_read_bytes'),
     totalBytes: total > 0 ? total : total < 0 ? 'preparing' : 'streamed',
   };
 }
 
 /** Facts about replication, from the node's own point of view. Undefined if it tells no role, as proxies do. */
-export function replicationFacts(info: Info): MasterFacts | ReplicaFacts | undefined {
+export function parseReplicationFacts(info: Info): MasterFacts | ReplicaFacts | undefined {
   if (info.get('role') === 'master')
     return {
       role: 'master',
       replicationId: info.get('master_replid') ?? '',
-      former: formerHistory(info),
-      offset: number(info, 'master_repl_offset'),
-      replicas: replicasSeen(info),
-      backlogHeld: number(info, 'repl_backlog_histlen'),
-      backlogSize: number(info, 'repl_backlog_size'),
+      former: parseFormerHistory(info),
+      offset: numberOrZero(info, 'master_repl_offset'),
+      replicas: parseConnectedReplicas(info),
+      backlogHeld: numberOrZero(info, 'repl_backlog_histlen'),
+      backlogSize: numberOrZero(info, 'repl_backlog_size'),
     };
   if (info.get('role') !== 'slave' || !info.has('master_link_status')) return undefined;
-  const up = info.get('master_link_status') === 'up';
+  const isLinkUp = info.get('master_link_status') === 'up';
   return {
     role: 'replica',
     replicationId: info.get('master_replid') ?? '',
-    former: formerHistory(info),
+    former: parseFormerHistory(info),
     masterHost: info.get('master_host') ?? '',
-    masterPort: number(info, 'master_port'),
-    link: up ? 'up' : 'down',
-    linkDownSeconds: up ? undefined : given(info, 'master_link_down_since_seconds'),
-    lastIoSeconds: up ? given(info, 'master_last_io_seconds_ago') : undefined,
+    masterPort: numberOrZero(info, 'master_port'),
+    link: isLinkUp ? 'up' : 'down',
+    linkDownSeconds: isLinkUp ? undefined : optionalNumber(info, 'master_link_down_since_seconds'),
+    lastIoSeconds: isLinkUp ? optionalNumber(info, 'master_last_io_seconds_ago') : undefined,
     syncInProgress: info.get('master_sync_in_progress') === '1',
-    sync: syncProgress(info),
-    offset: number(info, 'slave_repl_offset'),
+    sync: parseSyncProgress(info),
+    offset: numberOrZero(info, 'slave_repl_offset'),
     readOnly: info.get('slave_read_only') !== '0',
-    priority: given(info, 'slave_priority'),
-    ...(info.has('slave0') && { replicas: replicasSeen(info) }),
+    priority: optionalNumber(info, 'slave_priority'),
+    ...(info.has('slave0') && { replicas: parseConnectedReplicas(info) }),
   };
 }

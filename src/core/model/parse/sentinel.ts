@@ -1,24 +1,25 @@
-import { directivesIn, sentinelLines } from '../config/directives';
+import { parseDirectives, sentinelLines } from '../config/directives';
 import type { SentinelFileEvidence } from '../observed/evidence';
 import type { SentinelEntry, SentinelPeer, SentinelReplica, SentinelView } from '../snapshot';
-import { itemsIn } from '../util/json';
+import { asArray } from '../util/json';
 
 /** Converts a flat reply [field, value, field, value …] to a map; undefined if the reply is not an array. */
-export function fieldsOf(reply: unknown): ReadonlyMap<string, string> | undefined {
+export function flatReplyToMap(reply: unknown): ReadonlyMap<string, string> | undefined {
   if (!Array.isArray(reply)) return undefined;
   const fields = new Map<string, string>();
   for (let i = 0; i + 1 < reply.length; i += 2) fields.set(String(reply[i]), String(reply[i + 1]));
   return fields;
 }
 
-export const records = (reply: unknown) => itemsIn(reply).flatMap((item) => fieldsOf(item) ?? []);
+export const flatRepliesToMaps = (reply: unknown) =>
+  asArray(reply).flatMap((item) => flatReplyToMap(item) ?? []);
 
 /** The names in a reply to MODULE LIST; none if it is an error. */
 export const moduleNames = (reply: unknown): string[] =>
-  records(reply).flatMap((one) => one.get('name') ?? []);
+  flatRepliesToMaps(reply).flatMap((one) => one.get('name') ?? []);
 
 /** One sentinel's view of one master, from SENTINEL MASTER, REPLICAS, SENTINELS and CKQUORUM. */
-export function sentinelView(
+export function parseSentinelView(
   master: ReadonlyMap<string, string>,
   replicas: unknown,
   sentinels: unknown,
@@ -38,35 +39,35 @@ export function sentinelView(
     ...(master.has('failover-timeout') && { failoverTimeoutMs: Number(master.get('failover-timeout')) }),
     failoverState: failover === undefined || failover === 'none' ? undefined : failover,
     quorumVerdict,
-    replicas: records(replicas).map(replica),
-    otherSentinels: records(sentinels).map(peer),
+    replicas: flatRepliesToMaps(replicas).map(parseReplica),
+    otherSentinels: flatRepliesToMaps(sentinels).map(parsePeer),
   };
 }
 
-const entry = (f: ReadonlyMap<string, string>): SentinelEntry => ({
-  ip: f.get('ip') ?? '',
-  port: Number(f.get('port') ?? 0),
-  runId: f.get('runid') ?? '',
-  flags: (f.get('flags') ?? '').split(','),
+const parseEntry = (fields: ReadonlyMap<string, string>): SentinelEntry => ({
+  ip: fields.get('ip') ?? '',
+  port: Number(fields.get('port') ?? 0),
+  runId: fields.get('runid') ?? '',
+  flags: (fields.get('flags') ?? '').split(','),
 });
 
-function replica(f: ReadonlyMap<string, string>): SentinelReplica {
+function parseReplica(fields: ReadonlyMap<string, string>): SentinelReplica {
   return {
-    ...entry(f),
-    linkOk: f.get('master-link-status') === 'ok',
-    offset: Number(f.get('slave-repl-offset') ?? 0),
-    ...(f.has('slave-priority') && {
-      priority: Number(f.get('slave-priority')),
-      infoAgeMs: Number(f.get('info-refresh')),
+    ...parseEntry(fields),
+    linkOk: fields.get('master-link-status') === 'ok',
+    offset: Number(fields.get('slave-repl-offset') ?? 0),
+    ...(fields.has('slave-priority') && {
+      priority: Number(fields.get('slave-priority')),
+      infoAgeMs: Number(fields.get('info-refresh')),
     }),
   };
 }
 
-function peer(f: ReadonlyMap<string, string>): SentinelPeer {
+function parsePeer(fields: ReadonlyMap<string, string>): SentinelPeer {
   return {
-    ...entry(f),
-    lastHelloMs: Number(f.get('last-hello-message') ?? 0),
-    lastReplyMs: Number(f.get('last-ok-ping-reply') ?? 0),
+    ...parseEntry(fields),
+    lastHelloMs: Number(fields.get('last-hello-message') ?? 0),
+    lastReplyMs: Number(fields.get('last-ok-ping-reply') ?? 0),
   };
 }
 
@@ -88,21 +89,22 @@ export const GLOBAL_SENTINEL_SETTINGS = new Set([
  * The master names that a sentinel's configuration file monitors and has settings for, and its logins.
  * @param fingerprintOf stands in for passwords, which are never kept
  */
-export function readSentinelFile(
+export function parseSentinelFile(
   path: string,
   content: string,
   fingerprintOf: (password: string) => string | undefined = () => undefined,
 ): SentinelFileEvidence {
-  const lines = directivesIn(content);
+  const lines = parseDirectives(content);
   const entries = sentinelLines(lines).map((line) => ({ ...line, value: line.values[0] ?? '' }));
-  const all = (wanted: string): typeof entries => entries.filter(({ setting }) => setting === wanted);
-  const users = new Map(all('auth-user').map(({ name, value }) => [name, value]));
-  const passwords = new Map(all('auth-pass').map(({ name, value }) => [name, value]));
+  const entriesFor = (settingName: string): typeof entries =>
+    entries.filter(({ setting }) => setting === settingName);
+  const users = new Map(entriesFor('auth-user').map(({ name, value }) => [name, value]));
+  const passwords = new Map(entriesFor('auth-pass').map(({ name, value }) => [name, value]));
   const peerPassword =
-    all('sentinel-pass').at(-1)?.name ?? lines.findLast(([name]) => name === 'requirepass')?.[1];
+    entriesFor('sentinel-pass').at(-1)?.name ?? lines.findLast(([name]) => name === 'requirepass')?.[1];
   return {
     path,
-    monitors: all('monitor').map(({ name }) => name),
+    monitors: entriesFor('monitor').map(({ name }) => name),
     settings: entries
       .filter(({ setting }) => setting !== 'monitor' && !GLOBAL_SENTINEL_SETTINGS.has(setting))
       // If the master's name was forgotten, the password is in its place.
@@ -113,9 +115,9 @@ export function readSentinelFile(
       .filter(([, password]) => password !== '')
       .map(([name, password]) => ({ name, user: users.get(name), fingerprint: fingerprintOf(password) })),
     peerLogin: peerPassword
-      ? { user: all('sentinel-user').at(-1)?.name, fingerprint: fingerprintOf(peerPassword) }
+      ? { user: entriesFor('sentinel-user').at(-1)?.name, fingerprint: fingerprintOf(peerPassword) }
       : undefined,
-    renamed: all('rename-command').map(({ value }) => value.toLowerCase()),
-    wasSaved: all('current-epoch').length > 0,
+    renamed: entriesFor('rename-command').map(({ value }) => value.toLowerCase()),
+    wasSaved: entriesFor('current-epoch').length > 0,
   };
 }

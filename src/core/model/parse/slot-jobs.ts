@@ -1,7 +1,7 @@
-import { records } from './sentinel';
+import { flatRepliesToMaps } from './sentinel';
 
 /** State of an atomic migration run by the servers. */
-export type JobState =
+export type SlotJobState =
   { readonly state: 'running' | 'done' | 'cancelled' } | { readonly state: 'failed'; readonly why: string };
 
 /** An atomic migration as a server lists it. */
@@ -10,13 +10,13 @@ export interface SlotJob {
   /** Cluster node ids. */
   readonly source: string;
   readonly target: string;
-  readonly how: JobState;
+  readonly how: SlotJobState;
   /** Whether its source has let the target take over, and has not heard yet that it did. */
   readonly isHandingOver: boolean;
 }
 
 /** Every state not listed here is a stage of a running job. Redis and Valkey spell "canceled" differently. */
-export function stateOf(state: string | undefined, message: string | undefined): JobState {
+export function parseSlotJobState(state: string | undefined, message: string | undefined): SlotJobState {
   if (state === 'success' || state === 'completed') return { state: 'done' };
   if (state === 'canceled' || state === 'cancelled') return { state: 'cancelled' };
   return state === 'failed' ? { state, why: message || 'failed' } : { state: 'running' };
@@ -27,14 +27,14 @@ export function stateOf(state: string | undefined, message: string | undefined):
  * both sides.
  * @param side whether to list the slots the node gives away or those it receives
  */
-export function slotJobs(reply: unknown, side: 'EXPORT' | 'IMPORT'): SlotJob[] {
-  return records(reply)
+export function parseSlotJobs(reply: unknown, side: 'EXPORT' | 'IMPORT'): SlotJob[] {
+  return flatRepliesToMaps(reply)
     .filter((job) => job.get('operation') === side)
     .map((job) => ({
       name: job.get('name') ?? '',
       source: job.get('source_node') ?? '',
       target: job.get('target_node') ?? '',
-      how: stateOf(job.get('state'), job.get('message')),
+      how: parseSlotJobState(job.get('state'), job.get('message')),
       isHandingOver: job.get('state') === 'failover-granted',
     }));
 }

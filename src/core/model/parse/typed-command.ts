@@ -6,11 +6,11 @@ export type TypedReply =
   /** `items` has fewer than `length` if the reply was cut. */
   | { readonly kind: 'array'; readonly length: number; readonly items: TypedReply[] };
 
-export const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
+export const decodeUtf8 = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
 /** Whether a command begins with one of these names, which are in capitals and may have several words. */
-export const isCommand = (words: readonly string[], ...names: readonly string[]): boolean =>
-  names.some((name) => name.split(' ').every((part, i) => words[i]?.toUpperCase() === part));
+export const isCommand = (args: readonly string[], ...names: readonly string[]): boolean =>
+  names.some((name) => name.split(' ').every((part, i) => args[i]?.toUpperCase() === part));
 
-export const hasOption = (words: readonly string[], ...options: readonly string[]): boolean =>
-  words.slice(1).some((word) => options.includes(word.toUpperCase()));
+export const hasOption = (args: readonly string[], ...options: readonly string[]): boolean =>
+  args.slice(1).some((word) => options.includes(word.toUpperCase()));

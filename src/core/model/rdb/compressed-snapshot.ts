@@ -4,12 +4,12 @@
  * may have changed since it was written.
  */
 
-export type Codec = 'lz4' | 'zstd';
+export type SnapshotCodec = 'lz4' | 'zstd';
 
 export const ENVELOPE_BYTES = 7;
 
 /** The envelope's magic, version, codec, reserved byte and kind of stream, then the magic of the codec's frame. */
-const SIGNATURES: Readonly<Record<Codec, string>> = {
+const SIGNATURES: Readonly<Record<SnapshotCodec, string>> = {
   lz4: 'VCS\x01\x01\x00\x01\x04\x22\x4d\x18',
   zstd: 'VCS\x01\x02\x00\x01\x28\xb5\x2f\xfd',
 };
@@ -17,37 +17,37 @@ const SIGNATURES: Readonly<Record<Codec, string>> = {
 /** The envelope, and a frame's header up to its flags. */
 export const SIGNATURE_BYTES = 12;
 
-const FLAGS_AT = 11;
+const FLAGS_OFFSET = 11;
 
 /** Also one of a later version. That is a control character, which keeps out texts that begin with these letters. */
 export const hasEnvelope = (beginning: Uint8Array): boolean =>
   String.fromCharCode(...beginning.subarray(0, 3)) === 'VCS' && (beginning[3] ?? 0xff) < 0x09;
 
 /** What it takes to find the blocks of a frame, and its end. Sizes are in bytes. */
-export interface Frame {
-  readonly codec: Codec;
+export interface CompressionFrame {
+  readonly codec: SnapshotCodec;
   readonly hasChecksum: boolean;
   /** The position of the first block in the file. */
-  readonly blocksAt: number;
+  readonly firstBlockOffset: number;
   readonly blockHeaderBytes: number;
   /** @returns `bytes`: what follows the header, up to the next block or the end of the frame */
-  block(header: number): { readonly bytes: number; readonly isLast: boolean };
+  parseBlockHeader(header: number): { readonly bytes: number; readonly isLast: boolean };
 }
 
 /** @returns undefined unless the file begins with an envelope and a codec that we know */
-export function frameOf(beginning: Uint8Array): Frame | undefined {
-  const signature = String.fromCharCode(...beginning.subarray(0, FLAGS_AT));
-  const flags = beginning[FLAGS_AT];
+export function parseCompressionFrame(beginning: Uint8Array): CompressionFrame | undefined {
+  const signature = String.fromCharCode(...beginning.subarray(0, FLAGS_OFFSET));
+  const flags = beginning[FLAGS_OFFSET];
   if (flags === undefined) return undefined;
   if (signature === SIGNATURES.lz4) return lz4Frame(flags);
   return signature === SIGNATURES.zstd ? zstdFrame(flags) : undefined;
 }
 
 /** In the header of an LZ4 block, the highest bit says that its content is not compressed. */
-export const LZ4_STORED = 2 ** 31;
+export const LZ4_UNCOMPRESSED_BIT = 2 ** 31;
 
 /** See lz4_Frame_format.md. */
-function lz4Frame(flags: number): Frame {
+function lz4Frame(flags: number): CompressionFrame {
   const bytesIf = (flag: number, bytes: number): number => (flags & flag ? bytes : 0);
   const blockChecksum = bytesIf(0x10, 4);
   const contentChecksum = bytesIf(0x04, 4);
@@ -57,17 +57,17 @@ function lz4Frame(flags: number): Frame {
     codec: 'lz4',
     hasChecksum: blockChecksum + contentChecksum > 0,
     // The size of blocks and the checksum of the header take a byte each.
-    blocksAt: SIGNATURE_BYTES + 2 + contentSize + dictionaryId,
+    firstBlockOffset: SIGNATURE_BYTES + 2 + contentSize + dictionaryId,
     blockHeaderBytes: 4,
-    block: (header) =>
+    parseBlockHeader: (header) =>
       header === 0
         ? { bytes: contentChecksum, isLast: true }
-        : { bytes: (header % LZ4_STORED) + blockChecksum, isLast: false },
+        : { bytes: (header % LZ4_UNCOMPRESSED_BIT) + blockChecksum, isLast: false },
   };
 }
 
 /** See RFC 8878, 3.1.1. */
-function zstdFrame(flags: number): Frame {
+function zstdFrame(flags: number): CompressionFrame {
   const isSingleSegment = (flags & 0x20) !== 0;
   const checksum = flags & 0x04 ? 4 : 0;
   const windowSize = isSingleSegment ? 0 : 1;
@@ -76,9 +76,9 @@ function zstdFrame(flags: number): Frame {
   return {
     codec: 'zstd',
     hasChecksum: checksum > 0,
-    blocksAt: SIGNATURE_BYTES + windowSize + dictionaryId + contentSize,
+    firstBlockOffset: SIGNATURE_BYTES + windowSize + dictionaryId + contentSize,
     blockHeaderBytes: 3,
-    block(header) {
+    parseBlockHeader(header) {
       const isLast = (header & 1) === 1;
       const repeatsOneByte = ((header >> 1) & 3) === 1;
       return { bytes: (repeatsOneByte ? 1 : header >> 3) + (isLast ? checksum : 0), isLast };

@@ -2,22 +2,23 @@ import { parseLog } from '../../logs/parse-log';
 import { Failure } from '../failure';
 import { type Text, text } from '../text';
 
-const MALFORMED = /Duplicated key found|Unknown (RDB (string )?|length )encoding|Invalid LZF/i;
+const MALFORMED_RDB_MESSAGE = /Duplicated key found|Unknown (RDB (string )?|length )encoding|Invalid LZF/i;
 
-const TOO_NEW = /can't handle RDB format|foreign RDB/i;
+const RDB_TOO_NEW_MESSAGE = /can't handle RDB format|foreign RDB/i;
 
 /** Whether a server has rejected bytes that it has read, so that nothing after them could make a snapshot load. */
-export const rejectsWhatItRead = (output: string): boolean => MALFORMED.test(output) || TOO_NEW.test(output);
+export const hasRejectedSnapshot = (output: string): boolean =>
+  MALFORMED_RDB_MESSAGE.test(output) || RDB_TOO_NEW_MESSAGE.test(output);
 
 /**
  * Whether a server has logged that it will not go on. Its exit may be far off: it first checks the whole file again, or
  * writes a crash report, in which it can hang.
  */
-export const hasGivenUp = (output: string): boolean =>
+export const hasLoggedFatalError = (output: string): boolean =>
   /BUG REPORT START|Fatal error loading|Internal error in RDB reading(?!.*resuming operation)/.test(output);
 
 /** What servers log when they cannot load a snapshot (rdb.c), the most specific first. */
-const CAUSES: readonly (readonly [RegExp, Text])[] = [
+const LOAD_ERROR_ADVICE: readonly (readonly [RegExp, Text])[] = [
   [
     /no matching module|module data I can't load/i,
     text(
@@ -39,37 +40,38 @@ const CAUSES: readonly (readonly [RegExp, Text])[] = [
     ),
   ],
   [
-    TOO_NEW,
+    RDB_TOO_NEW_MESSAGE,
     text(
       'The snapshot’s format is too new for this image. Choose a topology that runs the product (Redis or Valkey) that wrote the snapshot, in the same or a newer version.',
     ),
   ],
   [/wrong RDB checksum|CRC error/i, text('The file is damaged: its checksum does not match.')],
-  [MALFORMED, text('The file is truncated or damaged.')],
+  [MALFORMED_RDB_MESSAGE, text('The file is truncated or damaged.')],
   [/unexpected EOF|short read/i, text('The file is truncated or damaged.')],
   // A file that ends inside a stream gets other messages, such as "Stream listpacks loading failed."
   [/-> (Stream .* loading failed|Error reading the consumer)/, text('The file is truncated or damaged.')],
 ];
 
 /** What servers warn of on some machines, whether they start or not. */
-const BESIDE_THE_POINT =
+const IRRELEVANT_WARNING =
   /^(WARNING|Warning: no config file|Server (started|initialized))|bus port is not authenticated/;
 
 /** A module may warn and carry on. If it gives up, the server says so itself. */
-const OF_MODULE = /^<\w+> /;
+const MODULE_MESSAGE = /^<\w+> /;
 
-const COMPLAINT = /error|can't|fatal|unknown|unresolved|invalid|wrong|fail|exiting|abort|not found|denied/i;
+const ERROR_MESSAGE =
+  /error|can't|fatal|unknown|unresolved|invalid|wrong|fail|exiting|abort|not found|denied/i;
 
 /**
  * Why a server exited while it started, in its own words. Only warnings count: the banners of modules are full of words
  * such as `bf-error-rate` and `git sha: unknown`.
  * @returns undefined if it did not complain, as when it was killed
  */
-export function lastComplaint(output: string): string | undefined {
+export function findStartupError(output: string): string | undefined {
   const warnings = parseLog(output)
-    .filter(({ level, message }) => level !== 'notice' && !BESIDE_THE_POINT.test(message))
+    .filter(({ level, message }) => level !== 'notice' && !IRRELEVANT_WARNING.test(message))
     .map(({ message }) => message);
-  return warnings.some((message) => !OF_MODULE.test(message) && COMPLAINT.test(message))
+  return warnings.some((message) => !MODULE_MESSAGE.test(message) && ERROR_MESSAGE.test(message))
     ? warnings.slice(-3).join('; ')
     : undefined;
 }
@@ -78,10 +80,10 @@ export function lastComplaint(output: string): string | undefined {
 const CRASH_REPORT = /BUG REPORT (START|END)|Preparing to test memory region/;
 
 /** Explains from a server's last output why it exited instead of loading a snapshot. */
-export function loadFailure(snapshot: string, image: string, output: string): Failure {
+export function snapshotLoadFailure(snapshotName: string, image: string, output: string): Failure {
   const lines = parseLog(output).map(({ message }) => message);
-  const what = text('The data of {0} could not be loaded by the image {1}', snapshot, image);
-  for (const [pattern, next] of CAUSES) {
+  const what = text('The data of {0} could not be loaded by the image {1}', snapshotName, image);
+  for (const [pattern, next] of LOAD_ERROR_ADVICE) {
     const why = lines.find((line) => pattern.test(line));
     if (why) return new Failure(what, { why, next });
   }
@@ -93,7 +95,7 @@ export function loadFailure(snapshot: string, image: string, output: string): Fa
       ),
     });
   return new Failure(what, {
-    why: lastComplaint(output) ?? 'the server exited without a complaint',
+    why: findStartupError(output) ?? 'the server exited without a complaint',
     next: text('Check that the file is intact, and that the engine has enough memory to load it.'),
     remedies: ['showLog'],
   });

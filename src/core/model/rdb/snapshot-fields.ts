@@ -2,32 +2,32 @@
  * One of the fields at the beginning of a snapshot (rdb.c, rdbSaveInfoAuxFields). Its value is a short string, or one
  * that looked like a number and was written as 1, 2 or 4 bytes.
  */
-export function snapshotField(snapshot: Uint8Array, name: string): string | undefined {
+export function readRdbAuxField(snapshot: Uint8Array, name: string): string | undefined {
   const bytes = Array.from(snapshot, (byte) => String.fromCharCode(byte)).join('');
   const field = `\xfa${String.fromCharCode(name.length)}${name}`;
-  const found = bytes.indexOf(field);
-  const at = found + field.length;
-  if (found < 0 || at + 5 > snapshot.length) return undefined;
+  const fieldOffset = bytes.indexOf(field);
+  const offset = fieldOffset + field.length;
+  if (fieldOffset < 0 || offset + 5 > snapshot.length) return undefined;
   const view = new DataView(snapshot.buffer, snapshot.byteOffset, snapshot.length);
-  const kind = view.getUint8(at);
-  if (kind < 0x40) return bytes.slice(at + 1, at + 1 + kind);
-  if (kind === 0xc0) return String(view.getInt8(at + 1));
-  if (kind === 0xc1) return String(view.getInt16(at + 1, true));
-  return kind === 0xc2 ? String(view.getInt32(at + 1, true)) : undefined;
+  const encoding = view.getUint8(offset);
+  if (encoding < 0x40) return bytes.slice(offset + 1, offset + 1 + encoding);
+  if (encoding === 0xc0) return String(view.getInt8(offset + 1));
+  if (encoding === 0xc1) return String(view.getInt16(offset + 1, true));
+  return encoding === 0xc2 ? String(view.getInt32(offset + 1, true)) : undefined;
 }
 
 const HEADER_BYTES = 'REDIS0012'.length;
-const FIELD = 0xfa;
-const END = 0xff;
+const RDB_OPCODE_AUX = 0xfa;
+const RDB_OPCODE_EOF = 0xff;
 
 /** Whether a snapshot ends right after those fields, so that it has no keys, no functions and no data of modules. */
 export function isEmptySnapshot(snapshot: Uint8Array): boolean {
-  const afterString = (at: number): number => {
-    const kind = snapshot[at] ?? Number.NaN;
-    if (kind < 0x40) return at + 1 + kind;
-    return kind >= 0xc0 && kind <= 0xc2 ? at + 1 + 2 ** (kind - 0xc0) : Number.NaN;
+  const skipString = (offset: number): number => {
+    const encoding = snapshot[offset] ?? Number.NaN;
+    if (encoding < 0x40) return offset + 1 + encoding;
+    return encoding >= 0xc0 && encoding <= 0xc2 ? offset + 1 + 2 ** (encoding - 0xc0) : Number.NaN;
   };
   let at = HEADER_BYTES;
-  while (snapshot[at] === FIELD) at = afterString(afterString(at + 1));
-  return snapshot[at] === END;
+  while (snapshot[at] === RDB_OPCODE_AUX) at = skipString(skipString(at + 1));
+  return snapshot[at] === RDB_OPCODE_EOF;
 }

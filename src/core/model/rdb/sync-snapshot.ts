@@ -1,17 +1,17 @@
 import { parseLog } from '../../logs/parse-log';
-import { snapshotField } from './snapshot-fields';
+import { readRdbAuxField } from './snapshot-fields';
 
 /** A snapshot without keys or replication id: the header, the end mark, and a checksum of 0, which is not verified. */
 export const EMPTY_SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
 
 /** Logged when a master forks to write a snapshot for a replica, and by the replica when it hears of that. */
-const SYNC_BEGUN = /Starting BGSAVE for SYNC with target: disk|Full resync from (master|primary)/;
+const SYNC_STARTED_MESSAGE = /Starting BGSAVE for SYNC with target: disk|Full resync from (master|primary)/;
 
 /** Logged by the server itself for SAVE and at a shutdown, and by its child for every BGSAVE. */
-const SAVED = /DB saved on disk/;
+const SAVED_MESSAGE = /DB saved on disk/;
 
 /** Between the log entry and the fork, or between the clocks of two machines. In ms. */
-const SAME_MOMENT_MS = 5000;
+const SYNC_TIME_TOLERANCE_MS = 5000;
 
 /**
  * Whether a server's snapshot is only what a synchronization left behind. If the log does not prove that, somebody may
@@ -19,13 +19,16 @@ const SAME_MOMENT_MS = 5000;
  * @param beginning the first bytes of the snapshot
  */
 export function isLeftBySync(beginning: Buffer, log: string): boolean {
-  const lines = log.split('\n').filter((line) => SYNC_BEGUN.test(line) || SAVED.test(line));
+  const lines = log.split('\n').filter((line) => SYNC_STARTED_MESSAGE.test(line) || SAVED_MESSAGE.test(line));
   const entries = parseLog(lines.join('\n'));
-  const last = entries.findLastIndex(({ message }) => SYNC_BEGUN.test(message));
-  const sync = entries[last];
-  const seconds = snapshotField(beginning, 'ctime');
+  const lastSyncIndex = entries.findLastIndex(({ message }) => SYNC_STARTED_MESSAGE.test(message));
+  const sync = entries[lastSyncIndex];
+  const seconds = readRdbAuxField(beginning, 'ctime');
   if (sync?.at === undefined || seconds === undefined) return false;
-  const created = Number(seconds) * 1000;
-  const ownSaves = sync.message.includes('BGSAVE') ? 1 : 0;
-  return entries.length - last - 1 <= ownSaves && Math.abs(created - sync.at) <= SAME_MOMENT_MS;
+  const createdAt = Number(seconds) * 1000;
+  const savesForSync = sync.message.includes('BGSAVE') ? 1 : 0;
+  return (
+    entries.length - lastSyncIndex - 1 <= savesForSync &&
+    Math.abs(createdAt - sync.at) <= SYNC_TIME_TOLERANCE_MS
+  );
 }

@@ -1,9 +1,16 @@
 // Where an address leads. Rules ask here, so that none takes an address that it does not know for an outdated one.
 
-import { hostOf, isAddress, isHostAlias, isInSubnet, isLocalhost, isPublic } from '../addresses/addresses';
+import {
+  hostOf,
+  isHostAlias,
+  isInSubnet,
+  isIpAddress,
+  isLocalhost,
+  isPublicAddress,
+} from '../addresses/addresses';
 import { allPeerReports } from '../answers/peer-reports';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { oncePer } from '../util/collections';
+import { memoizeByObject } from '../util/collections';
 
 /**
  * - `container`: that of a container or pod of the topology, or any other in their subnets, even if nobody has it now.
@@ -12,7 +19,7 @@ import { oncePer } from '../util/collections';
  * - `elsewhere`: another machine.
  * - `unknown`: nothing that we can see tells.
  */
-export type AddressPlace = 'container' | 'host' | 'loopback' | 'elsewhere' | 'unknown';
+export type AddressKind = 'container' | 'host' | 'loopback' | 'elsewhere' | 'unknown';
 
 const hostsOf = (node: NodeSnapshot): (string | undefined)[] => {
   const { networks = [], names = [] } = node.evidence?.container ?? {};
@@ -20,7 +27,7 @@ const hostsOf = (node: NodeSnapshot): (string | undefined)[] => {
   return [hostOf(node), node.container?.name, node.container?.service, ...addresses, ...names];
 };
 
-const knownHosts = oncePer(({ nodes, hostAddresses = [] }: TopologySnapshot) => {
+const knownHosts = memoizeByObject(({ nodes, hostAddresses = [] }: TopologySnapshot) => {
   const containers = nodes.flatMap(({ container }) => container ?? []);
   const listed = nodes.filter(({ container, pod }) => container ?? pod);
   return {
@@ -32,7 +39,7 @@ const knownHosts = oncePer(({ nodes, hostAddresses = [] }: TopologySnapshot) => 
 });
 
 /** The hosts of the servers that are not ours to ask, and to which some node is connected. */
-const reachedOutside = oncePer(({ nodes }: TopologySnapshot): ReadonlySet<string> => {
+const reachableExternalHosts = memoizeByObject(({ nodes }: TopologySnapshot): ReadonlySet<string> => {
   const outside = nodes.filter(({ answer }) => answer.kind === 'notAsked' && answer.reason === 'elsewhere');
   const reports = outside.length > 0 ? allPeerReports(nodes) : [];
   return new Set(
@@ -43,22 +50,22 @@ const reachedOutside = oncePer(({ nodes }: TopologySnapshot): ReadonlySet<string
 });
 
 /** @param host an IP address or a name, as a node of the topology uses it */
-export function placeOf(host: string, snapshot: TopologySnapshot): AddressPlace {
+export function classifyAddress(host: string, snapshot: TopologySnapshot): AddressKind {
   const known = knownHosts(snapshot);
   if (known.containers.has(host)) return 'container';
   if (isLocalhost(host)) return 'loopback';
   if (known.host.has(host) || isHostAlias(host)) return 'host';
   if (known.subnets.some((subnet) => isInSubnet(host, subnet))) return 'container';
-  const isFar = (isAddress(host) && isPublic(host)) || reachedOutside(snapshot).has(host);
-  return isFar ? 'elsewhere' : 'unknown';
+  const isRemote = (isIpAddress(host) && isPublicAddress(host)) || reachableExternalHosts(snapshot).has(host);
+  return isRemote ? 'elsewhere' : 'unknown';
 }
 
 /** The places at which nodes are connected to a server with data. */
-const placesInUse = oncePer(
-  (snapshot: TopologySnapshot): ReadonlySet<AddressPlace> =>
+const addressKindsInUse = memoizeByObject(
+  (snapshot: TopologySnapshot): ReadonlySet<AddressKind> =>
     new Set(
       allPeerReports(snapshot.nodes).flatMap(({ ip, isUp, role }) =>
-        isUp && role !== 'sentinel' ? placeOf(ip, snapshot) : [],
+        isUp && role !== 'sentinel' ? classifyAddress(ip, snapshot) : [],
       ),
     ),
 );
@@ -67,16 +74,18 @@ const placesInUse = oncePer(
  * Whether a silent server at this host may be running where we cannot see it. If not, the list of containers or pods is
  * complete, and shows that it does not exist.
  */
-export function mayBeOutOfSight(host: string, snapshot: TopologySnapshot): boolean {
+export function mayRunOutsideEngine(host: string, snapshot: TopologySnapshot): boolean {
   if (snapshot.origin !== 'discovered') return false;
-  const place = placeOf(host, snapshot);
-  const inUse = placesInUse(snapshot);
+  const addressKind = classifyAddress(host, snapshot);
+  const inUse = addressKindsInUse(snapshot);
   // Other machines use the same subnets for their containers as this one.
-  if ([place, ...inUse].some((one) => one === 'host' || one === 'elsewhere')) return true;
+  if ([addressKind, ...inUse].some((one) => one === 'host' || one === 'elsewhere')) return true;
   // No other machine can join servers that meet at the addresses of containers. A name without a domain is a container's.
-  return place === 'unknown' && inUse.size === 0 && (isAddress(host) || host.includes('.'));
+  return addressKind === 'unknown' && inUse.size === 0 && (isIpAddress(host) || host.includes('.'));
 }
 
 /** Whether a node that the others mention may be running where we cannot see it. */
-export const isOutOfSight = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
-  node?.host !== undefined && !node.container && mayBeOutOfSight(node.host, snapshot);
+export const mayNodeRunOutsideEngine = (
+  node: NodeSnapshot | undefined,
+  snapshot: TopologySnapshot,
+): boolean => node?.host !== undefined && !node.container && mayRunOutsideEngine(node.host, snapshot);

@@ -3,7 +3,7 @@ import type { SlotRange } from '../slot-ranges';
 import type { Text } from '../text';
 
 /** Some sentinels, and the name under which they monitor a master. */
-interface Monitoring {
+interface SentinelMonitoring {
   readonly sentinels: readonly string[];
   readonly masterName: string;
 }
@@ -47,15 +47,15 @@ export type Repair =
   | { readonly kind: 'spreadReplicas' }
   | { readonly kind: 'spreadMasters' }
   | { readonly kind: 'allowPartialCoverage'; readonly nodes: readonly string[] }
-  | (Monitoring & { readonly kind: 'monitorMaster' })
-  | (Monitoring & { readonly kind: 'resetSentinels' })
-  | (Monitoring & { readonly kind: 'setQuorum'; readonly quorum: number })
-  | (Monitoring & {
+  | (SentinelMonitoring & { readonly kind: 'monitorMaster' })
+  | (SentinelMonitoring & { readonly kind: 'resetSentinels' })
+  | (SentinelMonitoring & { readonly kind: 'setQuorum'; readonly quorum: number })
+  | (SentinelMonitoring & {
       readonly kind: 'setSentinelTimes';
       readonly downAfterMs: number;
       readonly failoverTimeoutMs: number;
     })
-  | (Monitoring & { readonly kind: 'setSentinelPassword' })
+  | (SentinelMonitoring & { readonly kind: 'setSentinelPassword' })
   | { readonly kind: 'moveSentinelFile'; readonly sentinels: readonly string[]; readonly path: string }
   | { readonly kind: 'repoint'; readonly replicas: readonly string[]; readonly master: string }
   | { readonly kind: 'setMasterPassword'; readonly nodes: readonly string[] }
@@ -88,6 +88,6 @@ export type Remedy =
 /** A remedy as rules write it. A text is advice. */
 export type RepairOrAdvice = Repair | Text;
 
-export const repairWith = (repair: Repair): Remedy => ({ kind: 'action', repair });
+export const repairRemedy = (repair: Repair): Remedy => ({ kind: 'action', repair });
 
-export const advise = (words: Text): Remedy => ({ kind: 'advice', text: words });
+export const adviceRemedy = (advice: Text): Remedy => ({ kind: 'advice', text: advice });

@@ -1,30 +1,30 @@
-import { namesOf } from '../node-names';
-import { formatSlots, rangesOf } from '../slot-ranges';
+import { joinNames } from '../node-names';
+import { formatSlots, toSlotRanges } from '../slot-ranges';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import type { Repair, RepairKind } from './remedy';
 
 /** What a repair does, in one sentence. @param nodes the topology's, among which are those that the repair names */
-export function repairText(repair: Repair, nodes: readonly NodeSnapshot[]): Text {
+export function describeRepair(repair: Repair, nodes: readonly NodeSnapshot[]): Text {
   switch (repair.kind) {
     case 'setConfig':
-      return text('Set {0}.', settingsText(repair.settings));
+      return text('Set {0}.', formatSettings(repair.settings));
     case 'announcePublishedPorts':
       return text(
         'Let the nodes announce {0} with their published ports, and set up the sentinels again.',
         repair.host,
       );
     case 'startNodes':
-      return text('Start {0}.', namesAmong(repair.nodes, nodes));
+      return text('Start {0}.', namesByIds(repair.nodes, nodes));
     case 'unpauseNodes':
-      return text('Unpause {0}.', namesAmong(repair.nodes, nodes));
+      return text('Unpause {0}.', namesByIds(repair.nodes, nodes));
     default:
-      return WHAT_IT_DOES[repair.kind];
+      return REPAIR_DESCRIPTIONS[repair.kind];
   }
 }
 
 /** For the repairs whose sentence is always the same. */
-const WHAT_IT_DOES = {
+const REPAIR_DESCRIPTIONS = {
   createCluster: text('Create the cluster: join the nodes and distribute the slots.'),
   renewSentinelIds: text(
     'Delete the “sentinel myid” line of each sentinel that has a duplicate id, and restart it, so that it gets a unique id.',
@@ -79,73 +79,74 @@ const WHAT_IT_DOES = {
   settleAddition: text('Remove the partly added nodes, or finish adding them.'),
 };
 
-/** What a repair has done, in words that follow no other. @param changed the names of the nodes that its steps ran on */
-export function repairedText(repair: Repair, changed: readonly string[]): Text {
-  const names = [...new Set(changed)];
-  const who = names.length > MAX_NAMES ? text('{0} nodes', names.length) : text('{0}', names.join(', '));
+/** What a repair has done, in words that follow no other. @param changedNames the names of the nodes that its steps ran on */
+export function describeFinishedRepair(repair: Repair, changedNames: readonly string[]): Text {
+  const names = [...new Set(changedNames)];
+  const nodeNames =
+    names.length > MAX_NAMES ? text('{0} nodes', names.length) : text('{0}', names.join(', '));
   switch (repair.kind) {
     case 'setConfig':
-      return text('Set {0} on {1}', settingsText(repair.settings), who);
+      return text('Set {0} on {1}', formatSettings(repair.settings), nodeNames);
     case 'coverSlots':
       return text('Slots {0} are served again', formatSlots(repair.slots));
     case 'closeSlots':
-      return text('Slots {0} are closed', formatSlots(rangesOf(repair.slots)));
+      return text('Slots {0} are closed', formatSlots(toSlotRanges(repair.slots)));
     case 'agreeOnSlots':
       return text('All nodes agree on the owner of slots {0}', formatSlots(repair.slots));
     case 'setQuorum':
       return text('Set the quorum to {0}', repair.quorum);
     case 'joinNetwork':
-      return text('Connected {0} to network {1}', who, repair.network);
+      return text('Connected {0} to network {1}', nodeNames, repair.network);
     default:
-      return WHAT_IT_DID[repair.kind](who);
+      return FINISHED_REPAIR_DESCRIPTIONS[repair.kind](nodeNames);
   }
 }
 
 /** For the repairs whose words name nothing but the changed nodes. */
-const WHAT_IT_DID = {
+const FINISHED_REPAIR_DESCRIPTIONS = {
   createCluster: () => text('Created the cluster'),
-  renewSentinelIds: (who) => text('Restarted {0} without the duplicate sentinel id', who),
-  returnKeys: (who) => text('Moved keys from {0} to the masters that own their slots', who),
-  separateEpochs: (who) => text('{0} got a new configuration epoch', who),
-  forgetNodes: (who) => text('{0} forgot the missing nodes', who),
+  renewSentinelIds: (nodeNames) => text('Restarted {0} without the duplicate sentinel id', nodeNames),
+  returnKeys: (nodeNames) => text('Moved keys from {0} to the masters that own their slots', nodeNames),
+  separateEpochs: (nodeNames) => text('{0} got a new configuration epoch', nodeNames),
+  forgetNodes: (nodeNames) => text('{0} forgot the missing nodes', nodeNames),
   reintroduceNodes: () => text('All nodes know each other’s current addresses'),
   separateTwins: () => text('Each node has its own node id'),
-  correctAnnouncement: (who) => text('Corrected the address announced by {0}', who),
+  correctAnnouncement: (nodeNames) => text('Corrected the address announced by {0}', nodeNames),
   stopAnnouncingMaster: () => text('The sentinels now list the replica under its own address'),
   announcePublishedPorts: () => text('The sentinels now list the replicas under their published ports'),
-  takeOver: (who) => text('Promoted {0}', who),
-  spreadMasters: (who) => text('Promoted {0}', who),
-  attachReplica: (who) => text('Attached {0} as a replica', who),
-  spreadReplicas: (who) => text('Attached {0} to another master', who),
+  takeOver: (nodeNames) => text('Promoted {0}', nodeNames),
+  spreadMasters: (nodeNames) => text('Promoted {0}', nodeNames),
+  attachReplica: (nodeNames) => text('Attached {0} as a replica', nodeNames),
+  spreadReplicas: (nodeNames) => text('Attached {0} to another master', nodeNames),
   allowPartialCoverage: () => text('The available slots are served again'),
-  monitorMaster: (who) => text('Made {0} monitor the current master', who),
-  resetSentinels: (who) => text('Reset {0}', who),
-  setSentinelTimes: (who) => text('Set the timeouts of {0}', who),
-  setSentinelPassword: (who) => text('Corrected the login of {0}', who),
-  setMasterPassword: (who) => text('Corrected the login of {0}', who),
-  moveSentinelFile: (who) => text('Moved the configuration of {0} to a writable folder', who),
-  repoint: (who) => text('Made {0} follow the master', who),
-  allowPromotion: (who) => text('Allowed {0} to become master', who),
-  makeReadOnly: (who) => text('Made {0} read-only', who),
-  enlargeBacklog: (who) => text('Made the replication backlog of {0} larger', who),
-  enlargeReplicaBuffer: (who) => text('Allowed larger output buffers for replicas on {0}', who),
-  enablePersistence: (who) => text('Enabled the append-only file on {0}', who),
-  recreateWithVolume: (who) => text('Recreated {0} with the data on a volume', who),
-  loadModulesOnce: (who) => text('Recreated {0}, so that each module is loaded once', who),
-  fixAddress: (who) => text('Recreated {0} with a fixed address', who),
-  publishPort: (who) => text('Clients on this machine can reach {0}', who),
-  renewCertificates: (who) => text('Issued new certificates for {0}', who),
-  settleContainers: (who) => text('Kept the container with the data of {0}', who),
+  monitorMaster: (nodeNames) => text('Made {0} monitor the current master', nodeNames),
+  resetSentinels: (nodeNames) => text('Reset {0}', nodeNames),
+  setSentinelTimes: (nodeNames) => text('Set the timeouts of {0}', nodeNames),
+  setSentinelPassword: (nodeNames) => text('Corrected the login of {0}', nodeNames),
+  setMasterPassword: (nodeNames) => text('Corrected the login of {0}', nodeNames),
+  moveSentinelFile: (nodeNames) => text('Moved the configuration of {0} to a writable folder', nodeNames),
+  repoint: (nodeNames) => text('Made {0} follow the master', nodeNames),
+  allowPromotion: (nodeNames) => text('Allowed {0} to become master', nodeNames),
+  makeReadOnly: (nodeNames) => text('Made {0} read-only', nodeNames),
+  enlargeBacklog: (nodeNames) => text('Made the replication backlog of {0} larger', nodeNames),
+  enlargeReplicaBuffer: (nodeNames) => text('Allowed larger output buffers for replicas on {0}', nodeNames),
+  enablePersistence: (nodeNames) => text('Enabled the append-only file on {0}', nodeNames),
+  recreateWithVolume: (nodeNames) => text('Recreated {0} with the data on a volume', nodeNames),
+  loadModulesOnce: (nodeNames) => text('Recreated {0}, so that each module is loaded once', nodeNames),
+  fixAddress: (nodeNames) => text('Recreated {0} with a fixed address', nodeNames),
+  publishPort: (nodeNames) => text('Clients on this machine can reach {0}', nodeNames),
+  renewCertificates: (nodeNames) => text('Issued new certificates for {0}', nodeNames),
+  settleContainers: (nodeNames) => text('Kept the container with the data of {0}', nodeNames),
   releaseHolds: () => text('Allowed failovers again'),
   rebuild: () => text('Created what was missing, and started the nodes'),
   finishCreation: () => text('Finished creating the topology'),
   finishChange: () => text('Finished the interrupted change'),
   settleAddition: () => text('No partly added node is left'),
-  startNodes: (who) => text('Started {0}', who),
-  unpauseNodes: (who) => text('Unpaused {0}', who),
-} satisfies { [Kind in RepairKind]?: (who: Text) => Text };
+  startNodes: (nodeNames) => text('Started {0}', nodeNames),
+  unpauseNodes: (nodeNames) => text('Unpaused {0}', nodeNames),
+} satisfies { [Kind in RepairKind]?: (nodeNames: Text) => Text };
 
-const settingsText = (settings: Readonly<Record<string, string>>): string =>
+const formatSettings = (settings: Readonly<Record<string, string>>): string =>
   Object.entries(settings)
     .map(([name, value]) => `${name} ${value || '""'}`)
     .join(', ');
@@ -153,5 +154,5 @@ const settingsText = (settings: Readonly<Record<string, string>>): string =>
 /** More nodes are only counted. */
 const MAX_NAMES = 4;
 
-const namesAmong = (ids: readonly string[], nodes: readonly NodeSnapshot[]): string =>
-  namesOf(nodes.filter(({ id }) => ids.includes(id)));
+const namesByIds = (ids: readonly string[], nodes: readonly NodeSnapshot[]): string =>
+  joinNames(nodes.filter(({ id }) => ids.includes(id)));

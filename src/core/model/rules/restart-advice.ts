@@ -1,6 +1,6 @@
 /** Advice that ends a server. It says how to keep the data, and never ends one that would not come back. */
 
-import { someNames } from '../node-names';
+import { joinFirstNames } from '../node-names';
 import type { NodeSnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { userAction } from '../user-actions';
@@ -11,8 +11,7 @@ const mayHaveData = ({ intended, answer }: NodeSnapshot): boolean =>
   answer.kind !== 'notRunning' &&
   !(answer.kind === 'data' && answer.server.keys === 0 && !answer.server.mayHaveMoreThanKeys);
 
-const logsEveryWrite = ({ answer }: NodeSnapshot): boolean =>
-  answer.kind === 'data' && answer.server.appendOnlyFile;
+const hasAof = ({ answer }: NodeSnapshot): boolean => answer.kind === 'data' && answer.server.appendOnlyFile;
 
 const startedByHand = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
   nodes.filter(({ evidence }) => evidence?.isStartedByHand);
@@ -23,13 +22,16 @@ function restartSentence(nodes: readonly NodeSnapshot[]): Text {
   if (byHand.length > 0)
     return text(
       'The command of its container does not seem to start {0}, so leave the container running. Stop only the server with “{1}”, and start it again the way you did before.',
-      someNames(byHand),
+      joinFirstNames(byHand),
       byHand.some(mayHaveData) ? 'SHUTDOWN SAVE' : 'SHUTDOWN',
     );
-  const unsaved = nodes.filter((node) => mayHaveData(node) && !logsEveryWrite(node));
+  const unsaved = nodes.filter((node) => mayHaveData(node) && !hasAof(node));
   return unsaved.length > 0
-    ? text('Then stop your writers, run SAVE so that no keys are lost, and restart {0}.', someNames(nodes))
-    : text('Then restart {0}.', someNames(nodes));
+    ? text(
+        'Then stop your writers, run SAVE so that no keys are lost, and restart {0}.',
+        joinFirstNames(nodes),
+      )
+    : text('Then restart {0}.', joinFirstNames(nodes));
 }
 
 /** What to know before containers are replaced; undefined if nothing is lost. */
@@ -38,14 +40,17 @@ function recreationWarning(nodes: readonly NodeSnapshot[]): Text | undefined {
   const withData = nodes.filter(
     (node) => mayHaveData(node) || (node.intended !== 'sentinel' && node.answer.kind === 'notRunning'),
   );
-  const save = text(
+  const saveAdvice = text(
     'A new container starts empty unless its data folder is on a named volume or mounted, so first save the data of {0} with {1}.',
-    someNames(withData),
+    joinFirstNames(withData),
     withData.every(({ answer }) => answer.kind === 'data') ? userAction('backUp') : '“docker cp”',
   );
-  const again = text('You have to start {0} by hand again in the new container.', someNames(byHand));
-  if (withData.length === 0) return byHand.length > 0 ? again : undefined;
-  return byHand.length > 0 ? text('{0} {1}', save, again) : save;
+  const startAdvice = text(
+    'You have to start {0} by hand again in the new container.',
+    joinFirstNames(byHand),
+  );
+  if (withData.length === 0) return byHand.length > 0 ? startAdvice : undefined;
+  return byHand.length > 0 ? text('{0} {1}', saveAdvice, startAdvice) : saveAdvice;
 }
 
 /** @param change a sentence on what to change in the configuration of these nodes */
@@ -53,7 +58,7 @@ export const adviseRestart = (change: Text, nodes: readonly NodeSnapshot[]): Tex
   text('{0} {1}', change, restartSentence(nodes));
 
 /** @param change a sentence that tells the user to replace containers, or to change what takes a new one */
-export function withRecreation(change: Text, nodes: readonly NodeSnapshot[]): Text {
+export function withRecreationWarning(change: Text, nodes: readonly NodeSnapshot[]): Text {
   const warning = recreationWarning(nodes);
   return warning ? text('{0} {1}', change, warning) : change;
 }

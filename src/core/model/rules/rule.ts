@@ -2,8 +2,8 @@ import { maskSecrets } from '../mask';
 import type { NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
 import { userAction } from '../user-actions';
-import { oncePer } from '../util/collections';
-import { type Remedy, type Repair, type RepairKind, type RepairOrAdvice, repairWith } from './remedy';
+import { memoizeByObject } from '../util/collections';
+import { type Remedy, type Repair, type RepairKind, type RepairOrAdvice, repairRemedy } from './remedy';
 import type { RuleId } from './rule-id';
 
 /** `info` is advice: it harms nothing today and would not stop a failover, so it does not affect the health. */
@@ -23,7 +23,7 @@ export interface Symptoms {
 }
 
 /** A problem that one rule finds in one snapshot. */
-export interface Match {
+export interface RuleMatch {
   /** Distinguishes matches of the same rule, for example by node id. Stays the same for as long as the problem does. */
   readonly about: string;
   /** Only if it is not the first of the rule's severities. */
@@ -47,10 +47,10 @@ export interface Match {
   /** Set if it follows from settings alone, so that neither it nor its symptoms pass with time. */
   readonly isLasting?: boolean;
   /** If it is said once for several nodes: the match of each, whose id can be named in a repair too. */
-  readonly parts?: readonly Match[];
+  readonly parts?: readonly RuleMatch[];
 }
 
-export interface Finding extends Match {
+export interface Finding extends RuleMatch {
   /** `<rule>/<about>`. Stays the same for as long as the problem does. */
   readonly id: string;
   readonly rule: string;
@@ -65,7 +65,7 @@ export interface Finding extends Match {
  * What may be missing although a node responds to INFO (inputs.ts). `members`: the list of all servers, with their
  * addresses. `process`: whether a server runs, and how it ended. `everyNode`: none was left unasked.
  */
-export type Input =
+export type RuleInput =
   | 'container'
   | 'members'
   | 'process'
@@ -79,12 +79,12 @@ export type Input =
   | 'quorum'
   | 'everyNode';
 
-export interface Rule {
+export interface FindingRule {
   readonly id: RuleId;
   /** Where one of these is missing, the rule counts as not checked. */
-  readonly needs: readonly Input[];
+  readonly needs: readonly RuleInput[];
   /** What it also reads, to name a cause or a repair. */
-  readonly uses?: readonly Input[];
+  readonly uses?: readonly RuleInput[];
   /** What is wrong, for docs/findings.md. Keep it short: the extension carries it, but shows each match's own words. */
   readonly summary: string;
   /** The severities that a match can have, worst first. */
@@ -96,29 +96,29 @@ export interface Rule {
   /** How long a single diagnosis waits for a match to pass, if healthy topologies have one now and then. */
   readonly settleMs?: number;
   /** Pure: everything it needs is in the snapshot. */
-  readonly find: (snapshot: TopologySnapshot) => readonly Match[];
+  readonly find: (snapshot: TopologySnapshot) => readonly RuleMatch[];
 }
 
 /** Quotes fields of a reply, or a line of a log or file. `…` marks what is left out. */
-export const evidenceLine = (node: NodeSnapshot, words: string): EvidenceLine => ({
+export const evidenceLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
-  words: maskSecrets(words),
+  words: maskSecrets(message),
 });
 
 /** What we saw or worked out ourselves. It must not read like a server's reply. */
-export const observation = (node: NodeSnapshot, words: string): EvidenceLine => ({
+export const observationLine = (node: NodeSnapshot, message: string): EvidenceLine => ({
   node: node.name,
-  words: `(${maskSecrets(words)})`,
+  words: `(${maskSecrets(message)})`,
 });
 
 /** The fields of INFO in which a replica names its master. */
-export const linkFields = ({ masterHost, masterPort, link }: ReplicaFacts): string =>
+export const formatMasterLinkFields = ({ masterHost, masterPort, link }: ReplicaFacts): string =>
   `master_host:${masterHost}, master_port:${masterPort}, master_link_status:${link}`;
 
 export const idsOf = (nodes: readonly NodeSnapshot[]): readonly string[] => nodes.map((n) => n.id);
 
 /** What reconnects nodes that are cut off. A running container cannot join the network of another one. */
-export const reconnect = (nodes: readonly NodeSnapshot[], network: string): RepairOrAdvice =>
+export const reconnectRemedy = (nodes: readonly NodeSnapshot[], network: string): RepairOrAdvice =>
   nodes.some(({ container }) => container?.sharedNetwork)
     ? text('Stop all nodes, then use {0}.', userAction('startAll'))
     : { kind: 'joinNetwork', nodes: idsOf(nodes), network };
@@ -127,23 +127,24 @@ export const reconnect = (nodes: readonly NodeSnapshot[], network: string): Repa
  * A repair that starts the stopped nodes, else unpauses the paused ones, else reconnects those that are cut off;
  * undefined if there are none. Nodes whose machine does not respond are up to the user.
  */
-export function wakeNodes(nodes: readonly NodeSnapshot[]): RepairOrAdvice | undefined {
-  const there = nodes.filter((n) => !n.container?.machineIsAway);
-  const stopped = there.filter((n) => n.container?.state === 'exited');
+export function bringBackRemedy(nodes: readonly NodeSnapshot[]): RepairOrAdvice | undefined {
+  const onRespondingMachines = nodes.filter((n) => !n.container?.machineIsAway);
+  const stopped = onRespondingMachines.filter((n) => n.container?.state === 'exited');
   if (stopped.length > 0) return { kind: 'startNodes', nodes: idsOf(stopped) };
-  const paused = there.filter((n) => n.container?.state === 'paused');
+  const paused = onRespondingMachines.filter((n) => n.container?.state === 'paused');
   if (paused.length > 0) return { kind: 'unpauseNodes', nodes: idsOf(paused) };
-  const network = there.find((n) => n.container?.cutOffFrom !== undefined)?.container?.cutOffFrom;
+  const network = onRespondingMachines.find((n) => n.container?.cutOffFrom !== undefined)?.container
+    ?.cutOffFrom;
   if (network !== undefined) {
-    const cutOff = there.filter((n) => n.container?.cutOffFrom === network);
-    return reconnect(cutOff, network);
+    const cutOff = onRespondingMachines.filter((n) => n.container?.cutOffFrom === network);
+    return reconnectRemedy(cutOff, network);
   }
-  const away = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
-  return away === undefined ? undefined : text('Start the machine {0}', away);
+  const silentMachine = nodes.find((n) => n.container?.machineIsAway)?.container?.machine;
+  return silentMachine === undefined ? undefined : text('Start the machine {0}', silentMachine);
 }
 
 /** For servers that do not respond, if nothing tells us whether they run. */
-export const downOrMoved = (names: string): Text =>
+export const unreachableServerAdvice = (names: string): Text =>
   text(
     'Start {0} if it is stopped. If it is running, check its address, and any firewall or port forward on the way.',
     names,
@@ -153,14 +154,14 @@ export const downOrMoved = (names: string): Text =>
  * Caches a result that several rules need from the same snapshot. Measure rules that compare every node with every
  * other in large clusters: `WATCH_BENCH_MASTERS=50 npm run bench -- watch`.
  */
-export const oncePerSnapshot: <T>(workOut: (s: TopologySnapshot) => T) => (s: TopologySnapshot) => T =
-  oncePer;
+export const oncePerSnapshot: <T>(compute: (s: TopologySnapshot) => T) => (s: TopologySnapshot) => T =
+  memoizeByObject;
 
 /** What a match for several nodes is about, in place of all their ids, which would be too long to type. */
 export const SEVERAL_NODES = 'nodes';
 
-const withParts = <F extends Finding>(found: readonly F[]): F[] =>
-  found.flatMap((f) => [
+const withParts = <F extends Finding>(findings: readonly F[]): F[] =>
+  findings.flatMap((f) => [
     f,
     ...(f.parts ?? []).map((part) => ({ ...f, withheld: undefined, ...part, id: `${f.rule}/${part.about}` })),
   ]);
@@ -170,39 +171,41 @@ export type RepairableFinding = Finding & {
   readonly remedy: { readonly kind: 'action'; readonly repair: Repair };
 };
 
-export const repairableFindings = (found: readonly Finding[]): RepairableFinding[] =>
-  found.filter((f): f is RepairableFinding => f.remedy.kind === 'action');
+export const repairableFindings = (findings: readonly Finding[]): RepairableFinding[] =>
+  findings.filter((f): f is RepairableFinding => f.remedy.kind === 'action');
 
 /** The finding that a caller named by its id, if it can be repaired. Naming a symptom overrides the advice to leave it. */
-export function findingToRepair(found: readonly Finding[], id: string): RepairableFinding | undefined {
-  const named = withParts(found).filter((f) => f.id === id);
-  return repairableFindings(named.map((f) => (f.withheld ? { ...f, remedy: repairWith(f.withheld) } : f)))[0];
+export function findingToRepair(findings: readonly Finding[], id: string): RepairableFinding | undefined {
+  const matching = withParts(findings).filter((f) => f.id === id);
+  return repairableFindings(
+    matching.map((f) => (f.withheld ? { ...f, remedy: repairRemedy(f.withheld) } : f)),
+  )[0];
 }
 
 /** The findings that no other one explains. */
-export const causesIn = (found: readonly Finding[]): Finding[] =>
-  found.filter(({ causedBy }) => causedBy === undefined);
+export const rootCausesIn = (findings: readonly Finding[]): Finding[] =>
+  findings.filter(({ causedBy }) => causedBy === undefined);
 
-export const symptomsOf = ({ id }: Finding, found: readonly Finding[]): Finding[] =>
-  found.filter(({ causedBy }) => causedBy === id);
+export const symptomsOf = ({ id }: Finding, findings: readonly Finding[]): Finding[] =>
+  findings.filter(({ causedBy }) => causedBy === id);
 
 /**
  * Finds the current version of a finding by an earlier id; undefined if the problem is gone. Its id changes when the
  * nodes it concerns do (say, a third sentinel turns out to have the same problem), so any overlap counts.
  */
-export function currentFinding<F extends Finding>(found: readonly F[], id: string): F | undefined {
-  const exact = withParts(found).find((f) => f.id === id);
+export function findCurrentFinding<F extends Finding>(findings: readonly F[], id: string): F | undefined {
+  const exact = withParts(findings).find((f) => f.id === id);
   if (exact) return exact;
   const [rule = ''] = id.split('/', 1);
-  const about = new Set(id.slice(rule.length + 1).split(' '));
-  if (about.has(SEVERAL_NODES)) return found.find((f) => f.rule === rule);
-  return found.find((f) => f.rule === rule && f.about.split(' ').some((word) => about.has(word)));
+  const subjects = new Set(id.slice(rule.length + 1).split(' '));
+  if (subjects.has(SEVERAL_NODES)) return findings.find((f) => f.rule === rule);
+  return findings.find((f) => f.rule === rule && f.about.split(' ').some((word) => subjects.has(word)));
 }
 
 /** Something that could not be checked. */
-export interface Gap {
+export interface CheckGap {
   /** `findings`: an exercise hides all of them. */
-  readonly input: Input | 'findings';
+  readonly input: RuleInput | 'findings';
   /** What, and why. */
   readonly reason: Text;
   /** Node ids. */
@@ -239,6 +242,6 @@ export interface Examination {
   readonly topology: TopologySnapshot;
   readonly findings: readonly Finding[];
   /** What could not be checked. */
-  readonly gaps?: readonly Gap[];
+  readonly gaps?: readonly CheckGap[];
   readonly conditions?: readonly FailoverCondition[];
 }

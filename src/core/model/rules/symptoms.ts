@@ -8,7 +8,7 @@ import { type Finding, idsOf, type Symptoms } from './rule';
 // The findings that follow from kinds of problems which several rules detect.
 
 /** Sentinels find each other and the replicas through the master. */
-export const SENTINELS_WITHOUT_MASTER: Symptoms = {
+export const SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER: Symptoms = {
   rules: [
     'ghost-failover',
     'sentinel-cannot-reach',
@@ -19,7 +19,9 @@ export const SENTINELS_WITHOUT_MASTER: Symptoms = {
   ],
 };
 
-export const MISSING_SENTINELS: Symptoms = { rules: ['no-quorum', 'quorum-too-large', 'sentinels-apart'] };
+export const SYMPTOMS_OF_MISSING_SENTINELS: Symptoms = {
+  rules: ['no-quorum', 'quorum-too-large', 'sentinels-apart'],
+};
 
 /** What follows when a replica does not keep up with its master. */
 export function symptomsOfLostReplica(replica: NodeSnapshot, snapshot: TopologySnapshot): Symptoms[] {
@@ -30,39 +32,42 @@ export function symptomsOfLostReplica(replica: NodeSnapshot, snapshot: TopologyS
   ];
 }
 
-export const replicasOf = (masters: readonly NodeSnapshot[], snapshot: TopologySnapshot): NodeSnapshot[] =>
+export const replicasOfMasters = (
+  masters: readonly NodeSnapshot[],
+  snapshot: TopologySnapshot,
+): NodeSnapshot[] =>
   snapshot.nodes.filter((node) => masters.some((master) => masterOf(node, snapshot) === master));
 
 /** What follows when these nodes do not respond. */
 export function symptomsOfAbsence(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Symptoms[] {
-  const replicas = replicasOf(nodes, snapshot);
+  const replicas = replicasOfMasters(nodes, snapshot);
   const hasReplicas = snapshot.shape !== 'cluster' && nodes.some((node) => node.intended !== 'sentinel');
   return [
     { rules: ['no-master', 'owner-away', 'lost-majority'], on: idsOf(nodes) },
     ...(replicas.length > 0 ? [{ rules: ['no-master', 'unresolved-name'] as const }] : []),
     ...(hasReplicas ? [{ rules: ['too-few-good-replicas'] as const }] : []),
-    ...(nodes.some((node) => node.intended === 'sentinel') ? [MISSING_SENTINELS] : []),
+    ...(nodes.some((node) => node.intended === 'sentinel') ? [SYMPTOMS_OF_MISSING_SENTINELS] : []),
   ];
 }
 
 /** What follows when these nodes turn the other nodes away. */
 export function symptomsOfRefusal(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Symptoms[] {
-  const replicas = replicasOf(nodes, snapshot);
+  const replicas = replicasOfMasters(nodes, snapshot);
   const hasMaster = replicas.length > 0 || nodes.some((node) => observedRole(node) === 'master');
   return [
     { rules: ['link-unexplained', 'link-protected-mode'], on: idsOf(replicas) },
     { rules: ['unreachable-replica', 'sentinel-cannot-reach'], on: idsOf(nodes) },
-    ...(hasMaster ? [SENTINELS_WITHOUT_MASTER] : []),
+    ...(hasMaster ? [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER] : []),
   ];
 }
 
 /** For a problem that makes these nodes exit. */
-export const exitsOf = (nodes: readonly NodeSnapshot[]): Symptoms[] => [
+export const symptomsOfExit = (nodes: readonly NodeSnapshot[]): Symptoms[] => [
   { rules: ['exited', 'restarting'], on: idsOf(nodes) },
 ];
 
 /** What follows when cluster nodes that respond cannot reach each other. */
-export const DISCONNECTED: readonly Symptoms[] = [
+export const SYMPTOMS_OF_DISCONNECTED_CLUSTER: readonly Symptoms[] = [
   {
     rules: [
       'link-refused',
@@ -78,7 +83,7 @@ export const DISCONNECTED: readonly Symptoms[] = [
 ];
 
 /** What follows when a setting keeps cluster nodes apart. */
-export const NOT_JOINED: Symptoms = {
+export const SYMPTOMS_OF_UNJOINED_CLUSTER: Symptoms = {
   rules: [
     'not-in-cluster',
     'cluster-never-created',
@@ -97,29 +102,29 @@ const ADDRESS = /^\S+:\d+$/;
 const AMOUNT = /^[\d.]+ \w+$/;
 
 /** A text without what differs from node to node: their names, addresses and figures. */
-function patternOf(arg: TextArg, names: ReadonlySet<string>): unknown {
-  if (typeof arg === 'object') return [arg.key, ...arg.args.map((inner) => patternOf(inner, names))];
-  const words = String(arg);
-  const varies = typeof arg === 'number' || ADDRESS.test(words) || AMOUNT.test(words);
-  return varies || words.split(', ').every((name) => names.has(name) || name === '…') ? '' : words;
+function groupingKeyOf(arg: TextArg, names: ReadonlySet<string>): unknown {
+  if (typeof arg === 'object') return [arg.key, ...arg.args.map((inner) => groupingKeyOf(inner, names))];
+  const value = String(arg);
+  const varies = typeof arg === 'number' || ADDRESS.test(value) || AMOUNT.test(value);
+  return varies || value.split(', ').every((name) => names.has(name) || name === '…') ? '' : value;
 }
 
 /** Groups the findings that say the same about different nodes. Each keeps its own id and repair. */
-export function groupAlike(
+export function groupSimilarFindings(
   findings: readonly Finding[],
   nodes: readonly NodeSnapshot[],
 ): [Finding, ...Finding[]][] {
   const names = new Set(nodes.map(({ name }) => name));
-  return groupBy(findings, ({ id, rule, severity, what, nodes: on, remedy }) =>
+  return groupBy(findings, ({ id, rule, severity, what, nodes: nodeIds, remedy }) =>
     // Only findings about one node as a whole are grouped. One about a setting or a slot range, say, stays separate.
-    on.length === 1 && id === `${rule}/${on[0]}`
-      ? JSON.stringify([rule, severity, remedy.kind, patternOf(what, names)])
+    nodeIds.length === 1 && id === `${rule}/${nodeIds[0]}`
+      ? JSON.stringify([rule, severity, remedy.kind, groupingKeyOf(what, names)])
       : id,
   );
 }
 
-/** The sentence for a group of {@link groupAlike}. */
-export function sayOnce(
+/** The sentence for a group of {@link groupSimilarFindings}. */
+export function describeFindingGroup(
   [first, ...more]: readonly [Finding, ...Finding[]],
   nodes: readonly NodeSnapshot[],
 ): Text {
@@ -133,7 +138,7 @@ export const withoutSymptoms = (findings: readonly Finding[]): Finding[] =>
 
 /** Each group of causes, with the groups of their symptoms. */
 export const groupWithSymptoms = (findings: readonly Finding[], nodes: readonly NodeSnapshot[]) =>
-  groupAlike(withoutSymptoms(findings), nodes).map((causes) => {
+  groupSimilarFindings(withoutSymptoms(findings), nodes).map((causes) => {
     const symptoms = findings.filter(({ causedBy }) => causes.some(({ id }) => id === causedBy));
-    return { causes, symptoms: groupAlike(symptoms, nodes) };
+    return { causes, symptoms: groupSimilarFindings(symptoms, nodes) };
   });

@@ -1,14 +1,14 @@
 import { keySlotOfBytes } from './key-slot';
 
 /** A key or another argument, with one character for each byte: it need not be text. */
-export type Bytes = string;
+export type ByteString = string;
 
-const bytesOf = (key: Bytes): Uint8Array => Uint8Array.from(key, (char) => char.charCodeAt(0));
+const bytesOf = (key: ByteString): Uint8Array => Uint8Array.from(key, (char) => char.charCodeAt(0));
 
-export const slotOf = (key: Bytes): number => keySlotOfBytes(key);
+export const slotOf = (key: ByteString): number => keySlotOfBytes(key);
 
 /** The first key that is not in the slot of the first one. */
-export function strayKey(keys: readonly Bytes[]): Bytes | undefined {
+export function findCrossSlotKey(keys: readonly ByteString[]): ByteString | undefined {
   const [first = ''] = keys;
   if (keys.length < 2) return undefined;
   const slot = slotOf(first);
@@ -19,14 +19,14 @@ const MAX_NAME_LENGTH = 200;
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-const ENCODED_OR_UNSEEN =
+const MULTIBYTE_OR_INVISIBLE =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^!-~]/g;
 
 /** A key as one visible word. Spaces and bytes that are not text become `\xNN`, and the end of a long key becomes `*`. */
-export function keyName(key: Bytes): string {
+export function printableKey(key: ByteString): string {
   if (key === '') return '""';
-  const start = key.length > MAX_NAME_LENGTH ? `${[...key.slice(0, MAX_NAME_LENGTH)].join('')}*` : key;
-  return start.replace(ENCODED_OR_UNSEEN, (bytes) => {
+  const truncated = key.length > MAX_NAME_LENGTH ? `${[...key.slice(0, MAX_NAME_LENGTH)].join('')}*` : key;
+  return truncated.replace(MULTIBYTE_OR_INVISIBLE, (bytes) => {
     const char = decoder.decode(bytesOf(bytes));
     if (!/[\p{C}\p{Z}\uFFFD]/u.test(char)) return char;
     return [...bytesOf(bytes)].map((byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
@@ -34,7 +34,7 @@ export function keyName(key: Bytes): string {
 }
 
 /** The parts of a name at even indexes, and what separates them at odd ones. */
-const partsOf = (name: string): string[] => name.split(name.includes(':') ? /([:{}])/ : /([{}/|._#=-])/);
+const splitKeyName = (name: string): string[] => name.split(name.includes(':') ? /([:{}])/ : /([{}/|._#=-])/);
 
 /** Numbers, addresses and tokens, but not versions such as `v2`. */
 const isId = (part: string): boolean => part.length > 20 || (/[\d@\\]/.test(part) && !/^v\d$/.test(part));
@@ -50,17 +50,17 @@ function withLeadingWords(part: string): string {
 }
 
 /** `user:*:cart` for `user:42:cart`. */
-export function patternOf(name: string): string {
-  const parts = partsOf(name);
+export function keyPatternOf(name: string): string {
+  const parts = splitKeyName(name);
   const pattern = parts.map(withoutId).join('');
   // A pattern such as `*:*` says nothing, and would accept nearly every key.
   return /^[*:{}]+$/.test(pattern) ? parts.map(withLeadingWords).join('') : pattern;
 }
 
 /** `user:*` for `user:42:cart`. */
-export function stemOf(name: string): string {
-  const start = /^[^:]+:|^[^/|._#=-]+[/|._#=-]/.exec(name)?.[0];
-  return start === undefined ? patternOf(name) : `${patternOf(start)}*`;
+export function keyPrefixPatternOf(name: string): string {
+  const prefix = /^[^:]+:|^[^/|._#=-]+[/|._#=-]/.exec(name)?.[0];
+  return prefix === undefined ? keyPatternOf(name) : `${keyPatternOf(prefix)}*`;
 }
 
 /** Whether a name fits a pattern in which `*` stands for anything. */
@@ -71,9 +71,9 @@ export function fitsPattern(name: string, pattern: string): boolean {
   if (!name.startsWith(first)) return false;
   let from = first.length;
   for (const piece of middle) {
-    const at = name.indexOf(piece, from);
-    if (at < 0) return false;
-    from = at + piece.length;
+    const index = name.indexOf(piece, from);
+    if (index < 0) return false;
+    from = index + piece.length;
   }
   return name.slice(from).endsWith(last);
 }
@@ -87,9 +87,9 @@ export interface HashTag {
 const withoutTag = (name: string): string => name.replace(/[{}]/g, '');
 
 /** The part that all these names have, preferably an id. */
-export function sharedTag(names: readonly string[]): HashTag {
+export function suggestHashTag(names: readonly string[]): HashTag {
   const [first = [], ...others] = names.map((name) =>
-    partsOf(withoutTag(name)).filter((part, i) => i % 2 === 0 && /^[^*]+$/.test(part)),
+    splitKeyName(withoutTag(name)).filter((part, i) => i % 2 === 0 && /^[^*]+$/.test(part)),
   );
   const shared = first.filter((part) => others.every((parts) => parts.includes(part)));
   // If the keys also have ids that differ, a shared one may be a constant, such as `s3` or the id of a test run.
@@ -102,10 +102,10 @@ export function sharedTag(names: readonly string[]): HashTag {
 }
 
 /** The name with this hash tag in place of any other: around the part that equals it, or else in front. */
-export function withTag(name: string, tag: string): string {
-  const parts = partsOf(withoutTag(name));
-  const at = parts.indexOf(tag);
-  return at < 0
+export function withHashTag(name: string, tag: string): string {
+  const parts = splitKeyName(withoutTag(name));
+  const index = parts.indexOf(tag);
+  return index < 0
     ? `{${tag}}:${parts.join('')}`
-    : parts.map((part, i) => (i === at ? `{${tag}}` : part)).join('');
+    : parts.map((part, i) => (i === index ? `{${tag}}` : part)).join('');
 }

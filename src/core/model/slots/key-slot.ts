@@ -1,7 +1,7 @@
 import type { SlotRange } from '../slot-ranges';
 
 /** CRC16-CCITT (XMODEM) of each byte: polynomial 0x1021, initial value 0, as in appendix A of the cluster specification. */
-const CRC16 = Uint16Array.from({ length: 256 }, (_, byte) => {
+const CRC16_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
   let crc = byte << 8;
   for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1;
   return crc;
@@ -22,9 +22,9 @@ export function keySlotOfBytes(key: Uint8Array | string): number {
   const hasTag = close > open + 1;
   const end = hasTag ? close : key.length;
   let crc = 0;
-  for (let at = hasTag ? open + 1 : 0; at < end; at++) {
-    const byte = typeof key === 'string' ? key.charCodeAt(at) : (key[at] ?? 0);
-    crc = ((crc << 8) & 0xffff) ^ (CRC16[((crc >> 8) ^ byte) & 0xff] ?? 0);
+  for (let index = hasTag ? open + 1 : 0; index < end; index++) {
+    const byte = typeof key === 'string' ? key.charCodeAt(index) : (key[index] ?? 0);
+    crc = ((crc << 8) & 0xffff) ^ (CRC16_TABLE[((crc >> 8) ^ byte) & 0xff] ?? 0);
   }
   return crc % 16384;
 }
@@ -33,7 +33,7 @@ const indexOf = (key: Uint8Array | string, char: string, from: number): number =
   typeof key === 'string' ? key.indexOf(char, from) : key.indexOf(char.charCodeAt(0), from);
 
 /** Finds a key that starts with `prefix` and belongs to one of these slots. */
-export function keyInSlots(prefix: string, [first, last]: SlotRange): string {
+export function findKeyInSlots(prefix: string, [first, last]: SlotRange): string {
   for (let n = 0; ; n++) {
     const key = `${prefix}${n}`;
     const slot = keySlot(key);

@@ -1,4 +1,4 @@
-import { fieldsOf } from '../parse/sentinel';
+import { flatReplyToMap } from '../parse/sentinel';
 import { SLOT_COUNT } from '../slot-ranges';
 import type { TopologySnapshot } from '../snapshot';
 import { observedRole } from '../topology';
@@ -14,7 +14,7 @@ export const SLOT_METRICS = ['keys', 'cpu', 'network'] as const;
 export type SlotMetric = (typeof SLOT_METRICS)[number];
 
 /** Marks a slot without a known value. */
-export const UNTOLD = -1;
+export const UNKNOWN_SLOT_VALUE = -1;
 
 /** Statistics of all slots, collected from every master in one round. */
 export interface SlotStats {
@@ -27,7 +27,7 @@ export interface SlotStats {
 }
 
 /** Whether any responding master supports per-slot statistics: Redis 8.2, Valkey 8.0 and later. */
-export function countsPerSlot({ shape, nodes }: TopologySnapshot): boolean {
+export function supportsSlotStats({ shape, nodes }: TopologySnapshot): boolean {
   if (shape !== 'cluster') return false;
   return nodes.some((n) => {
     if (n.answer.kind !== 'data' || observedRole(n) !== 'master') return false;
@@ -38,42 +38,49 @@ export function countsPerSlot({ shape, nodes }: TopologySnapshot): boolean {
 }
 
 /** Whether a value received in a message is a {@link SlotStats}. */
-export const isSlotHeat = objectWith<SlotStats>({
+export const isSlotStats = objectWith<SlotStats>({
   at: isNumber,
-  metrics: (v) => isRecord(v) && Object.entries(v).every(([name, all]) => isMetric(name) && areNumbers(all)),
+  metrics: (v) =>
+    isRecord(v) && Object.entries(v).every(([name, all]) => isMetric(name) && isNumberPerSlot(all)),
   silent: listOf(objectWith({ node: isString, why: isString })),
 });
 
 const isMetric = (name: string): name is SlotMetric => SLOT_METRICS.some((metric) => metric === name);
 
-const areNumbers = (v: unknown): boolean =>
+const isNumberPerSlot = (v: unknown): boolean =>
   Array.isArray(v) && v.length === SLOT_COUNT && v.every((n) => typeof n === 'number');
 
 /**
  * The rate per second between two rounds. Unknown for slots without an earlier value and for those whose count
  * decreased, because they moved or their server restarted counting.
  */
-export function perSecond(before: readonly number[], now: readonly number[], ms: number): number[] {
-  return now.map((count, slot) => {
-    const was = before[slot] ?? UNTOLD;
-    return was < 0 || count < was || ms <= 0 ? UNTOLD : ((count - was) * 1000) / ms;
+export function slotRatesPerSecond(
+  before: readonly number[],
+  after: readonly number[],
+  elapsedMs: number,
+): number[] {
+  return after.map((count, slot) => {
+    const previous = before[slot] ?? UNKNOWN_SLOT_VALUE;
+    return previous < 0 || count < previous || elapsedMs <= 0
+      ? UNKNOWN_SLOT_VALUE
+      : ((count - previous) * 1000) / elapsedMs;
   });
 }
 
 /** The slots with the highest positive values, highest first. */
-export function hottest(numbers: readonly number[], most: number): { slot: number; value: number }[] {
+export function hottestSlots(numbers: readonly number[], limit: number): { slot: number; value: number }[] {
   const top: { slot: number; value: number }[] = [];
   numbers.forEach((value, slot) => {
-    if (value <= 0 || (top.length === most && value <= (top.at(-1)?.value ?? 0))) return;
-    const place = top.findIndex((other) => other.value < value);
-    top.splice(place < 0 ? top.length : place, 0, { slot, value });
-    if (top.length > most) top.pop();
+    if (value <= 0 || (top.length === limit && value <= (top.at(-1)?.value ?? 0))) return;
+    const index = top.findIndex((other) => other.value < value);
+    top.splice(index < 0 ? top.length : index, 0, { slot, value });
+    if (top.length > limit) top.pop();
   });
   return top;
 }
 
 /** The server's fields that add up to each metric. */
-const FIELDS: readonly (readonly [SlotMetric, readonly string[]])[] = [
+const FIELDS_BY_METRIC: readonly (readonly [SlotMetric, readonly string[]])[] = [
   ['keys', ['key-count']],
   ['cpu', ['cpu-usec']],
   ['network', ['network-bytes-in', 'network-bytes-out']],
@@ -83,20 +90,20 @@ const FIELDS: readonly (readonly [SlotMetric, readonly string[]])[] = [
  * Parses the reply to `CLUSTER SLOT-STATS SLOTSRANGE`: `[[slot, [field, number, …]], …]`, for slots of the queried node
  * only (valkey.io/commands/cluster-slot-stats). Without `cluster-slot-stats-enabled yes`, the only field is
  * `key-count`.
- * @param put called with each available value
+ * @param onValue called with each available value
  */
 export function readSlotStats(
   reply: unknown,
-  put: (metric: SlotMetric, slot: number, value: number) => void,
+  onValue: (metric: SlotMetric, slot: number, value: number) => void,
 ): void {
   for (const row of Array.isArray(reply) ? reply : []) {
     const [slot, stats] = Array.isArray(row) ? row : [];
-    const fields = fieldsOf(stats);
+    const fields = flatReplyToMap(stats);
     if (!Number.isInteger(slot) || !fields) continue;
-    for (const [metric, names] of FIELDS) {
+    for (const [metric, names] of FIELDS_BY_METRIC) {
       const numbers = names.map((name) => Number(fields.get(name) ?? Number.NaN));
       const sum = numbers.reduce((a, b) => a + b, 0);
-      if (Number.isFinite(sum)) put(metric, slot, sum);
+      if (Number.isFinite(sum)) onValue(metric, slot, sum);
     }
   }
 }

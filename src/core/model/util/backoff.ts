@@ -1,22 +1,22 @@
-const FIRST_MS = 250;
-const LONGEST_MS = 5000;
+const FIRST_DELAY_MS = 250;
+const MAX_DELAY_MS = 5000;
 
 /** The growing pauses between attempts to hold a connection. */
 export class Backoff {
-  #nextMs = FIRST_MS;
+  #nextDelayMs = FIRST_DELAY_MS;
   #connectedAt: number | undefined;
 
   /** @param now ms */
-  connected(now: number): void {
+  onConnected(now: number): void {
     this.#connectedAt = now;
   }
 
   /** How long to wait after an attempt, ms. Only a connection that has lasted makes the pauses short again. */
-  pause(now: number): number {
-    if (now - (this.#connectedAt ?? now) >= LONGEST_MS) this.#nextMs = FIRST_MS;
+  nextDelayMs(now: number): number {
+    if (now - (this.#connectedAt ?? now) >= MAX_DELAY_MS) this.#nextDelayMs = FIRST_DELAY_MS;
     this.#connectedAt = undefined;
-    const ms = this.#nextMs;
-    this.#nextMs = Math.min(ms * 2, LONGEST_MS);
-    return ms;
+    const delayMs = this.#nextDelayMs;
+    this.#nextDelayMs = Math.min(delayMs * 2, MAX_DELAY_MS);
+    return delayMs;
   }
 }

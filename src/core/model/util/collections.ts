@@ -11,7 +11,8 @@ export const distinctBy = <T>(items: readonly T[], keyOf: (item: T) => unknown):
 export const firstOfEach = <T>(items: readonly T[], keyOf: (item: T) => unknown): T[] =>
   groupBy(items, keyOf).map(([first]) => first);
 
-export const only = <T>(items: readonly T[]): T | undefined => (items.length === 1 ? items[0] : undefined);
+export const onlyItem = <T>(items: readonly T[]): T | undefined =>
+  items.length === 1 ? items[0] : undefined;
 
 /** Of items that occur equally often, the first. */
 export const mostCommon = <T>(items: readonly T[]): T | undefined =>
@@ -25,8 +26,8 @@ interface Cache<K, V> {
 
 /** The value of a key in a map, which gets a new one if it has none. */
 export function getOrCreate<K, V>(cache: Cache<K, V>, key: K, create: (key: K) => NoInfer<V>): V {
-  const known = cache.get(key);
-  if (known !== undefined || cache.has(key)) return known as V;
+  const existingValue = cache.get(key);
+  if (existingValue !== undefined || cache.has(key)) return existingValue as V;
   const value = create(key);
   cache.set(key, value);
   return value;
@@ -36,7 +37,7 @@ export function getOrCreate<K, V>(cache: Cache<K, V>, key: K, create: (key: K) =
  * Works out a result once for each object, and keeps it as long as that exists. A cluster view stays the same object while
  * its content is unchanged (`following` in core/monitor/polling.ts), so its results last across rounds of polling.
  */
-export function oncePer<K extends object, V>(workOut: (key: K) => V): (key: K) => V {
-  const known = new WeakMap<K, V>();
-  return (key) => getOrCreate(known, key, workOut);
+export function memoizeByObject<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+  const cache = new WeakMap<K, V>();
+  return (key) => getOrCreate(cache, key, compute);
 }

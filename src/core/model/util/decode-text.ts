@@ -2,14 +2,14 @@ import { Failure } from '../failure';
 import { text } from '../text';
 
 /** What a file's byte order mark names, if that is UTF-16. Windows PowerShell and Notepad write it so. */
-export function markedEncoding([first, second]: Uint8Array): 'utf16le' | 'utf16be' | undefined {
+export function bomEncodingOf([first, second]: Uint8Array): 'utf16le' | 'utf16be' | undefined {
   if (first === 0xff && second === 0xfe) return 'utf16le';
   return first === 0xfe && second === 0xff ? 'utf16be' : undefined;
 }
 
 /** The text of a file in UTF-8, or in UTF-16 with a byte order mark. */
 export const decodeText = (bytes: Uint8Array): string =>
-  new TextDecoder(markedEncoding(bytes)?.replace('utf', 'utf-')).decode(bytes);
+  new TextDecoder(bomEncodingOf(bytes)?.replace('utf', 'utf-')).decode(bytes);
 
 /** @throws Failure if {@link decodeText} made this text of another encoding, which leaves zeros or replacement characters */
 export function checkEncoding(content: string, file: string): void {

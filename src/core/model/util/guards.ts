@@ -9,8 +9,8 @@ export const isBoolean = (value: unknown): value is boolean => typeof value === 
 export const isNumber = (value: unknown): value is number => Number.isFinite(value);
 export const isCount: Guard = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 
-export function optional(is: Guard): Guard {
-  return (value) => value === undefined || is(value);
+export function optional(guard: Guard): Guard {
+  return (value) => value === undefined || guard(value);
 }
 
 export function oneOf(values: readonly unknown[]): Guard {
@@ -21,12 +21,12 @@ export function matching(pattern: RegExp): Guard {
   return (value) => isString(value) && pattern.test(value);
 }
 
-export function listOf(is: Guard): Guard {
-  return (value) => Array.isArray(value) && value.every((item) => is(item));
+export function listOf(guard: Guard): Guard {
+  return (value) => Array.isArray(value) && value.every((item) => guard(item));
 }
 
-export function recordOf(is: Guard): Guard {
-  return (value) => isRecord(value) && Object.values(value).every((item) => is(item));
+export function recordWithValues(guard: Guard): Guard {
+  return (value) => isRecord(value) && Object.values(value).every((item) => guard(item));
 }
 
 /** An object whose fields pass their guards. Other fields are not looked at. */
@@ -34,9 +34,11 @@ export function objectWith<T = Record<string, unknown>>(
   guards: NoInfer<{ readonly [Field in keyof T]?: Guard }>,
 ): (value: unknown) => value is T {
   const fields = Object.entries(guards as Record<string, Guard>);
-  return (value): value is T => isRecord(value) && fields.every(([field, is]) => is(value[field]));
+  return (value): value is T => isRecord(value) && fields.every(([field, guard]) => guard(value[field]));
 }
 
 /** The same guard for several fields of {@link objectWith}. */
-export const each = <Field extends string>(is: Guard, ...fields: Field[]): Record<Field, Guard> =>
-  Object.fromEntries(fields.map((field) => [field, is])) as Record<Field, Guard>;
+export const guardForFields = <Field extends string>(
+  guard: Guard,
+  ...fields: Field[]
+): Record<Field, Guard> => Object.fromEntries(fields.map((field) => [field, guard])) as Record<Field, Guard>;

@@ -3,28 +3,28 @@ import type { Store, StoreChange } from '../store';
 import { certainOutage, OutageLog, type OutagePeriod } from './outage-log';
 import {
   type HistoryData,
+  historySampleOf,
   type OffsetMark,
   offsetMark,
-  SERIES,
+  SERIES_NAMES,
   type SeriesName,
-  sampleOf,
 } from './replication-history';
-import { Ring, type SeriesData } from './ring-buffer';
+import { RingBuffer, type SeriesData } from './ring-buffer';
 
 interface NodeHistory {
-  readonly series: Map<SeriesName, Ring>;
+  readonly series: Map<SeriesName, RingBuffer>;
   /** The time of the latest point, ms. */
-  last: number;
+  lastPointAt: number;
   mark?: OffsetMark | undefined;
   /** The replication id in its latest answer, however old. */
   replicationId?: string;
 }
 
 /** After this many intervals without an answer, the curve has a gap. */
-const MISSED = 4;
+const MAX_MISSED_INTERVALS = 4;
 
 /** The least time between two checks for an outage, for each node of the topology. */
-const OUTAGE_MS_PER_NODE = 5;
+const PER_NODE_OUTAGE_CHECK_INTERVAL_MS = 5;
 
 /**
  * The last five minutes of every data node, kept while its topology exists. Points come from the nodes' answers, so
@@ -40,18 +40,18 @@ export class ReplicationHistory {
     private readonly now: () => number = Date.now,
     private readonly intervalMs: () => number = () => 1000,
   ) {
-    this.#unsubscribe = store.subscribe((change) => this.#take(change));
+    this.#unsubscribe = store.subscribe((change) => this.#onStoreChange(change));
   }
 
   /**
    * A topology's points: either all of them or only those newer than what the reader has.
-   * @param has for each node id, the time of the newest point that the reader has, ms
+   * @param newestKnown for each node id, the time of the newest point that the reader has, ms
    */
-  read(topologyId: string, has: ReadonlyMap<string, number> = new Map()): HistoryData {
+  read(topologyId: string, newestKnown: ReadonlyMap<string, number> = new Map()): HistoryData {
     const data: Record<string, Partial<Record<SeriesName, SeriesData>>> = {};
-    for (const [node, { series, last }] of this.#topologies.get(topologyId) ?? []) {
-      const after = has.get(node);
-      if (after !== undefined && after >= last) continue;
+    for (const [node, { series, lastPointAt }] of this.#topologies.get(topologyId) ?? []) {
+      const after = newestKnown.get(node);
+      if (after !== undefined && after >= lastPointAt) continue;
       data[node] = Object.fromEntries([...series].map(([name, ring]) => [name, ring.toJSON(after)]));
     }
     return data;
@@ -67,62 +67,63 @@ export class ReplicationHistory {
     this.#outages.clear();
   }
 
-  #take(change: StoreChange): void {
+  #onStoreChange(change: StoreChange): void {
     if (change.kind === 'engine') return;
-    if (change.kind === 'list') this.#forgetGone();
+    if (change.kind === 'list') this.#forgetRemoved();
     const topologies = change.kind === 'list' ? this.store.topologies : [this.store.get(change.id)];
     for (const topology of topologies) {
       if (!topology) continue;
       const nodes = topology.nodes.filter((n) => change.kind === 'list' || change.nodes.includes(n.id));
-      for (const node of nodes) this.#sample(node, topology);
-      const log = this.#outages.get(topology.id) ?? new OutageLog();
+      for (const node of nodes) this.#recordSample(node, topology);
+      const outageLog = this.#outages.get(topology.id) ?? new OutageLog();
       // This runs for every answer, and finding an outage takes all nodes into account.
-      if (this.now() - log.seenAt < topology.nodes.length * OUTAGE_MS_PER_NODE) continue;
-      log.see(certainOutage(topology), this.now(), MISSED * this.intervalMs());
-      this.#outages.set(topology.id, log);
+      if (this.now() - outageLog.observedAt < topology.nodes.length * PER_NODE_OUTAGE_CHECK_INTERVAL_MS)
+        continue;
+      outageLog.observe(certainOutage(topology), this.now(), MAX_MISSED_INTERVALS * this.intervalMs());
+      this.#outages.set(topology.id, outageLog);
     }
   }
 
-  #sample(node: NodeSnapshot, topology: TopologySnapshot): void {
+  #recordSample(node: NodeSnapshot, topology: TopologySnapshot): void {
     const { answer } = node;
     if (answer.kind === 'sentinel' || answer.kind === 'pending') return;
     const nodes = this.#topologies.get(topology.id) ?? new Map<string, NodeHistory>();
-    const history: NodeHistory = nodes.get(node.id) ?? { series: new Map(), last: 0 };
+    const history: NodeHistory = nodes.get(node.id) ?? { series: new Map(), lastPointAt: 0 };
     const at = answer.kind === 'data' ? answer.at : this.now();
-    if (at <= history.last || (answer.kind !== 'data' && history.series.size === 0)) return;
-    const missed = at - history.last > MISSED * this.intervalMs();
+    if (at <= history.lastPointAt || (answer.kind !== 'data' && history.series.size === 0)) return;
+    const hasGap = at - history.lastPointAt > MAX_MISSED_INTERVALS * this.intervalMs();
     const sample = {
-      ...sampleOf(node, topology, missed ? undefined : history.mark),
-      historyBegan: historyBegan(history, answer),
+      ...historySampleOf(node, topology, hasGap ? undefined : history.mark),
+      historyBegan: offsetAtIdChange(history, answer),
     };
-    for (const name of SERIES) {
-      const ring = history.series.get(name) ?? new Ring();
-      const isNothing = Number.isNaN(sample[name]);
+    for (const name of SERIES_NAMES) {
+      const ring = history.series.get(name) ?? new RingBuffer();
+      const isUnknown = Number.isNaN(sample[name]);
       // An unchanged replication history is not recorded, whereas a missing measurement ends a curve.
-      if (isNothing && (name === 'historyBegan' || !history.series.has(name))) continue;
-      if (missed && ring.last && name !== 'historyBegan') ring.push(ring.last.at + 1, Number.NaN);
+      if (isUnknown && (name === 'historyBegan' || !history.series.has(name))) continue;
+      if (hasGap && ring.last && name !== 'historyBegan') ring.push(ring.last.at + 1, Number.NaN);
       ring.push(at, sample[name]);
       history.series.set(name, ring);
     }
     const master = answer.kind === 'data' && answer.replication.role === 'master' && answer.replication;
     history.mark = master ? offsetMark(master, at) : undefined;
     if (answer.kind === 'data') history.replicationId = answer.replication.replicationId;
-    history.last = at;
+    history.lastPointAt = at;
     this.#topologies.set(topology.id, nodes.set(node.id, history));
   }
 
-  #forgetGone(): void {
+  #forgetRemoved(): void {
     for (const id of this.#outages.keys()) if (!this.store.get(id)) this.#outages.delete(id);
     for (const [id, nodes] of this.#topologies) {
-      const present = new Set(this.store.get(id)?.nodes.map((n) => n.id));
-      for (const node of nodes.keys()) if (!present.has(node)) nodes.delete(node);
+      const nodeIds = new Set(this.store.get(id)?.nodes.map((n) => n.id));
+      for (const node of nodes.keys()) if (!nodeIds.has(node)) nodes.delete(node);
       if (nodes.size === 0) this.#topologies.delete(id);
     }
   }
 }
 
 /** The offset at which a node's replication id changed, or NaN if it did not. */
-function historyBegan({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {
+function offsetAtIdChange({ replicationId }: NodeHistory, answer: NodeSnapshot['answer']): number {
   if (answer.kind !== 'data' || replicationId === undefined) return Number.NaN;
   return answer.replication.replicationId === replicationId ? Number.NaN : answer.replication.offset;
 }

@@ -1,9 +1,9 @@
 import type { MasterFacts, NodeSnapshot, ReplicaFacts, TopologySnapshot } from '../../model/snapshot';
-import { lagBytes, masterOf, seenByMaster } from '../../model/topology';
+import { lagBytes, masterOf, replicaEntryOnMaster } from '../../model/topology';
 import type { SeriesData } from './ring-buffer';
 
 /** The kind of sync a replica would get if it reconnected now. */
-export type Resumption = 'partial' | 'full';
+export type ResyncKind = 'partial' | 'full';
 
 /**
  * For how many seconds a replica could be disconnected at the current write rate and still get a partial sync. Infinity
@@ -11,10 +11,14 @@ export type Resumption = 'partial' | 'full';
  * @param bytesPerSecond the master's current write rate, NaN if unknown
  * @param behind bytes that the replica already lacks
  */
-export function backlogReach(master: MasterFacts, bytesPerSecond: number, behind = 0): number | undefined {
+export function backlogCoverageSeconds(
+  master: MasterFacts,
+  bytesPerSecond: number,
+  behind = 0,
+): number | undefined {
   if (master.backlogSize <= 0 || Number.isNaN(bytesPerSecond) || Number.isNaN(behind)) return undefined;
-  const room = Math.max(0, master.backlogSize - behind);
-  return bytesPerSecond <= 0 ? (room > 0 ? Number.POSITIVE_INFINITY : 0) : room / bytesPerSecond;
+  const spareBytes = Math.max(0, master.backlogSize - behind);
+  return bytesPerSecond <= 0 ? (spareBytes > 0 ? Number.POSITIVE_INFINITY : 0) : spareBytes / bytesPerSecond;
 }
 
 /**
@@ -22,13 +26,13 @@ export function backlogReach(master: MasterFacts, bytesPerSecond: number, behind
  * belongs to the master's replication history or the one before it, and that the backlog still holds its next byte
  * (replication.c, masterTryPartialResynchronization).
  */
-export function resumption(replica: ReplicaFacts, master: MasterFacts): Resumption {
-  if (!isOfHistory(replica, master)) return 'full';
+export function predictResync(replica: ReplicaFacts, master: MasterFacts): ResyncKind {
+  if (!sharesHistory(replica, master)) return 'full';
   const behind = master.offset - replica.offset;
   return behind >= 0 && behind <= master.backlogHeld ? 'partial' : 'full';
 }
 
-function isOfHistory({ replicationId, offset }: ReplicaFacts, master: MasterFacts): boolean {
+function sharesHistory({ replicationId, offset }: ReplicaFacts, master: MasterFacts): boolean {
   if (replicationId === master.replicationId) return true;
   const { former } = master;
   return former !== undefined && replicationId === former.id && offset < former.until;
@@ -42,7 +46,7 @@ export interface OffsetMark {
   readonly at: number;
 }
 
-const UNKNOWN: Sample = {
+const UNKNOWN_SAMPLE: Sample = {
   lagBytes: Number.NaN,
   lagSeconds: Number.NaN,
   bytesPerSecond: Number.NaN,
@@ -58,11 +62,11 @@ export function offsetMark(master: MasterFacts, at: number): OffsetMark {
  * Bytes per second written to a master's replication stream between two marks. NaN if they belong to different
  * histories: after a failover or restart, the offset starts over under a new replication id.
  */
-export function offsetRate(before: OffsetMark | undefined, now: OffsetMark): number {
-  if (!before || before.replicationId !== now.replicationId) return Number.NaN;
-  const ms = now.at - before.at;
-  if (ms <= 0 || now.offset < before.offset) return Number.NaN;
-  return ((now.offset - before.offset) * 1000) / ms;
+export function offsetRate(earlier: OffsetMark | undefined, later: OffsetMark): number {
+  if (!earlier || earlier.replicationId !== later.replicationId) return Number.NaN;
+  const elapsedMs = later.at - earlier.at;
+  if (elapsedMs <= 0 || later.offset < earlier.offset) return Number.NaN;
+  return ((later.offset - earlier.offset) * 1000) / elapsedMs;
 }
 
 /**
@@ -70,50 +74,50 @@ export function offsetRate(before: OffsetMark | undefined, now: OffsetMark): num
  * offsets if both belong to the same history. NaN if unknown.
  */
 export function behindBytes(node: NodeSnapshot, snapshot: TopologySnapshot): number {
-  const seen = lagBytes(node, snapshot);
-  if (seen !== undefined) return seen;
+  const reportedLag = lagBytes(node, snapshot);
+  if (reportedLag !== undefined) return reportedLag;
   const master = masterOf(node, snapshot);
   if (node.answer.kind !== 'data' || master?.answer.kind !== 'data') return Number.NaN;
-  const mine = node.answer.replication;
-  const its = master.answer.replication;
-  if (mine.replicationId !== its.replicationId) return Number.NaN;
-  return Math.max(0, its.offset - mine.offset);
+  const replicaFacts = node.answer.replication;
+  const masterFacts = master.answer.replication;
+  if (replicaFacts.replicationId !== masterFacts.replicationId) return Number.NaN;
+  return Math.max(0, masterFacts.offset - replicaFacts.offset);
 }
 
 /**
  * Seconds since a replica was last in contact: since its last acknowledgment as seen by its master, otherwise since it
  * last heard from its master or since the link broke. NaN if unknown.
  */
-export function silentSeconds(node: NodeSnapshot, snapshot: TopologySnapshot): number {
+export function secondsSinceContact(node: NodeSnapshot, snapshot: TopologySnapshot): number {
   const { answer } = node;
   if (answer.kind !== 'data' || answer.replication.role !== 'replica') return Number.NaN;
   const { link, linkDownSeconds, lastIoSeconds } = answer.replication;
   const seconds =
     link === 'up'
-      ? (seenByMaster(node, snapshot)?.lagSeconds ?? lastIoSeconds ?? Number.NaN)
+      ? (replicaEntryOnMaster(node, snapshot)?.lagSeconds ?? lastIoSeconds ?? Number.NaN)
       : (linkDownSeconds ?? Number.NaN);
   // Servers report -1 if there never was a link or any contact.
   return seconds < 0 ? Number.NaN : seconds;
 }
 
-/** The sample that a node's last answer adds to its history. @param before the master's mark from the previous round */
-export function sampleOf(
+/** The sample that a node's last answer adds to its history. @param previousMark the master's mark from the previous round */
+export function historySampleOf(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-  before: OffsetMark | undefined,
+  previousMark: OffsetMark | undefined,
 ): Sample {
   const { answer } = node;
-  if (answer.kind !== 'data') return UNKNOWN;
+  if (answer.kind !== 'data') return UNKNOWN_SAMPLE;
   const opsPerSecond = answer.server.opsPerSecond;
   const { replication } = answer;
   if (replication.role === 'master') {
-    const bytesPerSecond = offsetRate(before, offsetMark(replication, answer.at));
-    return { ...UNKNOWN, bytesPerSecond, opsPerSecond };
+    const bytesPerSecond = offsetRate(previousMark, offsetMark(replication, answer.at));
+    return { ...UNKNOWN_SAMPLE, bytesPerSecond, opsPerSecond };
   }
   return {
-    ...UNKNOWN,
+    ...UNKNOWN_SAMPLE,
     lagBytes: behindBytes(node, snapshot),
-    lagSeconds: silentSeconds(node, snapshot),
+    lagSeconds: secondsSinceContact(node, snapshot),
     opsPerSecond,
   };
 }
@@ -126,9 +130,15 @@ export function sampleOf(
  * - Both: `opsPerSecond` (commands), and `historyBegan`, a point for each change of the replication id, whose value is
  *   the offset at that time.
  */
-export const SERIES = ['lagBytes', 'lagSeconds', 'bytesPerSecond', 'opsPerSecond', 'historyBegan'] as const;
+export const SERIES_NAMES = [
+  'lagBytes',
+  'lagSeconds',
+  'bytesPerSecond',
+  'opsPerSecond',
+  'historyBegan',
+] as const;
 
-export type SeriesName = (typeof SERIES)[number];
+export type SeriesName = (typeof SERIES_NAMES)[number];
 
 /** One value per series of a node at one point in time; NaN if unknown or not applicable. */
 type Sample = Readonly<Record<SeriesName, number>>;

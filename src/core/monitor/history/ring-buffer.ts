@@ -1,7 +1,7 @@
 /** Points per series: five minutes at one per second. */
-export const CAPACITY = 300;
+export const MAX_SERIES_POINTS = 300;
 
-export interface Point {
+export interface SeriesPoint {
   /** ms since 1970. */
   readonly at: number;
   /** NaN: unknown at that time. */
@@ -15,20 +15,20 @@ export interface SeriesData {
   readonly value: readonly (number | null)[];
 }
 
-/** The newest {@link CAPACITY} points of a value over time. Used by both the extension and the dashboard. */
-export class Ring implements Iterable<Point> {
-  readonly #at: number[] = [];
-  readonly #value: number[] = [];
+/** The newest {@link MAX_SERIES_POINTS} points of a value over time. Used by both the extension and the dashboard. */
+export class RingBuffer implements Iterable<SeriesPoint> {
+  readonly #times: number[] = [];
+  readonly #values: number[] = [];
 
-  get last(): Point | undefined {
-    return this.#at.length === 0 ? undefined : this.#point(this.#at.length - 1);
+  get last(): SeriesPoint | undefined {
+    return this.#times.length === 0 ? undefined : this.#point(this.#times.length - 1);
   }
 
   /** Adds a point. Ignores one that is not newer than the last, so adding the same data twice is harmless. */
   push(at: number, value: number): void {
-    if (at <= (this.#at.at(-1) ?? -Infinity)) return;
-    if (this.#at.push(at) > CAPACITY) this.#at.shift();
-    if (this.#value.push(value) > CAPACITY) this.#value.shift();
+    if (at <= (this.#times.at(-1) ?? -Infinity)) return;
+    if (this.#times.push(at) > MAX_SERIES_POINTS) this.#times.shift();
+    if (this.#values.push(value) > MAX_SERIES_POINTS) this.#values.shift();
   }
 
   /** Adds the points of a serialized series. */
@@ -36,41 +36,41 @@ export class Ring implements Iterable<Point> {
     for (const [i, time] of at.entries()) this.push(time, value[i] ?? Number.NaN);
   }
 
-  *[Symbol.iterator](): Iterator<Point> {
-    for (const i of this.#at.keys()) yield this.#point(i);
+  *[Symbol.iterator](): Iterator<SeriesPoint> {
+    for (const i of this.#times.keys()) yield this.#point(i);
   }
 
   /** Undefined if no value is known. */
   highest(): number | undefined {
-    const known = this.#value.filter((value) => !Number.isNaN(value));
-    return known.length > 0 ? Math.max(...known) : undefined;
+    const knownValues = this.#values.filter((value) => !Number.isNaN(value));
+    return knownValues.length > 0 ? Math.max(...knownValues) : undefined;
   }
 
   /**
    * Calls `see` for each point after a given time, oldest first, without allocating objects. @param after ms since 1970
    */
-  visit(after: number, see: (at: number, value: number) => void): void {
-    this.#at.forEach((at, i) => {
-      if (at > after) see(at, this.#value[i] ?? Number.NaN);
+  forEachAfter(after: number, visitor: (at: number, value: number) => void): void {
+    this.#times.forEach((at, i) => {
+      if (at > after) visitor(at, this.#values[i] ?? Number.NaN);
     });
   }
 
   /** The points after a given time, oldest first. @param after ms since 1970 */
-  lastOf(after: number): Point[] {
-    return this.#at.flatMap((at, i) => (at > after ? this.#point(i) : []));
+  pointsAfter(after: number): SeriesPoint[] {
+    return this.#times.flatMap((at, i) => (at > after ? this.#point(i) : []));
   }
 
   /** Serializes the series, or only the points after a given time. @param after ms since 1970 */
   toJSON(after?: unknown): SeriesData {
     // JSON.stringify passes the property name here.
-    const points = typeof after === 'number' ? this.lastOf(after) : [...this];
+    const points = typeof after === 'number' ? this.pointsAfter(after) : [...this];
     return {
       at: points.map((p) => p.at),
       value: points.map((p) => (Number.isFinite(p.value) ? p.value : null)),
     };
   }
 
-  #point(i: number): Point {
-    return { at: this.#at[i] ?? 0, value: this.#value[i] ?? Number.NaN };
+  #point(i: number): SeriesPoint {
+    return { at: this.#times[i] ?? 0, value: this.#values[i] ?? Number.NaN };
   }
 }

@@ -1,16 +1,16 @@
 import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { readAppliedCopy } from '../../docker/records/applied-records';
-import { warnOf } from '../../model/failure';
+import { warnOnError } from '../../model/failure';
 import type { Log } from '../../model/log';
 import type { AppliedRecord } from '../../model/observed/applied-record';
 
-type Records = ReadonlyMap<string, AppliedRecord>;
+type AppliedRecordsById = ReadonlyMap<string, AppliedRecord>;
 
 /** Finds the changed specs whose records a prune has deleted, from the copies in the nodes' volumes. */
 export class AppliedCopies {
   /** By topology id, what was found. A copy changes only together with a new record, so it is read once. */
-  readonly #known = new Map<string, AppliedRecord | undefined>();
+  readonly #copies = new Map<string, AppliedRecord | undefined>();
 
   constructor(private readonly log: Log) {}
 
@@ -20,29 +20,30 @@ export class AppliedCopies {
    */
   async addTo(
     engine: Engine,
-    records: Records,
+    records: AppliedRecordsById,
     rows: readonly ContainerRow[],
     isUnchanged: (topologyId: string) => boolean,
-  ): Promise<Records> {
+  ): Promise<AppliedRecordsById> {
     const nodes = rows.flatMap(({ labels, facts }) =>
       labels && !facts.machineIsAway ? { ...labels, facts } : [],
     );
-    const families = Map.groupBy(nodes, ({ topology }) => topology);
-    for (const id of this.#known.keys()) if (records.has(id) || !families.has(id)) this.#known.delete(id);
-    const unread = [...families].filter(([id]) => !records.has(id) && !this.#known.has(id));
+    const nodesByTopology = Map.groupBy(nodes, ({ topology }) => topology);
+    for (const id of this.#copies.keys())
+      if (records.has(id) || !nodesByTopology.has(id)) this.#copies.delete(id);
+    const unread = [...nodesByTopology].filter(([id]) => !records.has(id) && !this.#copies.has(id));
     await Promise.all(
-      unread.map(async ([id, family]) => {
+      unread.map(async ([id, topologyNodes]) => {
         // The engine handles one request for a container's files at a time, and the first is asked for its completion mark.
-        const [first, second] = family.toSorted((a, b) => a.index - b.index);
+        const [first, second] = topologyNodes.toSorted((a, b) => a.index - b.index);
         const node = second && second.addition === undefined ? second : first;
-        if (!node || isUnchanged(id)) return void this.#known.set(id, undefined);
+        if (!node || isUnchanged(id)) return void this.#copies.set(id, undefined);
         await readAppliedCopy(engine, node.facts.id).then(
-          (copy) => this.#known.set(id, copy),
-          warnOf(this.log, `the spec in the volume of ${node.facts.name} could not be read`),
+          (copy) => this.#copies.set(id, copy),
+          warnOnError(this.log, `the spec in the volume of ${node.facts.name} could not be read`),
         );
       }),
     );
-    const copies = [...this.#known].flatMap(([id, copy]) => (copy ? [[id, copy] as const] : []));
+    const copies = [...this.#copies].flatMap(([id, copy]) => (copy ? [[id, copy] as const] : []));
     return new Map([...copies, ...records]);
   }
 }

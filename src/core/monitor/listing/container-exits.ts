@@ -1,10 +1,10 @@
-import { type ContainerRow, isRowUp } from '../../docker/containers/container-row';
+import { type ContainerRow, isRunningOrPaused } from '../../docker/containers/container-row';
 import type { EngineEvent } from '../../docker/events';
 
 /** If the engine still lists a container as running this long after reporting its exit, the list is believed. ms */
-const BELIEVED_MS = 10_000;
+const MAX_EXIT_EVENT_AGE_MS = 10_000;
 
-interface Death {
+interface ContainerExit {
   readonly exitCode: number | undefined;
   /** When the event arrived, ms. */
   readonly at: number;
@@ -17,40 +17,41 @@ interface Death {
  * container as running until the next event, however long that takes.
  */
 export class ContainerExits {
-  readonly #deaths = new Map<string, Death>();
+  readonly #exits = new Map<string, ContainerExit>();
 
-  /** @param now ms, by the same clock as in {@link correct} */
-  hear({ action, containerId, exitCode }: EngineEvent, now: number): void {
-    if (action === 'die') this.#deaths.set(containerId, { exitCode, at: now });
-    else if (action === 'start' || action === 'destroy') this.#deaths.delete(containerId);
+  /** @param now ms, by the same clock as in {@link applyTo} */
+  onEngineEvent({ action, containerId, exitCode }: EngineEvent, now: number): void {
+    if (action === 'die') this.#exits.set(containerId, { exitCode, at: now });
+    else if (action === 'start' || action === 'destroy') this.#exits.delete(containerId);
   }
 
   /**
    * Returns the engine's list with known exits applied. Forgets exits that the list already shows.
-   * @param askedAt when the list was requested, ms: it does not cover later exits
+   * @param requestedAt when the list was requested, ms: it does not cover later exits
    */
-  correct(rows: readonly ContainerRow[], askedAt: number): readonly ContainerRow[] {
-    if (this.#deaths.size === 0) return rows;
-    const lively = new Set(rows.filter(isRowUp).map(({ facts }) => facts.id));
-    for (const [id, { at }] of this.#deaths) {
-      const shown = at < askedAt && !lively.has(id);
-      if (shown || askedAt - at > BELIEVED_MS) this.#deaths.delete(id);
+  applyTo(rows: readonly ContainerRow[], requestedAt: number): readonly ContainerRow[] {
+    if (this.#exits.size === 0) return rows;
+    const runningIds = new Set(rows.filter(isRunningOrPaused).map(({ facts }) => facts.id));
+    for (const [id, { at }] of this.#exits) {
+      const isListedAsExited = at < requestedAt && !runningIds.has(id);
+      if (isListedAsExited || requestedAt - at > MAX_EXIT_EVENT_AGE_MS) this.#exits.delete(id);
     }
     return rows.map((row) => {
-      const death = this.#deaths.get(row.facts.id);
-      return death ? { ...row, facts: { ...row.facts, state: 'exited', status: statusOf(death) } } : row;
+      const exit = this.#exits.get(row.facts.id);
+      return exit ? { ...row, facts: { ...row.facts, state: 'exited', status: exitStatusText(exit) } } : row;
     });
   }
 
   /** Whether the list lags behind the events and should be read again. */
-  get pending(): boolean {
-    return this.#deaths.size > 0;
+  get hasPending(): boolean {
+    return this.#exits.size > 0;
   }
 
   clear(): void {
-    this.#deaths.clear();
+    this.#exits.clear();
   }
 }
 
 /** Like the text in the engine's own list, but without the time since the exit. */
-const statusOf = ({ exitCode }: Death): string => `Exited${exitCode === undefined ? '' : ` (${exitCode})`}`;
+const exitStatusText = ({ exitCode }: ContainerExit): string =>
+  `Exited${exitCode === undefined ? '' : ` (${exitCode})`}`;

@@ -10,12 +10,12 @@ import { readStoredExercise, type StoredExercise } from '../../stored/exercise-r
 import { packRecords } from '../../stored/records';
 import type { ExerciseRecord, Store } from '../store';
 
-type Owner = Pick<TopologySnapshot, 'id' | 'name'>;
+type TopologyIdentity = Pick<TopologySnapshot, 'id' | 'name'>;
 
 /** Creates an empty volume with these labels, which is removed with the topology. */
-export const writeBeside = (
+export const createRecordVolume = (
   engine: Engine,
-  { id, name }: Owner,
+  { id, name }: TopologyIdentity,
   suffix: string,
   labels: VolumeRow['labels'],
 ) =>
@@ -29,23 +29,33 @@ export const writeBeside = (
  * record has its own volume. The furthest one counts, and of those the latest, so windows need no lock.
  * @throws Failure
  */
-export function writeExercise(engine: Engine, owner: Owner, record: ExerciseRecord): Promise<void> {
+export function writeExercise(
+  engine: Engine,
+  topology: TopologyIdentity,
+  record: ExerciseRecord,
+): Promise<void> {
   const value = record === 'ended' ? record : `${record.shape}-${record.done}`;
   const nodes = record === 'ended' ? {} : (record.copiedKeys ?? {});
   const copies = Object.keys(nodes).length > 0 ? { at: Date.now(), nodes } : undefined;
-  return writeBeside(engine, owner, copies ? `${value}-${copies.at}` : value, {
+  return createRecordVolume(engine, topology, copies ? `${value}-${copies.at}` : value, {
     [LABEL.exercise]: value,
     ...(copies && { [LABEL.copiedKeys]: JSON.stringify(copies) }),
   });
 }
 
 /** Of two notes with one key, the engine keeps the first. @throws Failure */
-export async function writeExerciseNote(engine: Engine, owner: Owner, note: ExerciseNote): Promise<void> {
-  await writeBeside(engine, owner, keyOfNote(note), { [LABEL.exerciseNote]: packNote(note) });
+export async function writeExerciseNote(
+  engine: Engine,
+  topology: TopologyIdentity,
+  note: ExerciseNote,
+): Promise<void> {
+  await createRecordVolume(engine, topology, keyOfNote(note), {
+    [LABEL.exerciseNote]: packExerciseNote(note),
+  });
 }
 
 /** @throws Failure if it does not fit into a label */
-export function packNote(note: ExerciseNote): string {
+export function packExerciseNote(note: ExerciseNote): string {
   const packed = packRecords([note]);
   if (packed) return packed;
   throw new Failure(text('The exercise is too large to be stored'), {
@@ -55,9 +65,9 @@ export function packNote(note: ExerciseNote): string {
 
 /** By the id of each topology that has any of these volumes. */
 export const exercisesIn = (volumes: readonly VolumeRow[]): [string, StoredExercise][] =>
-  [...Map.groupBy(volumes, ({ labels }) => labels[LABEL.topology] ?? '')].map(([id, own]) => [
+  [...Map.groupBy(volumes, ({ labels }) => labels[LABEL.topology] ?? '')].map(([id, topologyVolumes]) => [
     id,
-    readStoredExercise(own.map(({ labels }) => labels)),
+    readStoredExercise(topologyVolumes.map(({ labels }) => labels)),
   ]);
 
 /** Puts the engine's records into the store, if any of these containers may belong to an exercise. @throws Failure */
@@ -66,8 +76,8 @@ export async function readExercises(
   store: Store,
   rows: readonly ContainerRow[],
 ): Promise<void> {
-  const known = rows.flatMap(({ labels }) => (labels ? [store.get(labels.topology)] : []));
-  if (known.every((topology) => topology && !topology.exercise)) return;
+  const storedTopologies = rows.flatMap(({ labels }) => (labels ? [store.get(labels.topology)] : []));
+  if (storedTopologies.every((topology) => topology && !topology.exercise)) return;
   for (const [id, { progress, isEnded }] of exercisesIn(await listVolumes())) {
     const record = isEnded ? 'ended' : progress;
     if (record) store.setExercise(id, record);

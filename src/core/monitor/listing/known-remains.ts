@@ -1,4 +1,8 @@
-import { type ContainerRow, holderIn, isInFormerNetwork } from '../../docker/containers/container-row';
+import {
+  type ContainerRow,
+  findNetworkHolder,
+  isInFormerNetwork,
+} from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { LABEL, readTopologyLabels, type TopologyLabels } from '../../docker/labels';
 import { listTopologyNetworks, type NetworkRow } from '../../docker/networks/networks';
@@ -8,127 +12,142 @@ import { sharesNetwork } from '../../model/spec';
 import { type NodeVolume, readNodeVolume } from '../../stored/node-volumes';
 
 /** A topology with neither containers nor data is shown only after it has been in that state for this long, ms. */
-const BARE_MS = 3000;
+const NO_CONTAINERS_GRACE_MS = 3000;
 
 /** A volume that is removed with its container is gone within this time, ms. */
-const FOLLOW_MS = 1000;
+const VOLUME_REMOVAL_DELAY_MS = 1000;
 
 /** A newer network may belong to a topology whose containers are about to be created. ms */
-const YOUNG_MS = 60_000;
+const NEW_NETWORK_GRACE_MS = 60_000;
 
-type Rows = readonly ContainerRow[];
+type ContainerRows = readonly ContainerRow[];
 
-const NO_REMAINS: Remains = { networks: [], volumes: [] };
+const NO_RESOURCES: TopologyResources = { networks: [], volumes: [] };
 
 /** Keeps the networks and volumes between listings, to tell what is left of topologies whose containers were removed. */
-export class KnownRemains {
-  #remains: Remains = NO_REMAINS;
+export class KnownResources {
+  #resources: TopologyResources = NO_RESOURCES;
   /** The volumes of nodes that had no container in the last listing. */
-  #leftVolumes: readonly string[] = [];
+  #orphanedVolumes: readonly string[] = [];
   /** When each topology was first seen without containers, ms. During removal, this is normal for a moment. */
-  #bareSince: ReadonlyMap<string, number> = new Map();
+  #withoutContainersSince: ReadonlyMap<string, number> = new Map();
 
-  /** @param making ids of the topologies that this window is creating */
+  /** @param creatingIds ids of the topologies that this window is creating */
   constructor(
-    private readonly making: ReadonlySet<string>,
+    private readonly creatingIds: ReadonlySet<string>,
     private readonly now: () => number,
     private readonly listAgain: (afterMs: number) => void,
   ) {}
 
-  update(listed: Partial<Remains>): void {
-    this.#remains = { ...this.#remains, ...listed };
+  update(listed: Partial<TopologyResources>): void {
+    this.#resources = { ...this.#resources, ...listed };
   }
 
   clear(): void {
-    this.#remains = NO_REMAINS;
+    this.#resources = NO_RESOURCES;
   }
 
   /**
    * What was removed from topologies. If anything seems to be, the networks and volumes are read again: they may be
    * about to follow their containers, or be newer than the last full listing.
    */
-  async findGaps(engine: Engine, rows: Rows): Promise<Map<string, Gaps>> {
-    const seesAll = engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
+  async findMissingResources(engine: Engine, rows: ContainerRows): Promise<Map<string, MissingResources>> {
+    const allMachinesRespond =
+      engine.absentMachines.length === 0 && !rows.some(({ facts }) => facts.machineIsAway);
     const find = () => {
-      const gaps = findGaps(rows, this.#remains, seesAll);
-      for (const id of this.making) gaps.delete(id);
-      return gaps;
+      const missing = findMissingResources(rows, this.#resources, allMachinesRespond);
+      for (const id of this.creatingIds) missing.delete(id);
+      return missing;
     };
-    if (find().size > 0 || this.#bare(rows).length > 0) this.#remains = await listRemains(engine);
+    if (find().size > 0 || this.#labelsWithoutContainers(rows).length > 0)
+      this.#resources = await listTopologyResources(engine);
     const gaps = find();
     // A volume may be removed just after its container. No event makes us list again then, so we schedule that here.
     const volumes = [...gaps.values()].flatMap((one) => one.volumes.map(({ volume }) => volume));
-    if (volumes.some((volume) => !this.#leftVolumes.includes(volume))) this.listAgain(FOLLOW_MS);
-    this.#leftVolumes = volumes;
+    if (volumes.some((volume) => !this.#orphanedVolumes.includes(volume)))
+      this.listAgain(VOLUME_REMOVAL_DELAY_MS);
+    this.#orphanedVolumes = volumes;
     return gaps;
   }
 
   /** The labels of the networks and volumes whose topologies have no containers. */
-  #bare(rows: Rows): TopologyLabels[] {
-    const alive = new Set(rows.map((r) => r.labels?.topology));
-    const old = this.#remains.networks.filter((n) => this.now() - n.createdAt > YOUNG_MS);
-    return [...old, ...this.#remains.volumes]
+  #labelsWithoutContainers(rows: ContainerRows): TopologyLabels[] {
+    const idsWithContainers = new Set(rows.map((r) => r.labels?.topology));
+    const oldNetworks = this.#resources.networks.filter(
+      (n) => this.now() - n.createdAt > NEW_NETWORK_GRACE_MS,
+    );
+    return [...oldNetworks, ...this.#resources.volumes]
       .flatMap(({ labels }) => readTopologyLabels(labels) ?? [])
-      .filter(({ topology }) => !alive.has(topology) && !this.making.has(topology));
+      .filter(({ topology }) => !idsWithContainers.has(topology) && !this.creatingIds.has(topology));
   }
 
   /** Remains of topologies without containers: at once if they may hold data, otherwise after a while. */
-  withoutContainers(rows: Rows, gaps: ReadonlyMap<string, Gaps>): TopologyLabels[] {
-    const bare = this.#bare(rows);
+  withoutContainers(rows: ContainerRows, missing: ReadonlyMap<string, MissingResources>): TopologyLabels[] {
+    const candidates = this.#labelsWithoutContainers(rows);
     const now = Date.now();
-    this.#bareSince = new Map(bare.map(({ topology }) => [topology, this.#bareSince.get(topology) ?? now]));
-    const lasting = bare.filter(
-      ({ topology }) => gaps.has(topology) || now - (this.#bareSince.get(topology) ?? now) >= BARE_MS,
+    this.#withoutContainersSince = new Map(
+      candidates.map(({ topology }) => [topology, this.#withoutContainersSince.get(topology) ?? now]),
     );
-    if (lasting.length < bare.length) this.listAgain(BARE_MS);
-    return lasting;
+    const confirmed = candidates.filter(
+      ({ topology }) =>
+        missing.has(topology) ||
+        now - (this.#withoutContainersSince.get(topology) ?? now) >= NO_CONTAINERS_GRACE_MS,
+    );
+    if (confirmed.length < candidates.length) this.listAgain(NO_CONTAINERS_GRACE_MS);
+    return confirmed;
   }
 }
 
 /** What topologies have on an engine besides containers. */
-export interface Remains {
+export interface TopologyResources {
   readonly networks: readonly NetworkRow[];
   readonly volumes: readonly VolumeRow[];
 }
 
 /** @throws Failure, Cancelled */
-export async function listRemains(engine: Engine): Promise<Remains> {
+export async function listTopologyResources(engine: Engine): Promise<TopologyResources> {
   const [networks, volumes] = await Promise.all([listTopologyNetworks(engine), listTopologyVolumes(engine)]);
   return { networks, volumes };
 }
 
 /** What was removed from a topology, with the volumes that its missing nodes have left. */
-export interface Gaps extends Omit<MissingParts, 'nodes'> {
+export interface MissingResources extends Omit<MissingParts, 'nodes'> {
   readonly volumes: readonly NodeVolume[];
 }
 
 /**
  * Compares the containers of all topologies with their volumes and networks.
- * @param seesAll false if machines of a Swarm do not respond: the network may be known only to them
+ * @param allMachinesRespond false if machines of a Swarm do not respond: the network may be known only to them
  * @returns by id, the topologies that lack something
  */
-export function findGaps(rows: Rows, remains: Remains, seesAll: boolean): Map<string, Gaps> {
-  const volumes = remains.volumes.flatMap((row) => readNodeVolume(row) ?? []);
+export function findMissingResources(
+  rows: ContainerRows,
+  resources: TopologyResources,
+  allMachinesRespond: boolean,
+): Map<string, MissingResources> {
+  const volumes = resources.volumes.flatMap((row) => readNodeVolume(row) ?? []);
   const ids = new Set([...volumes, ...rows.flatMap(({ labels }) => labels ?? [])].map((one) => one.topology));
-  const found = new Map<string, Gaps>();
+  const missingById = new Map<string, MissingResources>();
   for (const id of ids) {
     const nodes = rows.filter(({ labels }) => labels?.topology === id);
-    const holder = holderIn(rows, id);
-    const network = remains.networks.find(({ labels }) => labels[LABEL.topology] === id);
-    const sharing = nodes.filter(({ labels }) => sharesNetwork(labels?.spec));
-    const gaps = {
+    const holder = findNetworkHolder(rows, id);
+    const network = resources.networks.find(({ labels }) => labels[LABEL.topology] === id);
+    const networkSharingNodes = nodes.filter(({ labels }) => sharesNetwork(labels?.spec));
+    const missing = {
       volumes: volumes.filter(
         ({ topology, node }) => topology === id && !nodes.some(({ labels }) => labels?.node === node),
       ),
-      network: seesAll && lacksNetwork(holder ? [holder] : nodes, network),
-      holder: sharing.some(({ joins }) => !holder || (joins !== undefined && joins !== holder.facts.id)),
+      network: allMachinesRespond && lacksNetwork(holder ? [holder] : nodes, network),
+      holder: networkSharingNodes.some(
+        ({ joins }) => !holder || (joins !== undefined && joins !== holder.facts.id),
+      ),
     };
-    if (gaps.volumes.length > 0 || gaps.network || gaps.holder) found.set(id, gaps);
+    if (missing.volumes.length > 0 || missing.network || missing.holder) missingById.set(id, missing);
   }
-  return found;
+  return missingById;
 }
 
-function lacksNetwork(containers: Rows, network: NetworkRow | undefined): boolean {
+function lacksNetwork(containers: ContainerRows, network: NetworkRow | undefined): boolean {
   if (containers.some(({ addresses }) => addresses.length > 0)) return false;
   return !network || containers.some(({ facts }) => isInFormerNetwork(facts, network));
 }

@@ -1,26 +1,31 @@
-import { type ContainerRow, isReplacementFor, nameBefore } from '../../docker/containers/container-row';
-import { isBelow, type LeftContainer, type NodeEvidence } from '../../model/observed/evidence';
+import {
+  type ContainerRow,
+  isReplacementFor,
+  nameBeforeSetAside,
+} from '../../docker/containers/container-row';
+import { isWithinPath, type LeftoverContainer, type NodeEvidence } from '../../model/observed/evidence';
 import type { NodeSnapshot } from '../../model/snapshot';
 
 /** What an interrupted recreation of a node's container has left; undefined if nothing. */
-export function leftContainerOf(
+export function findLeftoverContainer(
   { container, intended }: NodeSnapshot,
   evidence: NodeEvidence,
   rows: readonly ContainerRow[],
-): LeftContainer | undefined {
+): LeftoverContainer | undefined {
   if (!container) return undefined;
   const { id, name, status, volumeName } = container;
-  if (nameBefore(name, id) !== undefined || rows.some(({ facts }) => isReplacementFor(facts, id)))
+  if (nameBeforeSetAside(name, id) !== undefined || rows.some(({ facts }) => isReplacementFor(facts, id)))
     return { kind: 'unreplaced', name, status };
-  const old = rows.find(({ facts }) => nameBefore(facts.name, facts.id) === name)?.facts;
-  if (!old) return undefined;
+  const oldContainer = rows.find(({ facts }) => nameBeforeSetAside(facts.name, facts.id) === name)?.facts;
+  if (!oldContainer) return undefined;
   const folder = evidence.config?.dir || '/data';
-  const mount = evidence.container?.mounts.find(({ destination }) => isBelow(folder, destination));
-  const sharesData = mount?.type === 'bind' || (mount !== undefined && old.volumeName === volumeName);
+  const mount = evidence.container?.mounts.find(({ destination }) => isWithinPath(folder, destination));
+  const sharesData =
+    mount?.type === 'bind' || (mount !== undefined && oldContainer.volumeName === volumeName);
   return {
     kind: 'replaced',
-    name: old.name,
-    status: old.status,
+    name: oldContainer.name,
+    status: oldContainer.status,
     hasOwnData: intended !== 'sentinel' && !sharesData,
   };
 }

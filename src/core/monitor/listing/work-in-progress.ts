@@ -4,24 +4,24 @@ import type { Engine } from '../../docker/engine';
 import type { NodeLabels } from '../../docker/labels';
 import type { RestoreRecord } from '../../docker/records/restore-records';
 import { listAllLeaseVolumes, listAllVolumes } from '../../docker/volumes/volumes';
-import { isMakerAlive } from '../../locks/holder-process';
+import { isCreatorAlive } from '../../locks/holder-process';
 import { LeaseWatch } from '../../locks/lease-watch';
-import { isWorkOn } from '../../locks/work-lease';
+import { isWorkLeaseOf } from '../../locks/work-lease';
 import { errorMessage } from '../../model/failure';
 import type { Log } from '../../model/log';
 import { type ChangedNode, type ChangeNote, isChangeOf, isNoteOf } from '../../model/observed/change-note';
 import type { TopologySnapshot, UnfinishedRestore } from '../../model/snapshot';
 
 /** How often leases are read while waiting for a renewal, ms. */
-const POLL_MS = 200;
+const LEASE_POLL_INTERVAL_MS = 200;
 
-type Work = Pick<NodeLabels, 'topology' | 'creator'>;
+type UnfinishedWork = Pick<NodeLabels, 'topology' | 'creator'>;
 
 /** Knows by their leases whether unfinished creations, additions, changes, restores and temporary changes are still running. */
 export class WorkInProgress {
   readonly #leases = new LeaseWatch();
-  readonly #inTurn = pLimit(1);
-  #nodes: readonly Work[] = [];
+  readonly #oneAtATime = pLimit(1);
+  #nodes: readonly UnfinishedWork[] = [];
   #restores: readonly RestoreRecord[] = [];
   #notes: readonly ChangeNote[] = [];
 
@@ -35,22 +35,22 @@ export class WorkInProgress {
    */
   async update(
     engine: Engine,
-    nodes: readonly Work[],
+    nodes: readonly UnfinishedWork[],
     restores: readonly RestoreRecord[],
     notes: readonly ChangeNote[],
   ): Promise<boolean> {
     const hasRecords = restores.length + notes.length > 0;
     if (hasRecords || nodes.length > 0) {
       // A Swarm without managers has no leases, and its topologies must still be listed.
-      await this.#read(engine).catch((error: unknown) => {
+      await this.#readLeases(engine).catch((error: unknown) => {
         this.log.debug(`the leases could not be read: ${errorMessage(error)}`);
         this.#leases.observe([], Date.now());
       });
     }
     // Work that has finished since its record was read has no lease any more, like work that was killed.
-    const present = hasRecords ? await listAllVolumes(engine) : [];
+    const volumes = hasRecords ? await listAllVolumes(engine) : [];
     const isPresent = ({ volume }: { readonly volume: string }): boolean =>
-      present.some(({ name }) => name === volume);
+      volumes.some(({ name }) => name === volume);
     this.#restores = restores.filter(isPresent);
     this.#notes = notes.filter(isPresent);
     const hasEnded = this.#nodes.some(({ creator }) => this.hasEnded(creator));
@@ -66,11 +66,13 @@ export class WorkInProgress {
   /** Adds what restores and temporary changes have left unfinished on a topology. */
   withUnfinishedWork(topology: TopologySnapshot): TopologySnapshot {
     const notes = this.#notesOn(topology);
-    const left = notes.filter(({ creator }) => this.hasEnded(creator));
-    const canBeUndone = left.some(({ changes }) => changes.some((change) => isRunning(change, topology)));
-    const mayBeLeft = left.length > 0 || notes.some(mustBeWatched);
-    const temporaryChanges = canBeUndone ? 'left' : mayBeLeft ? 'noted' : undefined;
-    const unfinishedRestore = this.#interruptedRestoreOf(topology, left);
+    const abandonedNotes = notes.filter(({ creator }) => this.hasEnded(creator));
+    const canBeUndone = abandonedNotes.some(({ changes }) =>
+      changes.some((change) => isChangedNodeRunning(change, topology)),
+    );
+    const mayBeAbandoned = abandonedNotes.length > 0 || notes.some(mustBeWatched);
+    const temporaryChanges = canBeUndone ? 'left' : mayBeAbandoned ? 'noted' : undefined;
+    const unfinishedRestore = this.#interruptedRestoreOf(topology, abandonedNotes);
     const isAffected =
       unfinishedRestore || temporaryChanges || topology.unfinishedRestore || topology.temporaryChanges;
     return isAffected ? { ...topology, unfinishedRestore, temporaryChanges } : topology;
@@ -83,16 +85,18 @@ export class WorkInProgress {
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
   #interruptedRestoreOf(
     topology: TopologySnapshot,
-    left: readonly ChangeNote[],
+    abandonedNotes: readonly ChangeNote[],
   ): UnfinishedRestore | undefined {
-    const ofData = this.#restores.find((one) => one.topology === topology.id && this.hasEnded(one.creator));
-    for (const { changes, volume } of left)
+    const dataRestore = this.#restores.find(
+      (one) => one.topology === topology.id && this.hasEnded(one.creator),
+    );
+    for (const { changes, volume } of abandonedNotes)
       for (const change of changes)
-        if (change.kind === 'lockout' && isRunning(change, topology)) {
-          const restore = ofData ?? { source: change.source, backup: undefined, volume };
-          return { ...restore, refusesClients: true, isDataWhole: !ofData };
+        if (change.kind === 'lockout' && isChangedNodeRunning(change, topology)) {
+          const restore = dataRestore ?? { source: change.source, backup: undefined, volume };
+          return { ...restore, refusesClients: true, isDataWhole: !dataRestore };
         }
-    return ofData;
+    return dataRestore;
   }
 
   /** Whether any work on a topology has not been seen to end. */
@@ -108,9 +112,9 @@ export class WorkInProgress {
    * @returns whether that was in doubt
    * @throws Failure
    */
-  decide(engine: Engine, topologies: readonly TopologySnapshot[]): Promise<boolean> {
+  waitUntilKnown(engine: Engine, topologies: readonly TopologySnapshot[]): Promise<boolean> {
     const leases = topologies.flatMap((topology) => this.#leasesOn(topology));
-    return this.#decide(engine, leases);
+    return this.#waitUntilKnown(engine, leases);
   }
 
   /**
@@ -118,39 +122,39 @@ export class WorkInProgress {
    * @returns a test for the name of its lease
    * @throws Failure
    */
-  async endedWork(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
-    await this.#read(engine);
-    const leases = this.#leases.names.filter((name) => isWorkOn(topologyId, name));
-    await this.#decide(engine, leases);
+  async readWorkEndedCheck(engine: Engine, topologyId: string): Promise<(lease: string) => boolean> {
+    await this.#readLeases(engine);
+    const leases = this.#leases.names.filter((name) => isWorkLeaseOf(topologyId, name));
+    await this.#waitUntilKnown(engine, leases);
     return (lease) => this.hasEnded(lease);
   }
 
-  async #decide(engine: Engine, leases: readonly string[]): Promise<boolean> {
+  async #waitUntilKnown(engine: Engine, leases: readonly string[]): Promise<boolean> {
     const isInDoubt = (): boolean => leases.some((name) => this.#leases.stateOf(name) === 'unsure');
     const wasInDoubt = isInDoubt();
     while (isInDoubt()) {
-      await sleep(POLL_MS);
-      await this.#read(engine);
+      await sleep(LEASE_POLL_INTERVAL_MS);
+      await this.#readLeases(engine);
     }
     return wasInDoubt;
   }
 
   /** Readings take turns, so that an older one never replaces a newer one. */
-  #read(engine: Engine): Promise<void> {
-    return this.#inTurn(async () => {
+  #readLeases(engine: Engine): Promise<void> {
+    return this.#oneAtATime(async () => {
       const now = Date.now();
       this.#leases.observe(await listAllLeaseVolumes(engine), now);
     });
   }
 
   #leasesOn(topology: TopologySnapshot): string[] {
-    const isIts = (one: { readonly topology: string }): boolean => one.topology === topology.id;
+    const isOnTopology = (one: { readonly topology: string }): boolean => one.topology === topology.id;
     const work = [...this.#nodes, ...this.#restores, ...this.#notes.filter(hasLockout)];
-    return work.filter(isIts).flatMap(({ creator }) => creator ?? []);
+    return work.filter(isOnTopology).flatMap(({ creator }) => creator ?? []);
   }
 }
 
-const isRunning = (change: ChangedNode, { nodes }: TopologySnapshot): boolean =>
+const isChangedNodeRunning = (change: ChangedNode, { nodes }: TopologySnapshot): boolean =>
   nodes.some((node) => isChangeOf(change, node) && node.container?.state === 'running');
 
 const hasLockout = ({ changes }: ChangeNote): boolean => changes.some(({ kind }) => kind === 'lockout');
@@ -159,4 +163,4 @@ const hasLockout = ({ changes }: ChangeNote): boolean => changes.some(({ kind })
  * Waiting for a sign of life takes seconds, which a command is spared if the process is known to exist. Only a lockout
  * is too harmful to leave with a process that may have just been suspended.
  */
-const mustBeWatched = (note: ChangeNote): boolean => !isMakerAlive(note) || hasLockout(note);
+const mustBeWatched = (note: ChangeNote): boolean => !isCreatorAlive(note) || hasLockout(note);

@@ -1,9 +1,9 @@
 import { Failure } from '../../model/failure';
 import { timeLimits } from '../../time-limits';
 import type { NodeConnection } from '../connection';
-import { dial, NoRoute, type Target } from '../dial';
+import { dialServer, NoRoute, type ServerTarget } from '../dial';
 import { ConnectionLost, NoReply, ServerError } from '../reply';
-import { isUntrusted, secure } from '../tls';
+import { isTlsTrustError, startTls } from '../tls';
 
 /**
  * What is behind a port.
@@ -16,23 +16,25 @@ import { isUntrusted, secure } from '../tls';
  */
 export type ProbeVerdict = 'server' | 'sealed' | 'closed' | 'silent' | 'hungUp' | 'other';
 
-const VERDICTS = { refused: 'closed', hungUp: 'hungUp', unreachable: 'silent' } as const;
+const VERDICT_BY_OUTCOME = { refused: 'closed', hungUp: 'hungUp', unreachable: 'silent' } as const;
 
 /** Errors that only a Redis or Valkey server returns for INFO. */
-const OWN_WORDS = ['NOAUTH', 'WRONGPASS', 'NOPERM', 'LOADING', 'MASTERDOWN', 'DENIED', 'BUSY'];
+const REDIS_ERROR_CODES = ['NOAUTH', 'WRONGPASS', 'NOPERM', 'LOADING', 'MASTERDOWN', 'DENIED', 'BUSY'];
 
 /**
  * Checks with a single attempt whether a connection leads to a server. Never throws.
  * @param timeoutMs how long to wait for the answer, ms
  */
-export async function probe(connection: NodeConnection, timeoutMs: number): Promise<ProbeVerdict> {
+export async function probeServer(connection: NodeConnection, timeoutMs: number): Promise<ProbeVerdict> {
   try {
-    const info = await connection.sentinelStalls.briefly(() => connection.run(['INFO', 'server'], timeoutMs));
+    const info = await connection.sentinelStalls.runUnlessStalled(() =>
+      connection.run(['INFO', 'server'], timeoutMs),
+    );
     return typeof info === 'string' && /^(redis|valkey)_version:/m.test(info) ? 'server' : 'other';
   } catch (error) {
-    if (error instanceof Failure || isUntrusted(error)) return 'sealed';
-    if (error instanceof ServerError) return isOwn(error) ? 'server' : 'other';
-    if (error instanceof NoRoute) return VERDICTS[error.how];
+    if (error instanceof Failure || isTlsTrustError(error)) return 'sealed';
+    if (error instanceof ServerError) return isRedisError(error) ? 'server' : 'other';
+    if (error instanceof NoRoute) return VERDICT_BY_OUTCOME[error.how];
     if (error instanceof ConnectionLost) return 'hungUp';
     return error instanceof NoReply ? 'silent' : 'other';
   }
@@ -42,18 +44,18 @@ export async function probe(connection: NodeConnection, timeoutMs: number): Prom
  * Whether the other side answers a TLS greeting within 1.5 s, over the first route that leads there. Nothing else is
  * sent: no authority is trusted, so the handshake ends after the greeting. Never throws.
  */
-export async function answersTls(target: Target): Promise<boolean> {
+export async function answersTls(target: ServerTarget): Promise<boolean> {
   try {
     // A server without TLS takes the greeting for the start of a command and waits silently for the rest.
-    (await secure(await dial(target), { authority: NOBODY }, timeLimits.poll)).destroy();
+    (await startTls(await dialServer(target), { authority: NO_AUTHORITY }, timeLimits.poll)).destroy();
     return true;
   } catch (error) {
-    return isUntrusted(error);
+    return isTlsTrustError(error);
   }
 }
 
 /** Not empty: without any authority, the publicly trusted ones would apply. */
-const NOBODY = 'nobody';
+const NO_AUTHORITY = 'nobody';
 
-const isOwn = (error: ServerError) =>
-  OWN_WORDS.includes(error.code) || /\b(AUTH|password|max number of clients)\b/.test(error.message);
+const isRedisError = (error: ServerError) =>
+  REDIS_ERROR_CODES.includes(error.code) || /\b(AUTH|password|max number of clients)\b/.test(error.message);

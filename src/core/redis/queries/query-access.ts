@@ -6,11 +6,11 @@ import {
   type DeniedCommands,
   REPLICA_COMMANDS,
   SENTINEL_COMMANDS,
-  type ServerAccess,
+  type ServerAuthRules,
   WRITE_COMMANDS,
 } from '../../model/observed/evidence';
 import { NodeConnection } from '../connection';
-import type { Target } from '../dial';
+import type { ServerTarget } from '../dial';
 import { ServerError } from '../reply';
 
 // What a server would let clients and other nodes do, found out without changing anything.
@@ -28,7 +28,7 @@ export const passwordFingerprint = (password: string): string | undefined =>
     : fingerprintOfHash(createHash('sha256').update(password).digest('hex'));
 
 /** @param acl the lines of ACL LIST */
-export function accessIn(acl: readonly string[]): ServerAccess {
+export function readServerAccess(acl: readonly string[]): ServerAuthRules {
   const passwords = acl.flatMap((line) => {
     const [, user = '', ...rules] = line.split(' ');
     return rules
@@ -41,7 +41,7 @@ export function accessIn(acl: readonly string[]): ServerAccess {
 const DATA_COMMANDS = [...SENTINEL_COMMANDS, ...REPLICA_COMMANDS, ...WRITE_COMMANDS, 'failover'];
 
 /** ACL DRYRUN checks the number of arguments and the channels, but runs nothing. */
-const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
+const DRYRUN_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   subscribe: ['__sentinel__:hello'],
   publish: ['__sentinel__:hello', ''],
   slaveof: ['no', 'one'],
@@ -56,21 +56,21 @@ const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
 
 const MAX_USERS = 50;
 
-const commandInfo = (commands: readonly string[]): string[] => [
+const commandInfoCommand = (commands: readonly string[]): string[] => [
   'COMMAND',
   'INFO',
   ...commands.map((command) => command.split('|')[0] ?? ''),
 ];
 
 /** Where a reply to COMMAND INFO has the ACL categories. */
-const CATEGORIES = 6;
+const ACL_CATEGORIES_INDEX = 6;
 
 /**
  * The commands that restricted users may not run. Undefined if the server does not say.
  * @param version the server's
  * @throws NoRoute, NoReply
  */
-export async function askDeniedCommands(
+export async function queryDeniedCommands(
   connection: NodeConnection,
   acl: readonly string[],
   commands: readonly string[] = DATA_COMMANDS,
@@ -79,13 +79,13 @@ export async function askDeniedCommands(
   const restricted = acl.filter((line) => !/ &\* (alldbs )?\+@all$/.test(line));
   const users = (parseServerAccess(restricted).users ?? []).slice(0, MAX_USERS);
   if (version.startsWith('6.') && users.length > 0) {
-    const [known] = await connection.batch([commandInfo(commands)]);
-    if (!Array.isArray(known)) return undefined;
+    const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
+    if (!Array.isArray(commandEntries)) return undefined;
     return users.map((user) => {
       const rules = acl.map((line) => line.split(' ')).find(([, name]) => name === user) ?? [];
       const isDenied = (command: string, i: number): boolean => {
-        const entry = known[i];
-        const categories = Array.isArray(entry) ? entry[CATEGORIES] : undefined;
+        const entry = commandEntries[i];
+        const categories = Array.isArray(entry) ? entry[ACL_CATEGORIES_INDEX] : undefined;
         return (
           Array.isArray(categories) &&
           !aclPermits(rules.slice(2), command, categories.map(String), !version.startsWith('6.0.'))
@@ -102,7 +102,7 @@ export async function askDeniedCommands(
           'DRYRUN',
           user,
           ...command.split('|'),
-          ...(ARGUMENTS[command] ?? []),
+          ...(DRYRUN_ARGUMENTS[command] ?? []),
         ]),
       );
       if (replies.every((reply) => reply instanceof ServerError)) return undefined;
@@ -116,13 +116,13 @@ export async function askDeniedCommands(
 }
 
 /** The commands for failovers that rename-command has removed; undefined if it does not say. @throws NoRoute, NoReply */
-export async function askMissingCommands(connection: NodeConnection): Promise<string[] | undefined> {
+export async function queryMissingCommands(connection: NodeConnection): Promise<string[] | undefined> {
   const commands = [...SENTINEL_COMMANDS, ...REPLICA_COMMANDS];
-  const [known] = await connection.batch([commandInfo(commands)]);
-  return Array.isArray(known) ? commands.filter((_, i) => known[i] === null) : undefined;
+  const [commandEntries] = await connection.batch([commandInfoCommand(commands)]);
+  return Array.isArray(commandEntries) ? commands.filter((_, i) => commandEntries[i] === null) : undefined;
 }
 
-const PAUSED_MS = 300;
+const PAUSE_PROBE_TIMEOUT_MS = 300;
 
 /**
  * Whether a master holds back writes, which Redis reports nowhere. PFCOUNT of a missing key changes nothing, but is held
@@ -131,20 +131,22 @@ const PAUSED_MS = 300;
  * @throws NoRoute, NoReply, ServerError
  */
 export async function areWritesPaused(
-  shared: NodeConnection,
-  target: Target,
+  sharedConnection: NodeConnection,
+  target: ServerTarget,
   key: string,
 ): Promise<boolean | 'unknown'> {
-  using own = new NodeConnection(target);
-  await own.batch([['PING']]);
-  const reply = own.batch([['PFCOUNT', key]], 10_000);
+  using probeConnection = new NodeConnection(target);
+  await probeConnection.batch([['PING']]);
+  const reply = probeConnection.batch([['PFCOUNT', key]], 10_000);
   const isLate = (): Promise<boolean> =>
-    Promise.race([reply.then(() => false), sleep(PAUSED_MS, true, { ref: false })]);
+    Promise.race([reply.then(() => false), sleep(PAUSE_PROBE_TIMEOUT_MS, true, { ref: false })]);
   if (!(await isLate())) {
-    const [said] = await reply;
-    return said instanceof ServerError && /^NOPERM|unknown command/.test(said.message) ? 'unknown' : false;
+    const [result] = await reply;
+    return result instanceof ServerError && /^NOPERM|unknown command/.test(result.message)
+      ? 'unknown'
+      : false;
   }
   // A server that is merely slow answers in order.
-  await shared.batch([['PING']]);
+  await sharedConnection.batch([['PING']]);
   return await isLate();
 }

@@ -1,13 +1,13 @@
-import type { OwnAddress } from '../../model/addresses/addresses';
-import { type Place, parsePlace } from '../../model/addresses/server-url';
+import type { ServerLocalAddress } from '../../model/addresses/addresses';
+import { parseServerAddress, type ServerAddress } from '../../model/addresses/server-url';
 import { parseInfo } from '../../model/parse/info';
 import type { NodeConnection } from '../connection';
 
-const field = (reply: unknown, name: string): Place | undefined =>
-  parsePlace(new RegExp(` ${name}=(\\S+)`).exec(String(reply))?.[1] ?? '');
+const addressField = (reply: unknown, name: string): ServerAddress | undefined =>
+  parseServerAddress(new RegExp(` ${name}=(\\S+)`).exec(String(reply))?.[1] ?? '');
 
 /** A port forward arrives here. Other loopback addresses tell servers on one machine apart. */
-const isTunnelEnd = ({ host }: Place): boolean => host === '127.0.0.1' || host === '::1';
+const isTunnelEnd = ({ host }: ServerAddress): boolean => host === '127.0.0.1' || host === '::1';
 
 /**
  * Whether we reach a server at its own address, and otherwise what that address is. Before 6.2, or if CLIENT is
@@ -16,22 +16,24 @@ const isTunnelEnd = ({ host }: Place): boolean => host === '127.0.0.1' || host =
  *   port forward
  * @throws NoRoute, NoReply
  */
-export async function askOwnAddress(
+export async function queryOwnAddress(
   connection: NodeConnection,
-  dialed: Place,
+  dialed: ServerAddress,
   isLinked: boolean,
-): Promise<OwnAddress> {
-  const [info, ours, link] = await connection.batch([
+): Promise<ServerLocalAddress> {
+  const [info, clientInfo, masterLink] = await connection.batch([
     ['INFO', 'server'],
     ['CLIENT', 'INFO'],
     ...(isLinked ? [['CLIENT', 'LIST', 'TYPE', 'master']] : []),
   ]);
-  const end = field(ours, 'laddr');
-  const port = end?.port ?? (Number(parseInfo(String(info)).get('tcp_port')) || dialed.port);
+  const localAddress = addressField(clientInfo, 'laddr');
+  const port = localAddress?.port ?? (Number(parseInfo(String(info)).get('tcp_port')) || dialed.port);
   const isSameSocket =
-    !end ||
-    (end.host === connection.remoteAddress &&
-      (!isTunnelEnd(end) || field(ours, 'addr')?.port === connection.localPort));
-  const host = [end, field(link, 'laddr')].find((place) => place && !isTunnelEnd(place))?.host;
+    !localAddress ||
+    (localAddress.host === connection.remoteAddress &&
+      (!isTunnelEnd(localAddress) || addressField(clientInfo, 'addr')?.port === connection.localPort));
+  const host = [localAddress, addressField(masterLink, 'laddr')].find(
+    (address) => address && !isTunnelEnd(address),
+  )?.host;
   return { isDirect: isSameSocket && port === dialed.port, host, port };
 }

@@ -1,26 +1,26 @@
-import { atLeast, type ServerVersion, versionOf } from '../../model/images/server-version';
+import { isVersionAtLeast, type ServerVersion, serverVersionOf } from '../../model/images/server-version';
 import type { SlotKeys, StrandedKeys } from '../../model/observed/evidence';
 import { parseClusterNodes } from '../../model/parse/cluster-nodes';
-import { parseInfo, serverFacts } from '../../model/parse/info';
-import { slotJobs } from '../../model/parse/slot-jobs';
+import { parseInfo, parseServerFacts } from '../../model/parse/info';
+import { parseSlotJobs } from '../../model/parse/slot-jobs';
 import { eachSlot, SLOT_COUNT } from '../../model/slot-ranges';
 import { readSlotStats } from '../../model/slots/slot-stats';
 import type { NodeConnection } from '../connection';
-import { type Reply, ServerError } from '../reply';
-import { countKeysIn } from './query-evidence';
+import { type RedisReply, ServerError } from '../reply';
+import { countKeysInSlots } from './query-evidence';
 
 /** Slots counted per pipeline. Their replies fit into the buffer that a connection has anyway, so no key is evicted. */
-const AT_ONCE = 2000;
+const SLOTS_PER_PIPELINE = 2000;
 
 const NONE: StrandedKeys = { kind: 'none' };
 
 const MOVING: StrandedKeys = { kind: 'moving' };
 
-const NODES = ['CLUSTER', 'NODES'];
+const CLUSTER_NODES = ['CLUSTER', 'NODES'];
 
-const KEYSPACE = ['INFO', 'keyspace'];
+const INFO_KEYSPACE = ['INFO', 'keyspace'];
 
-const PERSISTENCE = ['INFO', 'persistence'];
+const INFO_PERSISTENCE = ['INFO', 'persistence'];
 
 const SLOT_STATS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', String(SLOT_COUNT - 1)];
 
@@ -29,17 +29,17 @@ const SLOT_STATS = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', '0', String(SLOT_COUN
  * not depend on the number of keys.
  * @throws NoRoute, NoReply
  */
-export async function askStrandedKeys(connection: NodeConnection): Promise<StrandedKeys> {
+export async function queryStrandedKeys(connection: NodeConnection): Promise<StrandedKeys> {
   try {
-    const server = serverFacts(parseInfo(String(await connection.run(['INFO']))));
+    const server = parseServerFacts(parseInfo(String(await connection.run(['INFO']))));
     if (server.keys === 0) return NONE;
-    const version = versionOf(server);
+    const version = serverVersionOf(server);
     // Asked alone first: thousands of refusals would bury other entries in the server's statistics.
     await connection.run(countCommand(0));
     const isValkey = version?.product === 'valkey';
-    const hasStats = version !== undefined && atLeast(version, 8, isValkey ? 0 : 2);
+    const hasStats = version !== undefined && isVersionAtLeast(version, 8, isValkey ? 0 : 2);
     if (await (hasStats ? statsAddUp(connection) : countsAddUp(connection))) return NONE;
-    return version && !isValkey && atLeast(version, 8, 4)
+    return version && !isValkey && isVersionAtLeast(version, 8, 4)
       ? await countHiddenKeys(connection)
       : await countForeignSlots(connection, version);
   } catch (error) {
@@ -48,16 +48,16 @@ export async function askStrandedKeys(connection: NodeConnection): Promise<Stran
   }
 }
 
-function accepted(reply: Reply | Error): Reply {
+function throwIfError(reply: RedisReply | Error): RedisReply {
   if (reply instanceof Error) throw new ServerError(reply.message);
   return reply;
 }
 
 const countCommand = (slot: number): string[] => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)];
 
-const totalIn = (keyspace: unknown): number => serverFacts(parseInfo(String(keyspace))).keys;
+const totalKeysIn = (keyspace: unknown): number => parseServerFacts(parseInfo(String(keyspace))).keys;
 
-const sumOf = (counts: readonly SlotKeys[]): number => counts.reduce((sum, { keys }) => sum + keys, 0);
+const sumKeys = (counts: readonly SlotKeys[]): number => counts.reduce((sum, { keys }) => sum + keys, 0);
 
 function keysInStats(stats: unknown): number {
   let keys = 0;
@@ -68,62 +68,66 @@ function keysInStats(stats: unknown): number {
 }
 
 /** The slots in which a node may have keys, from its reply to CLUSTER NODES. */
-function slotsIn(nodes: unknown): { readonly own: number[]; readonly importing: number[] } {
+function slotsIn(nodes: unknown): { readonly owned: number[]; readonly importing: number[] } {
   const { myId, peers, open } = parseClusterNodes(String(nodes));
-  const own = new Set(eachSlot(peers.find(({ id }) => id === myId)?.slots ?? []));
+  const owned = new Set(eachSlot(peers.find(({ id }) => id === myId)?.slots ?? []));
   return {
-    own: [...own],
-    importing: open.flatMap(({ slot, kind }) => (kind === 'importing' && !own.has(slot) ? slot : [])),
+    owned: [...owned],
+    importing: open.flatMap(({ slot, kind }) => (kind === 'importing' && !owned.has(slot) ? slot : [])),
   };
 }
 
-async function countInTurns(connection: NodeConnection, slots: readonly number[]): Promise<SlotKeys[]> {
+async function countInBatches(connection: NodeConnection, slots: readonly number[]): Promise<SlotKeys[]> {
   const counts: SlotKeys[] = [];
-  for (let i = 0; i < slots.length; i += AT_ONCE)
-    counts.push(...(await countKeysIn(connection, slots.slice(i, i + AT_ONCE))));
+  for (let i = 0; i < slots.length; i += SLOTS_PER_PIPELINE)
+    counts.push(...(await countKeysInSlots(connection, slots.slice(i, i + SLOTS_PER_PIPELINE))));
   return counts;
 }
 
 /** Whether all keys are in the node's own slots. A server runs so short a pipeline without interruption. */
 async function statsAddUp(connection: NodeConnection): Promise<boolean> {
-  const [keyspace, stats] = await connection.batch([KEYSPACE, SLOT_STATS]);
-  return Array.isArray(stats) && keysInStats(stats) === totalIn(keyspace);
+  const [keyspace, stats] = await connection.batch([INFO_KEYSPACE, SLOT_STATS]);
+  return Array.isArray(stats) && keysInStats(stats) === totalKeysIn(keyspace);
 }
 
 /** The same without CLUSTER SLOT-STATS. That takes several pipelines, so it is true only if no key changes meanwhile. */
 async function countsAddUp(connection: NodeConnection): Promise<boolean> {
-  const look = async () => {
-    const [nodes, keyspace, persistence] = await connection.runAll([NODES, KEYSPACE, PERSISTENCE]);
+  const readTotals = async () => {
+    const [nodes, keyspace, persistence] = await connection.runAll([
+      CLUSTER_NODES,
+      INFO_KEYSPACE,
+      INFO_PERSISTENCE,
+    ]);
     const changes = parseInfo(String(persistence)).get('rdb_changes_since_last_save');
-    return { nodes, keys: totalIn(keyspace), changes };
+    return { nodes, keys: totalKeysIn(keyspace), changes };
   };
-  const before = await look();
-  const counted = sumOf(await countInTurns(connection, slotsIn(before.nodes).own));
-  const after = await look();
-  return counted === before.keys && counted === after.keys && before.changes === after.changes;
+  const before = await readTotals();
+  const keyCount = sumKeys(await countInBatches(connection, slotsIn(before.nodes).owned));
+  const after = await readTotals();
+  return keyCount === before.keys && keyCount === after.keys && before.changes === after.changes;
 }
 
 async function countForeignSlots(
   connection: NodeConnection,
   version: ServerVersion | undefined,
 ): Promise<StrandedKeys> {
-  const hasJobs = version?.product === 'valkey' && atLeast(version, 9, 0);
+  const hasJobs = version?.product === 'valkey' && isVersionAtLeast(version, 9, 0);
   let slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
-  let found: SlotKeys[] | undefined;
+  let stranded: SlotKeys[] | undefined;
   // Keys of a slot that is moving are there only between two looks, or are explained by one of them.
-  for (let counts = 0; ; counts++) {
+  for (let round = 0; ; round++) {
     const [nodes, jobs] = await connection.runAll([
-      NODES,
+      CLUSTER_NODES,
       ...(hasJobs ? [['CLUSTER', 'GETSLOTMIGRATIONS']] : []),
     ]);
-    if (slotJobs(jobs, 'IMPORT').some(({ how }) => how.state === 'running')) return MOVING;
-    const { own, importing } = slotsIn(nodes);
-    const explained = new Set([...own, ...importing]);
-    found = found?.filter(({ slot }) => !explained.has(slot));
-    if (found?.length === 0) return NONE;
-    if (found && counts === 2) return { kind: 'found', keys: sumOf(found), slots: found };
-    slots = found?.map(({ slot }) => slot) ?? slots.filter((slot) => !explained.has(slot));
-    found = await countInTurns(connection, slots);
+    if (parseSlotJobs(jobs, 'IMPORT').some(({ how }) => how.state === 'running')) return MOVING;
+    const { owned, importing } = slotsIn(nodes);
+    const expectedSlots = new Set([...owned, ...importing]);
+    stranded = stranded?.filter(({ slot }) => !expectedSlots.has(slot));
+    if (stranded?.length === 0) return NONE;
+    if (stranded && round === 2) return { kind: 'found', keys: sumKeys(stranded), slots: stranded };
+    slots = stranded?.map(({ slot }) => slot) ?? slots.filter((slot) => !expectedSlots.has(slot));
+    stranded = await countInBatches(connection, slots);
   }
 }
 
@@ -135,16 +139,24 @@ const BUSY_FIELDS = ['cluster_slot_migration_active_tasks', 'cluster_slot_migrat
  * total. Inside a transaction, no key is written, expires or is evicted between the two counts.
  */
 async function countHiddenKeys(connection: NodeConnection): Promise<StrandedKeys> {
-  const { importing } = slotsIn(await connection.run(NODES));
-  const commands = [NODES, ['CLUSTER', 'INFO'], KEYSPACE, SLOT_STATS, ...importing.map(countCommand)];
+  const { importing } = slotsIn(await connection.run(CLUSTER_NODES));
+  const commands = [
+    CLUSTER_NODES,
+    ['CLUSTER', 'INFO'],
+    INFO_KEYSPACE,
+    SLOT_STATS,
+    ...importing.map(countCommand),
+  ];
   const replies = (await connection.runAll([['MULTI'], ...commands, ['EXEC']])).at(-1);
-  const [nodes, info, keyspace, stats, ...imported] = (Array.isArray(replies) ? replies : []).map(accepted);
+  const [nodes, info, keyspace, stats, ...imported] = (Array.isArray(replies) ? replies : []).map(
+    throwIfError,
+  );
   const fields = parseInfo(String(info));
   if (BUSY_FIELDS.some((field) => Number(fields.get(field)) > 0)) return MOVING;
   if (slotsIn(nodes).importing.join() !== importing.join()) return MOVING;
   const keys = imported.reduce<number>(
-    (left, count) => left - Number(count),
-    totalIn(keyspace) - keysInStats(stats),
+    (remaining, count) => remaining - Number(count),
+    totalKeysIn(keyspace) - keysInStats(stats),
   );
   return keys > 0 ? { kind: 'found', keys, slots: undefined } : NONE;
 }

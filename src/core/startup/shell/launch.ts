@@ -1,36 +1,42 @@
 /** Programs that start others: shells, scripts, wrappers and the entry points of images. And the servers themselves. */
 import { text } from '../../model/text';
-import { baseName, containerPath } from '../container';
-import { type Content, charsOf, lengthOf } from '../content';
+import { containerBaseName, resolveContainerPath } from '../container';
+import { contentChars, contentLength, type FileContent } from '../content';
 import {
   BITNAMI_SCRIPT,
-  type Image,
   isClientProgram,
   isServerProgram,
+  type KnownImage,
   OFFICIAL_ENTRY_POINT,
   STACK_COMMAND,
 } from '../images';
-import { plainWord, spanOf, type Traced, textOf, type Word } from '../traced';
-import { LIMITS, tooComplex, Unknown, unlistedCommand, unlistedSyntax } from '../unknown';
-import { isKnown, unknownText } from '../unknown-text';
-import { withOptions } from './options';
-import { parseScript } from './parse';
-import { answer, PROGRAMS } from './programs';
+import { plainWord, spanOf, type TracedText, textOf, type Word } from '../traced';
 import {
-  type Call,
-  type Context,
-  type Handler,
-  inProcess,
-  printing,
+  SCRIPT_LIMITS,
+  tooComplexError,
+  UnknownStart,
+  unsupportedCommandError,
+  unsupportedSyntaxError,
+} from '../unknown';
+import { isKnownWord, unknownText } from '../unknown-text';
+import { parseShellOptions } from './options';
+import { parseScript } from './parse';
+import { PROGRAM_HANDLERS, unknownValueLine } from './programs';
+import {
+  type CommandCall,
+  type CommandHandler,
+  evaluateInChildProcess,
+  evaluateUntilReturn,
+  outcomeWithOutput,
   type ServerLaunch,
-  untilReturn,
+  type ShellContext,
 } from './run';
-import { exported, mapOutcome, newShell, type Outcome } from './state';
-import type { Dialect } from './syntax';
+import { type CommandOutcome, exportedVariables, mapOutcome, newShellState } from './state';
+import type { ShellDialect } from './syntax';
 
-const SYSTEM_FOLDER = /^(?:(?:\/usr)?(?:\/local)?\/s?bin\/)?[^/]+$/;
+const SYSTEM_PROGRAM_PATTERN = /^(?:(?:\/usr)?(?:\/local)?\/s?bin\/)?[^/]+$/;
 
-const SHELLS = new Map<string, Dialect>([
+const SHELLS = new Map<string, ShellDialect>([
   ['sh', 'sh'],
   ['dash', 'sh'],
   ['ash', 'sh'],
@@ -38,207 +44,262 @@ const SHELLS = new Map<string, Dialect>([
 ]);
 
 /** Runs a program in the present process. @param hasExtraFlags whether the image appends its variable @throws Unknown */
-export function runProgram(words: readonly Word[], outer: Call, hasExtraFlags = false): Outcome {
-  const [first, ...args] = words;
-  const { run, context } = outer;
-  const span = outer.span ?? first?.outer;
-  if (!first || !isKnown(first)) throw unlistedCommand(span);
-  if (context.depth >= LIMITS.calls) throw tooComplex(span);
+export function evaluateProgram(
+  words: readonly Word[],
+  outerCall: CommandCall,
+  hasExtraFlags = false,
+): CommandOutcome {
+  const [program, ...args] = words;
+  const { run, context } = outerCall;
+  const span = outerCall.span ?? program?.outerSpan;
+  if (!program || !isKnownWord(program)) throw unsupportedCommandError(span);
+  if (context.depth >= SCRIPT_LIMITS.calls) throw tooComplexError(span);
   run.budget.spend(words.length);
-  const name = baseName(first.value);
-  const call: Call = { ...outer, name, args, span, context: { ...context, depth: context.depth + 1 } };
-  if (isServerProgram(name)) return startServer({ by: 'command', words, hasExtraFlags }, call);
+  const name = containerBaseName(program.value);
+  const call: CommandCall = {
+    ...outerCall,
+    name,
+    args,
+    span,
+    context: { ...context, depth: context.depth + 1 },
+  };
+  if (isServerProgram(name)) return startServer({ startedBy: 'command', words, hasExtraFlags }, call);
   const { image } = run.container;
-  const flags = hasExtraFlags ? call.state.variables.get(image?.extraFlags ?? '')?.value : undefined;
+  const flags = hasExtraFlags ? call.state.variables.get(image?.extraFlagsVariable ?? '')?.value : undefined;
   const isScriptInline = SHELLS.has(name) && args[0]?.value === '-c' && args.length === 2;
   // They would become arguments of a program that is not the server.
   if (textOf(flags ?? []).trim() !== '' && !isScriptInline)
-    throw unlistedSyntax(image?.extraFlags ?? '', span);
-  if (/^--\w|^[\w.-]+:\d+$/.test(first.value))
-    throw new Unknown(text('a line break cuts a command short'), first.outer, { kind: 'lineBreak' });
+    throw unsupportedSyntaxError(image?.extraFlagsVariable ?? '', span);
+  if (/^--\w|^[\w.-]+:\d+$/.test(program.value))
+    throw new UnknownStart(text('a line break cuts a command short'), program.outerSpan, {
+      kind: 'lineBreak',
+    });
   run.hasWaited ||= /^(?:sleep|nc|ping|getent|nslookup|dig)$/.test(name);
-  const byImage = image && imageScript(first, image, call);
-  if (byImage) return byImage;
-  if (isClientProgram(name)) return client(words, call);
-  if (SYSTEM_FOLDER.test(first.value)) {
+  const imageOutcome = image && evaluateImageScript(program, image, call);
+  if (imageOutcome) return imageOutcome;
+  if (isClientProgram(name)) return evaluateRedisCli(words, call);
+  if (SYSTEM_PROGRAM_PATTERN.test(program.value)) {
     const dialect = SHELLS.get(name);
-    if (dialect) return shell(dialect, args, call, flags);
-    const handler = WRAPPERS.get(name) ?? PROGRAMS.get(name);
+    if (dialect) return evaluateShell(dialect, args, call, flags);
+    const handler = WRAPPERS.get(name) ?? PROGRAM_HANDLERS.get(name);
     if (handler) return handler(call);
   }
-  return script(first, call);
+  return evaluateScript(program, call);
 }
 
-function startServer(launch: Pick<ServerLaunch, 'by' | 'words' | 'hasExtraFlags'>, call: Call): Outcome {
+function startServer(
+  launch: Pick<ServerLaunch, 'startedBy' | 'words' | 'hasExtraFlags'>,
+  call: CommandCall,
+): CommandOutcome {
   const { state, context, run, span } = call;
-  if (state.hasStartedServer !== false) throw new Unknown(text('it may start several servers'), span);
-  if (context.isInPipeline) throw unlistedSyntax('|', span);
-  run.servers.push({ ...launch, environment: exported(state), state, isBehindShell: context.isBehindShell });
-  return printing({ ...call, state: { ...state, hasStartedServer: true } }, unknownText(), undefined);
+  if (state.hasStartedServer !== false) throw new UnknownStart(text('it may start several servers'), span);
+  if (context.isInPipeline) throw unsupportedSyntaxError('|', span);
+  run.servers.push({
+    ...launch,
+    environment: exportedVariables(state),
+    state,
+    isBehindShell: context.isBehindShell,
+  });
+  return outcomeWithOutput(
+    { ...call, state: { ...state, hasStartedServer: true } },
+    unknownText(),
+    undefined,
+  );
 }
 
-const CLIENT_VALUES = /^(?:-[hpauntir]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
+const CLI_OPTIONS_WITH_VALUE = /^(?:-[hpauntir]|--(?:user|pass|cacert|cacertdir|cert|key|sni))$/;
 
-const CLIENT_FLAGS = /^(?:-[ce]|--(?:raw|no-raw|csv|tls|insecure|no-auth-warning))$/;
+const CLI_FLAGS = /^(?:-[ce]|--(?:raw|no-raw|csv|tls|insecure|no-auth-warning))$/;
 
-const QUESTIONS =
+const READ_ONLY_CLI_COMMANDS =
   /^(?:ping|info|role|dbsize|config get|cluster (?:info|nodes|myid|slots)|sentinel (?:get-(?:master|primary)-addr-by-name|masters?)|--cluster (?:check|info))(?: |$)/i;
 
 /** redis-cli may ask, or create a cluster. Whatever else it does would be missing from a server's settings. */
-function client(words: readonly Word[], call: Call): Outcome {
+function evaluateRedisCli(words: readonly Word[], call: CommandCall): CommandOutcome {
   const { args, context, run, span } = call;
-  let at = 0;
-  for (let option = args[0]?.value ?? ''; ; option = args[at]?.value ?? '') {
-    if (!CLIENT_VALUES.test(option) && !CLIENT_FLAGS.test(option)) break;
-    at += CLIENT_VALUES.test(option) ? 2 : 1;
+  let index = 0;
+  for (let option = args[0]?.value ?? ''; ; option = args[index]?.value ?? '') {
+    if (!CLI_OPTIONS_WITH_VALUE.test(option) && !CLI_FLAGS.test(option)) break;
+    index += CLI_OPTIONS_WITH_VALUE.test(option) ? 2 : 1;
   }
-  const command = args.slice(at, at + 2).map(({ value }) => value);
-  if (QUESTIONS.test(command.join(' '))) {
+  const command = args.slice(index, index + 2).map(({ value }) => value);
+  if (READ_ONLY_CLI_COMMANDS.test(command.join(' '))) {
     run.hasWaited = true;
-    return printing(call, answer(), undefined);
+    return outcomeWithOutput(call, unknownValueLine(), undefined);
   }
   if (!args.some(({ value }, i) => value === 'create' && args[i - 1]?.value === '--cluster'))
-    throw unlistedSyntax(call.name, span);
-  run.creators.push({ words, input: context.input?.[0]?.text, isAfterWait: run.hasWaited });
-  return printing(call, unknownText(), run.doesCreationSucceed);
+    throw unsupportedSyntaxError(call.name, span);
+  run.clusterCreators.push({ words, input: context.input?.[0]?.text, isAfterWait: run.hasWaited });
+  return outcomeWithOutput(call, unknownText(), run.doesCreationSucceed);
 }
 
 /** Undefined unless the program is one of the image's own scripts. */
-function imageScript(program: Word, image: Image, call: Call): Outcome | undefined {
+function evaluateImageScript(
+  program: Word,
+  image: KnownImage,
+  call: CommandCall,
+): CommandOutcome | undefined {
   const { args, state, run } = call;
-  const path = program.value.includes('/') ? run.path(state, program) : `/usr/local/bin/${program.value}`;
-  const isOwn = (script: string) => path === script && !run.container.isReplaced(path);
-  const own = { by: 'image', words: [program, ...args], hasExtraFlags: true } as const;
+  const path = program.value.includes('/')
+    ? run.resolvePath(state, program)
+    : `/usr/local/bin/${program.value}`;
+  const isStockScript = (script: string) => path === script && !run.container.isReplaced(path);
+  const imageLaunch = { startedBy: 'image', words: [program, ...args], hasExtraFlags: true } as const;
   if (image.family === 'official') {
-    if (!isOwn(OFFICIAL_ENTRY_POINT)) return undefined;
-    const isImplied = /^-|\.conf$/.test(args[0]?.value ?? '');
-    const words = isImplied ? [plainWord(`${image.product}-server`), ...args] : args;
-    return runProgram(words, call, image.extraFlags !== undefined);
+    if (!isStockScript(OFFICIAL_ENTRY_POINT)) return undefined;
+    const isServerImplied = /^-|\.conf$/.test(args[0]?.value ?? '');
+    const words = isServerImplied ? [plainWord(`${image.product}-server`), ...args] : args;
+    return evaluateProgram(words, call, image.extraFlagsVariable !== undefined);
   }
   if (image.family === 'stack')
-    return isOwn(STACK_COMMAND)
-      ? startServer(own, { ...call, context: { ...call.context, isBehindShell: true } })
+    return isStockScript(STACK_COMMAND)
+      ? startServer(imageLaunch, { ...call, context: { ...call.context, isBehindShell: true } })
       : undefined;
   const name = run.container.isReplaced(path) ? undefined : BITNAMI_SCRIPT.exec(path)?.[1];
   if (name === 'entrypoint') {
     // It writes the configuration only if its arguments mention the script that starts the server.
     const mentions = image.kind === 'sentinel' ? ['/opt/bitnami/', '/run.sh'] : ['/run.sh'];
     const isEntered = args.some(({ value }) => mentions.every((one) => value.includes(one)));
-    return runProgram(args, { ...call, context: { ...call.context, isEntered } });
+    return evaluateProgram(args, { ...call, context: { ...call.context, isViaEntryPoint: isEntered } });
   }
   if (name !== 'run') return undefined;
-  if (!call.context.isEntered) throw unlistedCommand(call.span);
-  return startServer(own, call);
+  if (!call.context.isViaEntryPoint) throw unsupportedCommandError(call.span);
+  return startServer(imageLaunch, call);
 }
 
 /** @param skip how many arguments come before the program; undefined if there is an option that is not listed */
-const wrapper =
-  (skip: (args: readonly string[]) => number | undefined): Handler =>
+const wrapperHandler =
+  (skip: (args: readonly string[]) => number | undefined): CommandHandler =>
   (call) => {
     const count = skip(call.args.map(({ value }) => value));
-    if (count === undefined || !call.args.slice(0, count).every(isKnown))
-      throw unlistedSyntax(call.name, call.span);
-    return runProgram(call.args.slice(count), call);
+    if (count === undefined || !call.args.slice(0, count).every(isKnownWord))
+      throw unsupportedSyntaxError(call.name, call.span);
+    return evaluateProgram(call.args.slice(count), call);
   };
 
-const init = wrapper((args) => {
-  const at = args.findIndex((one) => !/^-[gsv]+$/.test(one));
-  return args[at] === '--' ? at + 1 : Math.max(at, 0);
+const initWrapper = wrapperHandler((args) => {
+  const index = args.findIndex((one) => !/^-[gsv]+$/.test(one));
+  return args[index] === '--' ? index + 1 : Math.max(index, 0);
 });
 
-const setpriv = wrapper((args) => {
-  let at = 0;
-  while (/^--(?:re[ug]id(?:=.+)?|(?:clear|init|keep)-groups)$/.test(args[at] ?? ''))
-    at += /^--re[ug]id$/.test(args[at] ?? '') ? 2 : 1;
-  return args[at] === '--' ? at + 1 : at;
+const setpriv = wrapperHandler((args) => {
+  let index = 0;
+  while (/^--(?:re[ug]id(?:=.+)?|(?:clear|init|keep)-groups)$/.test(args[index] ?? ''))
+    index += /^--re[ug]id$/.test(args[index] ?? '') ? 2 : 1;
+  return args[index] === '--' ? index + 1 : index;
 });
 
-const env: Handler = (call) => {
+const env: CommandHandler = (call) => {
   const { args, run, span } = call;
   let { state } = call;
-  let at = 0;
-  for (let word = args[0]; word && /^[a-z_]\w*=/i.test(word.value); word = args[++at]) {
+  let index = 0;
+  for (let word = args[0]; word && /^[a-z_]\w*=/i.test(word.value); word = args[++index]) {
     const value = word.chars.slice(word.chars.findIndex(({ char }) => char === '=') + 1);
     state = run.withVariable(state, word.value.split('=', 1)[0] ?? '', { value, isExported: true }, span);
   }
-  const outcome = runProgram(args.slice(at), { ...call, state });
+  const outcome = evaluateProgram(args.slice(index), { ...call, state });
   return mapOutcome(outcome, (after) => ({ ...after, variables: call.state.variables }));
 };
 
-const WRAPPERS = new Map<string, Handler>([
-  ['tini', init],
-  ['dumb-init', init],
-  ['gosu', wrapper(() => 1)],
-  ['su-exec', wrapper(() => 1)],
+const WRAPPERS = new Map<string, CommandHandler>([
+  ['tini', initWrapper],
+  ['dumb-init', initWrapper],
+  ['gosu', wrapperHandler(() => 1)],
+  ['su-exec', wrapperHandler(() => 1)],
   ['setpriv', setpriv],
   ['env', env],
 ]);
 
 /** @param extraFlags what the image appends to the shell's own arguments */
-function shell(dialect: Dialect, args: readonly Word[], call: Call, extraFlags?: Traced): Outcome {
+function evaluateShell(
+  dialect: ShellDialect,
+  args: readonly Word[],
+  call: CommandCall,
+  extraFlags?: TracedText,
+): CommandOutcome {
   const { state, context, run, span } = call;
-  const environment = exported(state);
-  const steering = ['BASH_ENV', 'CDPATH', 'POSIXLY_CORRECT', 'SHELLOPTS'].find((name) =>
+  const environment = exportedVariables(state);
+  const controlVariable = ['BASH_ENV', 'CDPATH', 'POSIXLY_CORRECT', 'SHELLOPTS'].find((name) =>
     environment.has(name),
   );
-  if (steering) throw unlistedSyntax(steering, span);
+  if (controlVariable) throw unsupportedSyntaxError(controlVariable, span);
   run.budget.spend(environment.size);
-  const options = withOptions(args, { ...state, ...newShell(environment) }, dialect, true);
+  const options = parseShellOptions(args, { ...state, ...newShellState(environment) }, dialect, true);
   const [source, ...rest] = options?.rest ?? [];
-  if (!options || !source) throw unlistedSyntax(call.name, span);
+  if (!options || !source) throw unsupportedSyntaxError(call.name, span);
   const { hasCommand } = options;
-  const chars = hasCommand ? source.chars : scriptText(run.path(state, source), call);
+  const chars = hasCommand ? source.chars : scriptText(run.resolvePath(state, source), call);
   const hasFlags = textOf(extraFlags ?? []).trim() !== '';
-  const unknown = { ...plainWord('?'), chars: unknownText() };
-  const own = hasFlags ? [unknown, unknown] : rest.length > 0 ? rest : [unknown];
+  const unknownArg = { ...plainWord('?'), chars: unknownText() };
+  const positionalArgs = hasFlags ? [unknownArg, unknownArg] : rest.length > 0 ? rest : [unknownArg];
   run.budget.spend(chars.length);
   const body = parseScript(chars, dialect);
-  const inner: Context = { ...context, dialect, input: undefined, isCondition: false, isLast: hasCommand };
-  return inProcess(body, { ...options.state, args: hasCommand ? own : [source, ...rest] }, inner, run, state);
+  const inner: ShellContext = {
+    ...context,
+    dialect,
+    input: undefined,
+    isCondition: false,
+    isLast: hasCommand,
+  };
+  return evaluateInChildProcess(
+    body,
+    { ...options.state, args: hasCommand ? positionalArgs : [source, ...rest] },
+    inner,
+    run,
+    state,
+  );
 }
 
-function scriptContent(path: string, { state, run, span }: Call): Content {
-  const file = run.file(state, path);
+function scriptContent(path: string, { state, run, span }: CommandCall): FileContent {
+  const file = run.fileState(state, path);
   if (file.kind !== 'text')
-    throw new Unknown(text('it runs a script that cannot be read'), span, { kind: 'unreadFile', path });
-  if (lengthOf(file.content) > LIMITS.script) throw tooComplex(span);
+    throw new UnknownStart(text('it runs a script that cannot be read'), span, { kind: 'unreadFile', path });
+  if (contentLength(file.content) > SCRIPT_LIMITS.script) throw tooComplexError(span);
   return file.content;
 }
 
-const scriptText = (path: string, call: Call): Traced => charsOf(scriptContent(path, call));
+const scriptText = (path: string, call: CommandCall): TracedText => contentChars(scriptContent(path, call));
 
 /** A script that is called by its name. Its first line says which shell runs it. */
-function script(program: Word, call: Call): Outcome {
+function evaluateScript(program: Word, call: CommandCall): CommandOutcome {
   const { args, state, run, span } = call;
   const isPath = program.value.includes('/');
 
-  const path = isPath ? run.path(state, program) : containerPath('/usr/local/bin', program.value);
+  const path = isPath
+    ? run.resolvePath(state, program)
+    : resolveContainerPath('/usr/local/bin', program.value);
   // Any other program may be a large binary, which is not worth fetching.
-  if (!path.endsWith('.sh') && run.kindOf(state, path) !== 'text') throw unlistedCommand(span);
+  if (!path.endsWith('.sh') && run.kindOf(state, path) !== 'text') throw unsupportedCommandError(span);
   const [line] = scriptContent(path, call);
   const firstLine = line?.text ?? '';
   if (line && /^#!\S+(?: \w+)?\r\n/.test(firstLine))
-    throw new Unknown(text('its script has Windows line ends'), spanOf(line.chars.slice(0, -2)), {
+    throw new UnknownStart(text('its script has Windows line ends'), spanOf(line.chars.slice(0, -2)), {
       kind: 'carriageReturn',
     });
   const shebang = firstLine.startsWith('#!') ? firstLine.slice(2).trim() : '/bin/sh';
-  const written = shebang.split(/[ \t]+/);
-  const isThroughEnv = written[0] === '/usr/bin/env' && written.length === 2;
-  const [interpreter = '', ...options] = written.slice(isThroughEnv ? 1 : 0);
-  const dialect = SYSTEM_FOLDER.test(interpreter) ? SHELLS.get(baseName(interpreter)) : undefined;
+  const shebangWords = shebang.split(/[ \t]+/);
+  const isThroughEnv = shebangWords[0] === '/usr/bin/env' && shebangWords.length === 2;
+  const [interpreter = '', ...options] = shebangWords.slice(isThroughEnv ? 1 : 0);
+  const dialect = SYSTEM_PROGRAM_PATTERN.test(interpreter)
+    ? SHELLS.get(containerBaseName(interpreter))
+    : undefined;
   if (!dialect || options.length > 1 || !options.every((one) => /^-[eux]+$/.test(one)))
-    throw unlistedCommand(span);
-  return shell(dialect, [...options.map(plainWord), isPath ? program : plainWord(path), ...args], call);
+    throw unsupportedCommandError(span);
+  return evaluateShell(
+    dialect,
+    [...options.map(plainWord), isPath ? program : plainWord(path), ...args],
+    call,
+  );
 }
 
 /** `.` and bash's `source`, with a path and without arguments. */
-export function sourceScript(call: Call): Outcome {
+export function sourceScript(call: CommandCall): CommandOutcome {
   const { name, args, state, context, run, span } = call;
   const [file] = args;
   if (!file?.value.includes('/') || args.length > 1 || (name === 'source' && context.dialect !== 'bash'))
-    throw unlistedSyntax(name, span);
-  if (context.depth >= LIMITS.calls) throw tooComplex(span);
-  const chars = scriptText(run.path(state, file), call);
+    throw unsupportedSyntaxError(name, span);
+  if (context.depth >= SCRIPT_LIMITS.calls) throw tooComplexError(span);
+  const chars = scriptText(run.resolvePath(state, file), call);
   run.budget.spend(chars.length);
-  return untilReturn(parseScript(chars, context.dialect), state, { ...context, isLast: false }, run);
+  return evaluateUntilReturn(parseScript(chars, context.dialect), state, { ...context, isLast: false }, run);
 }

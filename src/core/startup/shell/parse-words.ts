@@ -1,38 +1,46 @@
 /** Reads the words of a script, from left to right and without going back. */
-import { type Char, emptyAfter, type Span, spanOf, standingFor, type Traced, textOf } from '../traced';
-import { invalidSyntax, LIMITS, tooComplex, unlistedSyntax } from '../unknown';
-import type { Command, Dialect, Part, ShellWord } from './syntax';
+import {
+  emptyMarkAfter,
+  type SourceSpan,
+  spanOf,
+  type TracedChar,
+  type TracedText,
+  textOf,
+  unescapedChar,
+} from '../traced';
+import { invalidSyntaxError, SCRIPT_LIMITS, tooComplexError, unsupportedSyntaxError } from '../unknown';
+import type { ScriptWord, ShellCommand, ShellDialect, WordPart } from './syntax';
 
-const WORD_END = ' \t\n;&|<>()';
+const WORD_END_CHARS = ' \t\n;&|<>()';
 
 /** The characters before which a backslash escapes in double quotes and here-documents; otherwise it stays. */
-const ESCAPED = '$`\\';
+const ESCAPABLE_CHARS = '$`\\';
 
 export abstract class WordParser {
-  protected at = 0;
+  protected position = 0;
   protected readonly code: string;
 
   /** @param chars one for each character, without marks of empty values */
   constructor(
-    protected readonly chars: Traced,
-    protected readonly dialect: Dialect,
+    protected readonly chars: TracedText,
+    protected readonly dialect: ShellDialect,
     protected depth: number,
   ) {
     this.code = textOf(chars);
   }
 
   /** The commands after `$(`, with the closing parenthesis. */
-  protected abstract substitution(): Command;
+  protected abstract parseSubstitution(): ShellCommand;
 
   /** The commands between backquotes. */
-  protected abstract backquoted(chars: Traced): Command;
+  protected abstract parseBackquoted(chars: TracedText): ShellCommand;
 
-  protected get span(): Span | undefined {
-    return (this.chars[this.at] ?? this.chars.at(-1))?.spans[0];
+  protected get span(): SourceSpan | undefined {
+    return (this.chars[this.position] ?? this.chars.at(-1))?.spans[0];
   }
 
   protected nested<T>(read: () => T): T {
-    if (++this.depth > LIMITS.nesting) throw tooComplex(this.span);
+    if (++this.depth > SCRIPT_LIMITS.nesting) throw tooComplexError(this.span);
     const result = read();
     this.depth--;
     return result;
@@ -40,151 +48,160 @@ export abstract class WordParser {
 
   /** @param pattern a sticky one, which must not backtrack */
   protected peek(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.at;
+    pattern.lastIndex = this.position;
     return pattern.exec(this.code)?.[0];
   }
 
   protected take(pattern: RegExp): string | undefined {
-    const found = this.peek(pattern);
-    this.at += found?.length ?? 0;
-    return found;
+    const match = this.peek(pattern);
+    this.position += match?.length ?? 0;
+    return match;
   }
 
   /** Undefined at an operator, and at the end. */
-  protected word(): ShellWord | undefined {
-    const from = this.at;
-    const parts = this.#unquoted();
-    if (this.at === from) return undefined;
-    const [only] = parts;
-    const isPlain = parts.length === 1 && only?.kind === 'text' && !only.isQuoted;
+  protected parseWord(): ScriptWord | undefined {
+    const from = this.position;
+    const parts = this.#parseUnquoted();
+    if (this.position === from) return undefined;
+    const [firstPart] = parts;
+    const isPlain = parts.length === 1 && firstPart?.kind === 'text' && !firstPart.isQuoted;
     return {
       parts,
-      source: this.chars.slice(from, this.at),
-      plain: isPlain ? textOf(only.chars) : undefined,
+      source: this.chars.slice(from, this.position),
+      plainText: isPlain ? textOf(firstPart.chars) : undefined,
     };
   }
 
-  #unquoted(): Part[] {
-    const parts = new Parts();
-    for (let next = this.code[this.at]; next && !WORD_END.includes(next); next = this.code[this.at]) {
-      if (next === '\\') this.#escape(parts);
-      else if (next === "'") parts.add({ kind: 'text', chars: this.#singleQuoted(), isQuoted: true });
-      else if (next === '"') this.#doubleQuoted(parts);
-      else this.#expansionOrChar(parts, false);
+  #parseUnquoted(): WordPart[] {
+    const parts = new WordPartsBuilder();
+    for (
+      let next = this.code[this.position];
+      next && !WORD_END_CHARS.includes(next);
+      next = this.code[this.position]
+    ) {
+      if (next === '\\') this.#parseEscape(parts);
+      else if (next === "'") parts.add({ kind: 'text', chars: this.#parseSingleQuoted(), isQuoted: true });
+      else if (next === '"') this.#parseDoubleQuoted(parts);
+      else this.#parseExpansionOrChar(parts, false);
     }
-    return parts.all;
+    return parts.parts;
   }
 
-  #escape(parts: Parts): void {
-    const escaped = this.code[this.at + 1];
-    if (escaped === undefined) throw invalidSyntax(this.span);
-    if (escaped !== '\n') parts.addChar(standingFor(escaped, this.chars.slice(this.at, this.at + 2)), true);
-    this.at += 2;
+  #parseEscape(parts: WordPartsBuilder): void {
+    const escaped = this.code[this.position + 1];
+    if (escaped === undefined) throw invalidSyntaxError(this.span);
+    if (escaped !== '\n')
+      parts.addChar(unescapedChar(escaped, this.chars.slice(this.position, this.position + 2)), true);
+    this.position += 2;
   }
 
-  #singleQuoted(): Traced {
-    const from = this.at;
+  #parseSingleQuoted(): TracedText {
+    const from = this.position;
     const end = this.code.indexOf("'", from + 1);
-    if (end < 0) throw invalidSyntax(this.span);
-    this.at = end + 1;
-    return end === from + 1 ? [emptyAfter(this.chars[from])] : this.chars.slice(from + 1, end);
+    if (end < 0) throw invalidSyntaxError(this.span);
+    this.position = end + 1;
+    return end === from + 1 ? [emptyMarkAfter(this.chars[from])] : this.chars.slice(from + 1, end);
   }
 
-  #doubleQuoted(parts: Parts): void {
-    const open = this.chars[this.at++];
-    if (this.code[this.at] === '"') parts.addChar(emptyAfter(open), true);
-    for (const part of this.quoted('"')) parts.add(part);
-    if (this.code[this.at++] !== '"') throw invalidSyntax(open?.spans[0]);
+  #parseDoubleQuoted(parts: WordPartsBuilder): void {
+    const openingQuote = this.chars[this.position++];
+    if (this.code[this.position] === '"') parts.addChar(emptyMarkAfter(openingQuote), true);
+    for (const part of this.parseQuoted('"')) parts.add(part);
+    if (this.code[this.position++] !== '"') throw invalidSyntaxError(openingQuote?.spans[0]);
   }
 
   /** Text in which only `$`, backquotes and some backslashes are special. @param end undefined for a here-document */
-  protected quoted(end: '"' | undefined): Part[] {
-    const parts = new Parts();
-    while (this.at < this.code.length && this.code[this.at] !== end) {
-      const after = this.code[this.at + 1] ?? ' ';
+  protected parseQuoted(end: '"' | undefined): WordPart[] {
+    const parts = new WordPartsBuilder();
+    while (this.position < this.code.length && this.code[this.position] !== end) {
+      const nextChar = this.code[this.position + 1] ?? ' ';
       const isEscape =
-        this.code[this.at] === '\\' && (ESCAPED.includes(after) || after === end || after === '\n');
-      if (isEscape) this.#escape(parts);
-      else this.#expansionOrChar(parts, true);
+        this.code[this.position] === '\\' &&
+        (ESCAPABLE_CHARS.includes(nextChar) || nextChar === end || nextChar === '\n');
+      if (isEscape) this.#parseEscape(parts);
+      else this.#parseExpansionOrChar(parts, true);
     }
-    return parts.all;
+    return parts.parts;
   }
 
-  #expansionOrChar(parts: Parts, isQuoted: boolean): void {
-    const part = this.#expansion(isQuoted);
-    const char = this.chars[this.at];
+  #parseExpansionOrChar(parts: WordPartsBuilder, isQuoted: boolean): void {
+    const part = this.#parseExpansion(isQuoted);
+    const char = this.chars[this.position];
     if (part) parts.add(part);
     else if (char) {
       parts.addChar(char, isQuoted);
-      this.at++;
+      this.position++;
     }
   }
 
-  #expansion(isQuoted: boolean): Part | undefined {
-    const next = this.code[this.at];
+  #parseExpansion(isQuoted: boolean): WordPart | undefined {
+    const next = this.code[this.position];
     if (next !== '$' && next !== '`') return undefined;
-    const from = this.at;
-    const source = () => this.chars.slice(from, this.at);
+    const from = this.position;
+    const source = () => this.chars.slice(from, this.position);
     if (next === '`') {
       const inner = this.take(/`[^`\\]*`/y);
-      if (!inner) throw unlistedSyntax('`', this.span);
-      const body = this.nested(() => this.backquoted(this.chars.slice(from + 1, this.at - 1)));
+      if (!inner) throw unsupportedSyntaxError('`', this.span);
+      const body = this.nested(() => this.parseBackquoted(this.chars.slice(from + 1, this.position - 1)));
       return { kind: 'output', body, source: source(), isQuoted };
     }
     if (this.peek(/\$\(\(/y)) {
       // Arithmetic that assigns, or that runs a command, has effects.
-      const sum = this.take(/\$\(\([\w $+*/%{}-]*\)\)/y);
-      if (!sum || /\+\+|--/.test(sum)) throw unlistedSyntax('$((', this.chars[from]?.spans[0]);
+      const arithmetic = this.take(/\$\(\([\w $+*/%{}-]*\)\)/y);
+      if (!arithmetic || /\+\+|--/.test(arithmetic))
+        throw unsupportedSyntaxError('$((', this.chars[from]?.spans[0]);
       return { kind: 'number', source: source(), isQuoted };
     }
     if (this.take(/\$\(/y)) {
-      const body = this.nested(() => this.substitution());
+      const body = this.nested(() => this.parseSubstitution());
       return { kind: 'output', body, source: source(), isQuoted };
     }
     if (this.take(/\$\{#\w+\}/y)) return { kind: 'number', source: source(), isQuoted };
-    if (this.take(/\$\{/y)) return this.nested(() => this.#braced(from, isQuoted));
-    const other = this.peek(isQuoted ? /\$[[\\]/y : /\$['"[\\]/y);
-    if (other) throw unlistedSyntax(other, this.span);
+    if (this.take(/\$\{/y)) return this.nested(() => this.#parseBraced(from, isQuoted));
+    const unsupportedForm = this.peek(isQuoted ? /\$[[\\]/y : /\$['"[\\]/y);
+    if (unsupportedForm) throw unsupportedSyntaxError(unsupportedForm, this.span);
     const name = this.take(/\$(?:[a-z_]\w*|[\d@*#?$!-])/iy)?.slice(1);
     if (name === undefined) return undefined;
     // A line that is continued could continue the name.
-    if (this.peek(/\\\n\w/y)) throw invalidSyntax(this.span);
+    if (this.peek(/\\\n\w/y)) throw invalidSyntaxError(this.span);
     return { kind: 'parameter', name, operator: '', operand: [], source: source(), isQuoted };
   }
 
-  #braced(from: number, isQuoted: boolean): Part {
+  #parseBraced(from: number, isQuoted: boolean): WordPart {
     const name = this.take(/[a-z_]\w*|\d+|[@*]/iy);
     const operator = this.take(/:?[-=+?]|##?|%%?|(?=\})/y);
     if (name === undefined || operator === undefined || (operator !== '' && /[@*]/.test(name)))
-      throw unlistedSyntax('${', spanOf(this.chars.slice(from, this.at)));
-    const operand = new Parts();
-    while (this.code[this.at] !== '}') {
-      const next = this.code[this.at];
+      throw unsupportedSyntaxError('${', spanOf(this.chars.slice(from, this.position)));
+    const operand = new WordPartsBuilder();
+    while (this.code[this.position] !== '}') {
+      const next = this.code[this.position];
       // Shells disagree on what \, ', { and ~ mean inside the braces, as in "${A:-'b'}", so we do not guess.
-      if (next === undefined || "\\'{~".includes(next)) throw unlistedSyntax('${', this.span);
-      if (next === '"') this.#doubleQuoted(operand);
-      else this.#expansionOrChar(operand, isQuoted);
+      if (next === undefined || "\\'{~".includes(next)) throw unsupportedSyntaxError('${', this.span);
+      if (next === '"') this.#parseDoubleQuoted(operand);
+      else this.#parseExpansionOrChar(operand, isQuoted);
     }
-    const source = this.chars.slice(from, ++this.at);
-    return { kind: 'parameter', name, operator, operand: operand.all, source, isQuoted };
+    const source = this.chars.slice(from, ++this.position);
+    return { kind: 'parameter', name, operator, operand: operand.parts, source, isQuoted };
   }
 }
 
 /** Collects the parts of a word, with neighboring characters in one part. */
-class Parts {
-  readonly all: Part[] = [];
-  #open: { readonly kind: 'text'; readonly chars: Char[]; readonly isQuoted: boolean } | undefined;
+class WordPartsBuilder {
+  readonly parts: WordPart[] = [];
+  #currentText:
+    | { readonly kind: 'text'; readonly chars: TracedChar[]; readonly isQuoted: boolean }
+    | undefined;
 
-  add(part: Part): void {
-    this.all.push(part);
-    this.#open = undefined;
+  add(part: WordPart): void {
+    this.parts.push(part);
+    this.#currentText = undefined;
   }
 
-  addChar(char: Char, isQuoted: boolean): void {
-    if (this.#open?.isQuoted !== isQuoted) {
-      this.#open = { kind: 'text', chars: [], isQuoted };
-      this.all.push(this.#open);
+  addChar(char: TracedChar, isQuoted: boolean): void {
+    if (this.#currentText?.isQuoted !== isQuoted) {
+      this.#currentText = { kind: 'text', chars: [], isQuoted };
+      this.parts.push(this.#currentText);
     }
-    this.#open.chars.push(char);
+    this.#currentText.chars.push(char);
   }
 }

@@ -1,108 +1,142 @@
 /** A command with its assignments and redirections: a function, a builtin or a program. */
 
-import { contentOf } from '../content';
-import { spanOf, type Traced, type Word, wordOf } from '../traced';
-import { LIMITS, tooComplex, unlistedCommand, unlistedSyntax, wouldFail } from '../unknown';
+import { toFileContent } from '../content';
+import { spanOf, type TracedText, type Word, wordOf } from '../traced';
+import {
+  SCRIPT_LIMITS,
+  tooComplexError,
+  unsupportedCommandError,
+  unsupportedSyntaxError,
+  wouldFailError,
+} from '../unknown';
 import { unknownText } from '../unknown-text';
 import { BUILTINS } from './builtins';
-import { doubleBrackets } from './conditions';
+import { evaluateDoubleBrackets } from './conditions';
 import { Expander, splitFields } from './expand';
-import { runProgram } from './launch';
-import { type Call, type Context, inChild, type Run, untilReturn } from './run';
-import { mapOutcome, type Outcome, outcomeOf, type State } from './state';
-import { type Assignment, assignmentOf, type Command, type Redirection, type Simple } from './syntax';
+import { evaluateProgram } from './launch';
+import { type CommandCall, childContext, evaluateUntilReturn, type ShellContext, type ShellRun } from './run';
+import { type CommandOutcome, commandOutcomeOf, mapOutcome, type ShellState } from './state';
+import {
+  type Assignment,
+  assignmentOf,
+  type ShellCommand,
+  type ShellRedirection,
+  type SimpleCommand,
+} from './syntax';
 
 /** Writing to these changes nothing that a server reads. */
-const NOWHERE = /^\/(?:dev\/null|proc\/1\/fd\/[12])$/;
+const DISCARD_PATHS = /^\/(?:dev\/null|proc\/1\/fd\/[12])$/;
 
 /** Opens the files of a command's redirections, which happens before the command runs. @throws Unknown */
-export function redirected(
-  redirections: readonly Redirection[],
-  start: State,
-  outer: Context,
-  run: Run,
-): { readonly state: State; readonly context: Context } {
-  let state = start;
-  let context = outer;
+export function applyRedirections(
+  redirections: readonly ShellRedirection[],
+  startState: ShellState,
+  outerContext: ShellContext,
+  run: ShellRun,
+): { readonly state: ShellState; readonly context: ShellContext } {
+  let state = startState;
+  let context = outerContext;
   let inputPath: string | undefined;
   for (const { descriptor, operator, target } of redirections) {
     const span = spanOf(target.source);
     const expander = new Expander(state, context, run);
-    const document = operator === '<<' ? expander.value(target.parts) : undefined;
-    const words = document || operator === '>&' ? [] : expander.fields(target);
+    const document = operator === '<<' ? expander.expandValue(target.parts) : undefined;
+    const words = document || operator === '>&' ? [] : expander.expandFields(target);
     // Whether an assignment in here lasts depends on the shell.
-    if (expander.state !== state || words.length > 1) throw unlistedSyntax(operator, span);
+    if (expander.state !== state || words.length > 1) throw unsupportedSyntaxError(operator, span);
     const stream = descriptor === 1 ? 'output' : 'errors';
     const [word] = words;
-    if (document) context = { ...context, input: contentOf(document) };
+    if (document) context = { ...context, input: toFileContent(document) };
     else if (operator === '>&') {
-      if (target.plain !== '1' && target.plain !== '2') throw unlistedSyntax(operator, span);
-      context = { ...context, [stream]: target.plain === '1' ? context.output : context.errors };
-    } else if (!word) throw wouldFail(span);
+      if (target.plainText !== '1' && target.plainText !== '2') throw unsupportedSyntaxError(operator, span);
+      context = { ...context, [stream]: target.plainText === '1' ? context.output : context.errors };
+    } else if (!word) throw wouldFailError(span);
     else if (operator === '<') {
-      inputPath = run.path(state, word);
-      context = { ...context, input: run.read(state, word) };
+      inputPath = run.resolvePath(state, word);
+      context = { ...context, input: run.readFile(state, word) };
     } else {
-      const path = run.path(state, word);
+      const path = run.resolvePath(state, word);
       if (path === '/dev/stdout' || path === '/dev/stderr') {
         // Opening them again would empty a file to which they lead.
         if ((path === '/dev/stdout' ? context.output : context.errors) !== undefined)
-          throw unlistedSyntax(path, span);
+          throw unsupportedSyntaxError(path, span);
         context = { ...context, [stream]: undefined };
-      } else if (NOWHERE.test(path)) context = { ...context, [stream]: undefined };
+      } else if (DISCARD_PATHS.test(path)) context = { ...context, [stream]: undefined };
       else {
-        state = opened(word, operator === '>>', state, context, run);
+        state = openForWriting(word, operator === '>>', state, context, run);
         context = { ...context, [stream]: path, open: [...context.open, path] };
       }
     }
   }
-  if (inputPath !== undefined && context.open.includes(inputPath)) throw unlistedSyntax('<', undefined);
+  if (inputPath !== undefined && context.open.includes(inputPath))
+    throw unsupportedSyntaxError('<', undefined);
   // Error messages are not known.
-  if (context.errors !== undefined) state = run.print(state, context.errors, contentOf(unknownText()));
+  if (context.errors !== undefined) state = run.print(state, context.errors, toFileContent(unknownText()));
   return { state, context };
 }
 
-function opened(word: Word, appends: boolean, state: State, context: Context, run: Run): State {
-  const path = run.path(state, word);
-  const old = run.kindOf(state, path);
-  if (old === 'folder' || word.value.endsWith('/')) throw wouldFail(word.outer);
-  const call = { name: '>', args: [], state, context, span: word.outer, run };
-  if (!appends || old === 'absent') return run.write(call, path, { kind: 'text', content: [] });
-  return run.write(call, path, { kind: 'text', content: run.read(state, word) });
+function openForWriting(
+  word: Word,
+  appends: boolean,
+  state: ShellState,
+  context: ShellContext,
+  run: ShellRun,
+): ShellState {
+  const path = run.resolvePath(state, word);
+  const existingKind = run.kindOf(state, path);
+  if (existingKind === 'folder' || word.value.endsWith('/')) throw wouldFailError(word.outerSpan);
+  const call = { name: '>', args: [], state, context, span: word.outerSpan, run };
+  if (!appends || existingKind === 'absent') return run.writeFile(call, path, { kind: 'text', content: [] });
+  return run.writeFile(call, path, { kind: 'text', content: run.readFile(state, word) });
 }
 
 /** @throws Unknown */
-export function simpleCommand(command: Simple, start: State, outer: Context, run: Run): Outcome {
-  const { assignments, words: written, redirections, span } = command;
-  const expander = new Expander(start, outer, run);
-  const keyword = written[0]?.plain;
+export function evaluateSimpleCommand(
+  command: SimpleCommand,
+  startState: ShellState,
+  outerContext: ShellContext,
+  run: ShellRun,
+): CommandOutcome {
+  const { assignments, words: shellWords, redirections, span } = command;
+  const expander = new Expander(startState, outerContext, run);
+  const keyword = shellWords[0]?.plainText;
   if (keyword === 'export' || keyword === '[[') {
-    const isPlain = assignments.length === 0 && redirections.length === 0 && !start.functions.has(keyword);
-    if (!isPlain || (keyword === '[[' && outer.dialect !== 'bash')) throw unlistedSyntax(keyword, span);
-    return keyword === 'export' ? exporting(command, expander) : doubleBrackets(command, expander);
+    const isPlain =
+      assignments.length === 0 && redirections.length === 0 && !startState.functions.has(keyword);
+    if (!isPlain || (keyword === '[[' && outerContext.dialect !== 'bash'))
+      throw unsupportedSyntaxError(keyword, span);
+    return keyword === 'export'
+      ? evaluateExport(command, expander)
+      : evaluateDoubleBrackets(command, expander);
   }
-  const words = written.flatMap((word) => expander.fields(word));
-  const [first, ...args] = words;
-  if (!first) {
-    if (assignments.length > 0 && redirections.length > 0) throw unlistedSyntax('>', span);
+  const words = shellWords.flatMap((word) => expander.expandFields(word));
+  const [program, ...args] = words;
+  if (!program) {
+    if (assignments.length > 0 && redirections.length > 0) throw unsupportedSyntaxError('>', span);
     for (const assignment of assignments) assign(assignment, expander, false, command);
-    return outcomeOf(redirected(redirections, expander.state, outer, run).state, expander.succeeds);
+    return commandOutcomeOf(
+      applyRedirections(redirections, expander.state, outerContext, run).state,
+      expander.lastSubstitutionSucceeds,
+    );
   }
-  const { state, context } = redirected(redirections, expander.state, outer, run);
-  const call: Call = { name: first.value, args, state, context, span, run };
-  if (first.chars.some(({ isUnknown }) => isUnknown)) throw unlistedCommand(span);
+  const { state, context } = applyRedirections(redirections, expander.state, outerContext, run);
+  const call: CommandCall = { name: program.value, args, state, context, span, run };
+  if (program.chars.some(({ isUnknown }) => isUnknown)) throw unsupportedCommandError(span);
   const body = state.functions.get(call.name);
   const builtin = BUILTINS.get(call.name);
   if (body || builtin) {
     // Whether such assignments last depends on the shell, and so does whether a function can replace a builtin.
-    if (assignments.length > 0 || (body && builtin)) throw unlistedSyntax(body ? '()' : call.name, span);
+    if (assignments.length > 0 || (body && builtin))
+      throw unsupportedSyntaxError(body ? '()' : call.name, span);
     return body ? callFunction(body, call) : (builtin?.(call) ?? {});
   }
-  const prefixed = new Expander(state, context, run);
-  for (const assignment of assignments) assign(assignment, prefixed, true, command);
-  const own: Call = { ...call, state: prefixed.state };
+  const prefixExpander = new Expander(state, context, run);
+  for (const assignment of assignments) assign(assignment, prefixExpander, true, command);
+  const programCall: CommandCall = { ...call, state: prefixExpander.state };
   const outcome =
-    call.name === 'exec' ? replaceShell(args, own) : runProgram(words, { ...own, context: inChild(context) });
+    call.name === 'exec'
+      ? replaceShell(args, programCall)
+      : evaluateProgram(words, { ...programCall, context: childContext(context) });
   return mapOutcome(outcome, (after) =>
     assignments.length > 0 ? { ...after, variables: state.variables } : after,
   );
@@ -112,49 +146,53 @@ function assign(
   { name, appends, value }: Assignment,
   expander: Expander,
   isPrefix: boolean,
-  { span }: Simple,
+  { span }: SimpleCommand,
 ): void {
   const { variables } = expander.state;
-  const added = expander.value(value);
+  const added = expander.expandValue(value);
   const { state, run } = expander;
-  if (isPrefix && state.variables !== variables) throw unlistedSyntax('${', span);
-  const chars: Traced = appends ? (run.variable(state, name) ?? []).concat(added) : added;
+  if (isPrefix && state.variables !== variables) throw unsupportedSyntaxError('${', span);
+  const chars: TracedText = appends ? (run.readVariable(state, name) ?? []).concat(added) : added;
   run.budget.spend(chars.length);
   const change = { value: chars, ...(isPrefix && { isExported: true }) };
   expander.state = run.withVariable(state, name, change, span);
 }
 
-function exporting({ words, span }: Simple, expander: Expander): Outcome {
+function evaluateExport({ words, span }: SimpleCommand, expander: Expander): CommandOutcome {
   const { run, context } = expander;
   // All words are expanded before the first is assigned.
   const changes = words.slice(1).map((word) => {
     const assignment = assignmentOf(word);
-    const name = assignment?.name ?? word.plain ?? '';
-    if (assignment?.appends || !/^[a-z_]\w*$/i.test(name)) throw unlistedSyntax('export', span);
+    const name = assignment?.name ?? word.plainText ?? '';
+    if (assignment?.appends || !/^[a-z_]\w*$/i.test(name)) throw unsupportedSyntaxError('export', span);
     if (!assignment) return { name, change: { isExported: true } };
-    const pieces = expander.pieces(assignment.value);
+    const pieces = expander.expandPieces(assignment.value);
     const hasTilde = pieces.some(
       ({ chars, kind }) => kind === 'bare' && chars.some(({ char }) => /[~{]/.test(char)),
     );
     // Before version 0.5.11, dash splits the value.
-    if (context.dialect === 'sh' && splitFields(pieces).length > 1) throw unlistedSyntax('export', span);
+    if (context.dialect === 'sh' && splitFields(pieces).length > 1)
+      throw unsupportedSyntaxError('export', span);
     const value = hasTilde ? unknownText(word.source) : pieces.flatMap(({ chars }) => chars);
     return { name, change: { value, isExported: true } };
   });
-  if (changes.length === 0) throw unlistedSyntax('export', span);
+  if (changes.length === 0) throw unsupportedSyntaxError('export', span);
   let { state } = expander;
   for (const { name, change } of changes) state = run.withVariable(state, name, change, span);
   return { ok: state };
 }
 
-function callFunction(body: Command, { args, state, context, span, run }: Call): Outcome {
-  if (context.depth >= LIMITS.calls) throw tooComplex(span);
-  const called: State = { ...state, args: [state.args[0] ?? wordOf([]), ...args] };
-  return mapOutcome(untilReturn(body, called, context, run), (after) => ({ ...after, args: state.args }));
+function callFunction(body: ShellCommand, { args, state, context, span, run }: CommandCall): CommandOutcome {
+  if (context.depth >= SCRIPT_LIMITS.calls) throw tooComplexError(span);
+  const calleeState: ShellState = { ...state, args: [state.args[0] ?? wordOf([]), ...args] };
+  return mapOutcome(evaluateUntilReturn(body, calleeState, context, run), (after) => ({
+    ...after,
+    args: state.args,
+  }));
 }
 
-function replaceShell(words: readonly Word[], call: Call): Outcome {
+function replaceShell(words: readonly Word[], call: CommandCall): CommandOutcome {
   if (words.length === 0 || words[0]?.value.startsWith('-'))
-    throw unlistedSyntax('exec', call.span ?? spanOf(words[0]?.chars ?? []));
-  return call.run.leave(call.context.exit, runProgram(words, call));
+    throw unsupportedSyntaxError('exec', call.span ?? spanOf(words[0]?.chars ?? []));
+  return call.run.leave(call.context.exit, evaluateProgram(words, call));
 }

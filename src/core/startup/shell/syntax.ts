@@ -1,89 +1,107 @@
 /** The syntax tree of a start script. Syntax that has no node here makes a script unknown. */
-import type { Span, Traced } from '../traced';
+import type { SourceSpan, TracedText } from '../traced';
 
 /** `sh` may be dash, bash or BusyBox, so under it only what they agree on is known. */
-export type Dialect = 'sh' | 'bash';
+export type ShellDialect = 'sh' | 'bash';
 
-export type Part =
-  | { readonly kind: 'text'; readonly chars: Traced; readonly isQuoted: boolean }
-  | Parameter
-  | { readonly kind: 'output'; readonly body: Command; readonly source: Traced; readonly isQuoted: boolean }
+export type WordPart =
+  | { readonly kind: 'text'; readonly chars: TracedText; readonly isQuoted: boolean }
+  | ParameterExpansion
+  | {
+      readonly kind: 'output';
+      readonly body: ShellCommand;
+      readonly source: TracedText;
+      readonly isQuoted: boolean;
+    }
   /** Arithmetic, or the length of a variable. */
-  | { readonly kind: 'number'; readonly source: Traced; readonly isQuoted: boolean };
+  | { readonly kind: 'number'; readonly source: TracedText; readonly isQuoted: boolean };
 
-export interface Parameter {
+export interface ParameterExpansion {
   readonly kind: 'parameter';
   readonly name: string;
   /** Such as `:-`. Empty if there is none. */
   readonly operator: string;
-  readonly operand: readonly Part[];
-  readonly source: Traced;
+  readonly operand: readonly WordPart[];
+  readonly source: TracedText;
   readonly isQuoted: boolean;
 }
 
-export interface ShellWord {
-  readonly parts: readonly Part[];
+export interface ScriptWord {
+  readonly parts: readonly WordPart[];
   /** As it is written, with quotes. */
-  readonly source: Traced;
+  readonly source: TracedText;
   /** Its text, if it has neither quotes nor anything to expand. */
-  readonly plain: string | undefined;
+  readonly plainText: string | undefined;
 }
 
 export interface Assignment {
   readonly name: string;
   readonly appends: boolean;
-  readonly value: readonly Part[];
+  readonly value: readonly WordPart[];
 }
 
-export interface Redirection {
+export interface ShellRedirection {
   readonly descriptor: number;
   readonly operator: '<' | '<<' | '>' | '>>' | '>&';
   /** For a here-document its lines, which are filled in once the parser has reached them. */
-  target: ShellWord;
+  target: ScriptWord;
 }
 
-export interface Simple {
+export interface SimpleCommand {
   readonly kind: 'simple';
   readonly assignments: readonly Assignment[];
-  readonly words: readonly ShellWord[];
-  readonly redirections: readonly Redirection[];
-  readonly span: Span | undefined;
+  readonly words: readonly ScriptWord[];
+  readonly redirections: readonly ShellRedirection[];
+  readonly span: SourceSpan | undefined;
 }
 
-export interface Branch {
-  readonly patterns: readonly ShellWord[];
-  readonly body: Command;
+export interface CaseBranch {
+  readonly patterns: readonly ScriptWord[];
+  readonly body: ShellCommand;
 }
 
-export type Command =
-  | Simple
-  | { readonly kind: 'list' | 'pipeline'; readonly commands: readonly Command[] }
+export type ShellCommand =
+  | SimpleCommand
+  | { readonly kind: 'list' | 'pipeline'; readonly commands: readonly ShellCommand[] }
   /** Commands that `&&` and `||` join. */
   | {
       readonly kind: 'chain';
-      readonly first: Command;
-      readonly rest: readonly { readonly after: 'ok' | 'failed'; readonly command: Command }[];
+      readonly first: ShellCommand;
+      readonly rest: readonly { readonly after: 'ok' | 'failed'; readonly command: ShellCommand }[];
     }
-  | { readonly kind: 'not' | 'subshell'; readonly body: Command }
-  | { readonly kind: 'redirected'; readonly body: Command; readonly redirections: readonly Redirection[] }
-  | { readonly kind: 'if'; readonly condition: Command; readonly body: Command; readonly otherwise: Command }
-  | { readonly kind: 'while'; readonly condition: Command; readonly body: Command }
+  | { readonly kind: 'not' | 'subshell'; readonly body: ShellCommand }
+  | {
+      readonly kind: 'redirected';
+      readonly body: ShellCommand;
+      readonly redirections: readonly ShellRedirection[];
+    }
+  | {
+      readonly kind: 'if';
+      readonly condition: ShellCommand;
+      readonly body: ShellCommand;
+      readonly otherwise: ShellCommand;
+    }
+  | { readonly kind: 'while'; readonly condition: ShellCommand; readonly body: ShellCommand }
   | {
       readonly kind: 'for';
       readonly name: string;
-      readonly words: readonly ShellWord[];
-      readonly body: Command;
+      readonly words: readonly ScriptWord[];
+      readonly body: ShellCommand;
     }
-  | { readonly kind: 'case'; readonly word: ShellWord; readonly branches: readonly Branch[] }
-  | { readonly kind: 'function'; readonly name: string; readonly body: Command };
+  | { readonly kind: 'case'; readonly word: ScriptWord; readonly branches: readonly CaseBranch[] }
+  | { readonly kind: 'function'; readonly name: string; readonly body: ShellCommand };
 
 /** Reads a word as `NAME=value`, or as bash's `NAME+=value`. */
-export function assignmentOf({ parts }: ShellWord): Assignment | undefined {
+export function assignmentOf({ parts }: ScriptWord): Assignment | undefined {
   const [first, ...rest] = parts;
   if (first?.kind !== 'text' || first.isQuoted) return undefined;
-  const at = first.chars.findIndex(({ char }) => char === '=');
-  const before = first.chars.slice(0, Math.max(at, 0)).map(({ char }) => char);
-  const [, name, plus] = /^([a-z_]\w*)(\+?)$/i.exec(before.join('')) ?? [];
+  const equalsIndex = first.chars.findIndex(({ char }) => char === '=');
+  const nameChars = first.chars.slice(0, Math.max(equalsIndex, 0)).map(({ char }) => char);
+  const [, name, plus] = /^([a-z_]\w*)(\+?)$/i.exec(nameChars.join('')) ?? [];
   if (name === undefined) return undefined;
-  return { name, appends: plus === '+', value: [{ ...first, chars: first.chars.slice(at + 1) }, ...rest] };
+  return {
+    name,
+    appends: plus === '+',
+    value: [{ ...first, chars: first.chars.slice(equalsIndex + 1) }, ...rest],
+  };
 }

@@ -1,57 +1,63 @@
-import { isAddress, isHostAlias, isLocalhost } from '../../../core/model/addresses/addresses';
-import type { Place } from '../../../core/model/addresses/server-url';
-import { projectOf, serviceOf } from '../../../core/model/compose-labels';
-import { inOneProject, shareNetwork } from './compose';
+import { isHostAlias, isIpAddress, isLocalhost } from '../../../core/model/addresses/addresses';
+import type { ServerAddress } from '../../../core/model/addresses/server-url';
+import { composeProjectOf, composeServiceOf } from '../../../core/model/compose-labels';
+import { areInSameProject, shareNetwork } from './compose';
 import {
-  type AddressRecord,
-  historyOf,
-  inContainer,
+  type AddressObservation,
+  type ContainerObservation,
+  isInContainer,
   listensOn,
-  namespaceOf,
-  type ServerRecord,
-  type Sighting,
+  networkNamespaceOf,
+  replicationStateOf,
+  type ServerObservation,
 } from './sighting';
 
 /** Finds the server behind an address. The result depends on who uses the address. */
 export class AddressResolver {
-  readonly #servers: readonly ServerRecord[];
-  readonly #dialed = new Map<string, AddressRecord>();
-  readonly #host: ReadonlySet<string>;
+  readonly #servers: readonly ContainerObservation[];
+  readonly #byDialedAddress = new Map<string, AddressObservation>();
+  readonly #hostAddresses: ReadonlySet<string>;
 
   /** @param hostAddresses additional addresses of the engine's host, if known */
-  constructor(sightings: readonly Sighting[], hostAddresses: readonly string[]) {
-    const servers = sightings.filter(inContainer);
+  constructor(observations: readonly ServerObservation[], hostAddresses: readonly string[]) {
+    const servers = observations.filter(isInContainer);
     // An address belongs to the server that answered there, even if it only asked for a password.
-    const presence = ({ told, locked }: AddressRecord) => (told ? 2 : Number(locked === true));
-    for (const one of sightings.flatMap((s) => (s.row ? [] : s)))
-      for (const address of one.addresses) {
-        const other = this.#dialed.get(address);
-        if (!other || presence(one) > presence(other)) this.#dialed.set(address, one);
+    const responseRank = ({ liveAnswer, isLocked }: AddressObservation) =>
+      liveAnswer ? 2 : Number(isLocked === true);
+    for (const observation of observations.flatMap((s) => (s.row ? [] : s)))
+      for (const address of observation.addresses) {
+        const existing = this.#byDialedAddress.get(address);
+        if (!existing || responseRank(observation) > responseRank(existing))
+          this.#byDialedAddress.set(address, observation);
       }
     // A running server takes precedence over one that had the same address or name earlier.
-    const rank = ({ asleep, hadAddresses = [] }: ServerRecord) => Number(asleep || hadAddresses.length > 0);
-    this.#servers = [...servers].sort((a, b) => rank(a) - rank(b));
-    this.#host = new Set(addressesOfHost(servers, hostAddresses));
+    const stalenessRank = ({ notRunSinceDiscovery, formerAddresses = [] }: ContainerObservation) =>
+      Number(notRunSinceDiscovery || formerAddresses.length > 0);
+    this.#servers = [...servers].sort((a, b) => stalenessRank(a) - stalenessRank(b));
+    this.#hostAddresses = new Set(inferHostAddresses(servers, hostAddresses));
   }
 
   /** The server that `from` refers to by an address, or undefined if it is unknown. */
-  at(ip: string, port: number, from: Sighting): Sighting | undefined {
-    if (!from.row) return this.#dialed.get(`${hostToDial(ip, from.place)}:${port}`);
-    if (isLocalhost(ip)) return from.row.hostNetwork ? this.#onHost(port) : this.#inside(from, port);
-    const isName = !isAddress(ip);
-    const found = this.#servers.filter(
-      (s) => listensOn(s, port) && (isName ? isCalled(s, ip, from) : hasAddress(s, ip)),
+  resolve(ip: string, port: number, reporter: ServerObservation): ServerObservation | undefined {
+    if (!reporter.row) return this.#byDialedAddress.get(`${hostToDial(ip, reporter.address)}:${port}`);
+    if (isLocalhost(ip))
+      return reporter.row.hostNetwork ? this.#findOnHost(port) : this.#findInNamespace(reporter, port);
+    const isName = !isIpAddress(ip);
+    const matches = this.#servers.filter(
+      (s) => listensOn(s, port) && (isName ? hasHostname(s, ip, reporter) : hasAddress(s, ip)),
     );
     // Projects that share a network may use the same service names.
-    const direct = found.find((s) => isName && inOneProject(s.row, from.row)) ?? found[0];
-    return direct ?? (this.#host.has(ip) || isHostAlias(ip) ? this.#onHost(port) : undefined);
+    const direct = matches.find((s) => isName && areInSameProject(s.row, reporter.row)) ?? matches[0];
+    return direct ?? (this.#hostAddresses.has(ip) || isHostAlias(ip) ? this.#findOnHost(port) : undefined);
   }
 
-  #inside({ row }: ServerRecord, port: number): ServerRecord | undefined {
-    return this.#servers.find((s) => namespaceOf(s.row) === namespaceOf(row) && listensOn(s, port));
+  #findInNamespace({ row }: ContainerObservation, port: number): ContainerObservation | undefined {
+    return this.#servers.find(
+      (s) => networkNamespaceOf(s.row) === networkNamespaceOf(row) && listensOn(s, port),
+    );
   }
 
-  #onHost(port: number): ServerRecord | undefined {
+  #findOnHost(port: number): ContainerObservation | undefined {
     return (
       this.#servers.find((s) => s.row.hostNetwork && listensOn(s, port)) ??
       this.#servers.find((s) => s.row.ports.some((p) => p.outside === port && listensOn(s, p.inside)))
@@ -59,24 +65,30 @@ export class AddressResolver {
   }
 }
 
-/** All addresses that are known to lead to the engine's host. @param own those of its network interfaces */
-export function addressesOfHost(servers: readonly ServerRecord[], own: readonly string[]): string[] {
+/** All addresses that are known to lead to the engine's host. @param interfaceAddresses those of its network interfaces */
+export function inferHostAddresses(
+  servers: readonly ContainerObservation[],
+  interfaceAddresses: readonly string[],
+): string[] {
   const gateways = servers.flatMap(({ row }) => row.addresses.flatMap(({ gateway }) => gateway || []));
-  return [...new Set([...own, ...gateways, ...usedAsHost(servers)])];
+  return [...new Set([...interfaceAddresses, ...gateways, ...hostAddressesUsedByReplicas(servers)])];
 }
 
 /** The addresses at which replicas are connected to a published port of this engine, which are therefore its host's. */
-function usedAsHost(servers: readonly ServerRecord[]): string[] {
+function hostAddressesUsedByReplicas(servers: readonly ContainerObservation[]): string[] {
   return servers.flatMap((replica) => {
-    const link = historyOf(replica);
-    if (link?.role !== 'replica' || link.link !== 'up' || !isAddress(link.masterHost)) return [];
-    if (servers.some((s) => hasAddress(s, link.masterHost))) return [];
+    const replication = replicationStateOf(replica);
+    if (replication?.role !== 'replica' || replication.link !== 'up' || !isIpAddress(replication.masterHost))
+      return [];
+    if (servers.some((s) => hasAddress(s, replication.masterHost))) return [];
     // Its master may be on another machine, and another replica of that one may publish the same port here.
-    const isSource = (s: ServerRecord): boolean =>
-      historyOf(s)?.replicationId === link.replicationId &&
-      (historyOf(s)?.replicas ?? []).some(({ port }) => port === replica.port) &&
-      s.row.ports.some(({ inside, outside }) => outside === link.masterPort && listensOn(s, inside));
-    return servers.some((s) => s !== replica && isSource(s)) ? link.masterHost : [];
+    const isSource = (server: ContainerObservation): boolean =>
+      replicationStateOf(server)?.replicationId === replication.replicationId &&
+      (replicationStateOf(server)?.replicas ?? []).some(({ port }) => port === replica.port) &&
+      server.row.ports.some(
+        ({ inside, outside }) => outside === replication.masterPort && listensOn(server, inside),
+      );
+    return servers.some((s) => s !== replica && isSource(s)) ? replication.masterHost : [];
   });
 }
 
@@ -84,26 +96,35 @@ function usedAsHost(servers: readonly ServerRecord[]): string[] {
  * To a server on another machine, a loopback address means that machine. Aliases such as 127.0.0.2 stay as they are:
  * they tell servers apart that share a port.
  */
-export const hostToDial = (host: string, speaker: Place): string =>
-  isLocalhost(host) && !/^127\.0\.0\.(?!1$)/.test(host) && !isLocalhost(speaker.host) ? speaker.host : host;
+export const hostToDial = (host: string, reporterAddress: ServerAddress): string =>
+  isLocalhost(host) && !/^127\.0\.0\.(?!1$)/.test(host) && !isLocalhost(reporterAddress.host)
+    ? reporterAddress.host
+    : host;
 
 /** The engine lists an address of a server that is not running only if it was assigned a fixed one. */
-export const hasAddress = ({ row, asleep, hadAddresses }: ServerRecord, ip: string): boolean =>
+export const hasAddress = (
+  { row, notRunSinceDiscovery, formerAddresses }: ContainerObservation,
+  ip: string,
+): boolean =>
   row.addresses.some((a) => a.ip === ip) ||
-  hadAddresses?.includes(ip) ||
-  (asleep === true && row.facts.ip === ip);
+  formerAddresses?.includes(ip) ||
+  (notRunSinceDiscovery === true && row.facts.ip === ip);
 
 /** Whether another server can reach this one by a name. Names are valid only within a shared network. */
-function isCalled(server: ServerRecord, name: string, from: ServerRecord): boolean {
-  if (server.row.hostNetwork || !shareNetwork(server.row, from.row)) return false;
-  return hostnamesOf(server, from).includes(name);
+function hasHostname(server: ContainerObservation, name: string, reporter: ContainerObservation): boolean {
+  if (server.row.hostNetwork || !shareNetwork(server.row, reporter.row)) return false;
+  return hostnamesOf(server, reporter).includes(name);
 }
 
 /** The names that `from` may use for a server. The engine also resolves each with the network's name as its domain. */
-export function hostnamesOf({ row, aliases }: ServerRecord, from: ServerRecord): string[] {
-  const service = projectOf(row) === projectOf(from.row) ? serviceOf(row) : undefined;
+export function hostnamesOf(
+  { row, aliases }: ContainerObservation,
+  reporter: ContainerObservation,
+): string[] {
+  const service =
+    composeProjectOf(row) === composeProjectOf(reporter.row) ? composeServiceOf(row) : undefined;
   const names = [row.facts.name, row.facts.id.slice(0, 12), ...(service ? [service] : []), ...aliases];
-  const links = (from.links ?? []).filter(({ container }) =>
+  const links = (reporter.links ?? []).filter(({ container }) =>
     names.includes(container.replace(/^([\da-f]{12})[\da-f]+$/, '$1')),
   );
   return [

@@ -11,9 +11,9 @@ export class DisjointSets {
     return root;
   }
 
-  join(a: string, b: string): void {
-    const x = this.root(a);
-    const y = this.root(b);
-    if (x !== y) this.#parent.set(x, y);
+  union(a: string, b: string): void {
+    const rootA = this.root(a);
+    const rootB = this.root(b);
+    if (rootA !== rootB) this.#parent.set(rootA, rootB);
   }
 }

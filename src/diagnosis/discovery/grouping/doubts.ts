@@ -1,114 +1,134 @@
-import { shareHistory } from '../../../core/model/copies/compare-replies';
-import type { Doubt } from '../../../core/model/snapshot';
-import { only } from '../../../core/model/util/collections';
-import { inOneProject, shareNetwork } from './compose';
-import type { Group } from './group-servers';
-import { familyOf, isLoneClusterNode, isNamedReplica } from './intent';
-import { historyOf, type ServerRecord } from './sighting';
+import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
+import type { GroupingDoubt } from '../../../core/model/snapshot';
+import { onlyItem } from '../../../core/model/util/collections';
+import { areInSameProject, shareNetwork } from './compose';
+import type { ServerGroup } from './group-servers';
+import { hasReplicaName, isLoneClusterNode, nameStemOf } from './intent';
+import { type ContainerObservation, replicationStateOf } from './sighting';
 
 /**
  * Whether a group may be a fragment, and which containers may be the rest. Too little speaks for joining them, but a
  * verdict or a repair that ignored them could be wrong.
  */
-export function doubtAbout(group: Group, groups: readonly Group[]): Doubt | undefined {
-  if (isSettled(group)) return undefined;
-  const others = groups.filter((other) => other !== group && !isSettled(other));
+export function doubtAbout(group: ServerGroup, groups: readonly ServerGroup[]): GroupingDoubt | undefined {
+  if (hasFixedMembers(group)) return undefined;
+  const otherGroups = groups.filter((other) => other !== group && !hasFixedMembers(other));
   return (
-    aboutCluster(group, others) ??
-    aboutMaster(group, others) ??
-    aboutSentinels(group, others) ??
-    aboutReplica(group, others)
+    doubtAboutCluster(group, otherGroups) ??
+    doubtAboutMaster(group, otherGroups) ??
+    doubtAboutSentinels(group, otherGroups) ??
+    doubtAboutReplica(group, otherGroups)
   );
 }
 
-const isSettled = ({ members }: Group): boolean => members.some((s) => s.ours || s.together !== undefined);
+const hasFixedMembers = ({ members }: ServerGroup): boolean =>
+  members.some((s) => s.isCreatedByUs || s.explicitGroupKey !== undefined);
 
-const containersOf = (servers: readonly ServerRecord[]): string[] =>
+const containerNamesOf = (servers: readonly ContainerObservation[]): string[] =>
   [...new Set(servers.map(({ row }) => row.facts.name))].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );
 
-const doubt = (about: Doubt['about'], servers: readonly ServerRecord[]): Doubt | undefined =>
-  servers.length > 0 ? { about, containers: containersOf(servers) } : undefined;
+const toDoubt = (
+  about: GroupingDoubt['about'],
+  servers: readonly ContainerObservation[],
+): GroupingDoubt | undefined =>
+  servers.length > 0 ? { about, containers: containerNamesOf(servers) } : undefined;
 
-const areNear = (a: ServerRecord, b: ServerRecord): boolean =>
-  shareNetwork(a.row, b.row) || inOneProject(a.row, b.row);
+const shareNetworkOrProject = (a: ContainerObservation, b: ContainerObservation): boolean =>
+  shareNetwork(a.row, b.row) || areInSameProject(a.row, b.row);
 
-const isMaster = (s: ServerRecord): boolean => s.kind === 'data' && historyOf(s)?.role === 'master';
+const isMaster = (s: ContainerObservation): boolean =>
+  s.kind === 'data' && replicationStateOf(s)?.role === 'master';
 
-function aboutCluster({ members }: Group, others: readonly Group[]): Doubt | undefined {
-  const node = only(members);
-  if (node?.told?.kind !== 'data' || !isLoneClusterNode(node)) return undefined;
-  const near = others
+function doubtAboutCluster(
+  { members }: ServerGroup,
+  otherGroups: readonly ServerGroup[],
+): GroupingDoubt | undefined {
+  const node = onlyItem(members);
+  if (node?.liveAnswer?.kind !== 'data' || !isLoneClusterNode(node)) return undefined;
+  const nearbyNodes = otherGroups
     .flatMap((other) => other.members)
-    .filter((s) => s.kind === 'cluster' && areNear(s, node));
-  const lone = near.filter(isLoneClusterNode);
-  const related = near.filter((s) => familyOf(s) === familyOf(node));
-  const containers = containersOf(related.length > 0 ? related : lone);
-  return containers.length > 0 || node.told.cluster?.slotsAssigned
+    .filter((s) => s.kind === 'cluster' && shareNetworkOrProject(s, node));
+  const loneNodes = nearbyNodes.filter(isLoneClusterNode);
+  const related = nearbyNodes.filter((s) => nameStemOf(s) === nameStemOf(node));
+  const containers = containerNamesOf(related.length > 0 ? related : loneNodes);
+  return containers.length > 0 || node.liveAnswer.cluster?.slotsAssigned
     ? { about: 'cluster', containers }
     : undefined;
 }
 
-function aboutMaster({ members }: Group, others: readonly Group[]): Doubt | undefined {
+function doubtAboutMaster(
+  { members }: ServerGroup,
+  otherGroups: readonly ServerGroup[],
+): GroupingDoubt | undefined {
   const replicas = members.filter((s) => s.kind === 'data');
-  const isOrphan = (s: ServerRecord): boolean => {
-    const history = historyOf(s);
+  const isOrphan = (s: ContainerObservation): boolean => {
+    const history = replicationStateOf(s);
     return history?.role === 'replica' && history.link === 'down';
   };
   if (!replicas.every(isOrphan)) return undefined;
-  const fits = (master: ServerRecord, replica: ServerRecord): boolean =>
-    master.told !== undefined &&
-    replica.told !== undefined &&
-    (shareHistory({ answer: master.told }, { answer: replica.told }) ||
-      (areNear(master, replica) && familyOf(master) === familyOf(replica)));
-  const masters = others.flatMap((other) => other.members).filter(isMaster);
-  return doubt(
+  const couldBeMasterOf = (master: ContainerObservation, replica: ContainerObservation): boolean =>
+    master.liveAnswer !== undefined &&
+    replica.liveAnswer !== undefined &&
+    (shareReplicationHistory({ answer: master.liveAnswer }, { answer: replica.liveAnswer }) ||
+      (shareNetworkOrProject(master, replica) && nameStemOf(master) === nameStemOf(replica)));
+  const masters = otherGroups.flatMap((other) => other.members).filter(isMaster);
+  return toDoubt(
     'master',
-    masters.filter((master) => replicas.some((replica) => fits(master, replica))),
+    masters.filter((master) => replicas.some((replica) => couldBeMasterOf(master, replica))),
   );
 }
 
-function aboutSentinels(group: Group, others: readonly Group[]): Doubt | undefined {
-  const isLost = ({ members }: Group): boolean => members.every(({ kind }) => kind === 'sentinel');
-  const areAlike = (other: Group, theirs: ServerRecord): boolean =>
+function doubtAboutSentinels(
+  group: ServerGroup,
+  otherGroups: readonly ServerGroup[],
+): GroupingDoubt | undefined {
+  const hasOnlySentinels = ({ members }: ServerGroup): boolean =>
+    members.every(({ kind }) => kind === 'sentinel');
+  const monitorsSameName = (otherGroup: ServerGroup, otherMember: ContainerObservation): boolean =>
     group.members.some(
-      (own) =>
-        areNear(own, theirs) &&
-        group.monitors.get(own)?.some((name) => other.monitors.get(theirs)?.includes(name)),
+      (member) =>
+        shareNetworkOrProject(member, otherMember) &&
+        group.monitoredNames
+          .get(member)
+          ?.some((name) => otherGroup.monitoredNames.get(otherMember)?.includes(name)),
     );
-  const related = others.filter(
+  const related = otherGroups.filter(
     (other) =>
-      (isLost(group) || isLost(other)) &&
-      other.members.some((s) => !group.members.includes(s) && areAlike(other, s)),
+      (hasOnlySentinels(group) || hasOnlySentinels(other)) &&
+      other.members.some((s) => !group.members.includes(s) && monitorsSameName(other, s)),
   );
-  return doubt(
+  return toDoubt(
     'sentinels',
     related.flatMap(({ members }) => members),
   );
 }
 
-function aboutReplica(group: Group, others: readonly Group[]): Doubt | undefined {
-  const isEmptyAndAlone = ({ members, missing }: Group): boolean => {
-    const told = only(members)?.told;
-    return missing.length === 0 && told?.kind === 'data' && told.server.keys === 0;
+function doubtAboutReplica(
+  group: ServerGroup,
+  otherGroups: readonly ServerGroup[],
+): GroupingDoubt | undefined {
+  const isEmptyAndAlone = ({ members, missing }: ServerGroup): boolean => {
+    const liveAnswer = onlyItem(members)?.liveAnswer;
+    return missing.length === 0 && liveAnswer?.kind === 'data' && liveAnswer.server.keys === 0;
   };
-  const master = only(group.members.filter(isMaster));
+  const master = onlyItem(group.members.filter(isMaster));
   if (!master) return undefined;
-  const beside = others
+  const projectMasters = otherGroups
     .filter((other) => isEmptyAndAlone(other) || isEmptyAndAlone(group))
     .flatMap(({ members }) => members)
-    .filter((s) => isMaster(s) && inOneProject(s.row, master.row));
+    .filter((s) => isMaster(s) && areInSameProject(s.row, master.row));
   // redis-cache beside redis-queue is common, and nothing is wrong with it.
   // But redis-a and redis-b have one purpose: a single letter only numbers them, as in redis-1 and redis-2.
-  const purposeOf = (s: ServerRecord): string =>
-    familyOf(s).replace(/^(.|secondary|standby|leader|follower)$/, '');
+  const purposeOf = (s: ContainerObservation): string =>
+    nameStemOf(s).replace(/^(.|secondary|standby|leader|follower)$/, '');
   // A master with replicas or sentinels of its own works either way, so the warning is left to the empty one.
-  const likely = beside.filter(
+  const likelyPartners = projectMasters.filter(
     (s) =>
-      isNamedReplica(s) ||
-      (only(group.members) && (purposeOf(s) === purposeOf(master) || isNamedReplica(master))),
+      hasReplicaName(s) ||
+      (onlyItem(group.members) && (purposeOf(s) === purposeOf(master) || hasReplicaName(master))),
   );
-  const found = doubt('replica', likely.length > 0 ? likely : beside);
-  return found && likely.length === 0 ? { ...found, isUnlikely: true } : found;
+  const doubt = toDoubt('replica', likelyPartners.length > 0 ? likelyPartners : projectMasters);
+  return doubt && likelyPartners.length === 0 ? { ...doubt, isUnlikely: true } : doubt;
 }

@@ -1,54 +1,61 @@
-import { isAddress, isLocalhost } from '../../../core/model/addresses/addresses';
-import { projectOf } from '../../../core/model/compose-labels';
-import { shareHistory } from '../../../core/model/copies/compare-replies';
-import { getOrCreate, only } from '../../../core/model/util/collections';
+import { isIpAddress, isLocalhost } from '../../../core/model/addresses/addresses';
+import { composeProjectOf } from '../../../core/model/compose-labels';
+import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
+import { getOrCreate, onlyItem } from '../../../core/model/util/collections';
 import { AddressResolver, hostToDial } from './address-resolver';
-import { areNeighbors, inOneProject } from './compose';
+import { areInSameProject, areNeighbors } from './compose';
 import { DisjointSets } from './disjoint-sets';
 import {
-  areStrangers,
+  areMissingSamePeer,
+  areUnrelatedMasters,
+  findIntendedClusterPeers,
+  findIntendedMaster,
+  findMasterInOtherProject,
+  findMasterOfSiblings,
+  findProjectMaster,
+  findStoppedService,
   hasCrashed,
   hasLostAddress,
-  hostProjectMaster,
-  intendedMaster,
-  intendedPeers,
+  hasReplicaName,
   isFormerPort,
-  isNamedReplica,
-  type Mention,
-  missSamePeer,
-  projectMaster,
-  siblingsMaster,
-  stoppedService,
+  type MissingPeerMention,
 } from './intent';
-import { addressOf, PeerFinder } from './peer-finder';
-import { type PeerReference, peerReferences, sentinelMentions } from './peer-references';
-import { duplicatesAmong, withoutUnrelated } from './same-server';
-import { historyOf, inContainer, listensOn, namespaceOf, type ServerRecord, type Sighting } from './sighting';
+import { formatPeerAddress, PeerFinder } from './peer-finder';
+import { type PeerReference, peerReferencesIn, sentinelMentionsIn } from './peer-references';
+import { findDuplicates, withoutUnrelated } from './same-server';
+import {
+  type ContainerObservation,
+  isInContainer,
+  listensOn,
+  networkNamespaceOf,
+  replicationStateOf,
+  type ServerObservation,
+} from './sighting';
 
 /** A peer that nodes mention, but to which no sighting leads. */
 export interface MissingPeer extends Pick<PeerReference, 'ip' | 'port' | 'hostname' | 'id' | 'gone'> {
   readonly kind: 'data' | 'sentinel';
   /** The node that mentions it. */
-  readonly by: Sighting;
+  readonly mentionedBy: ServerObservation;
 }
 
 /** Servers that belong together according to their references to each other. */
-export interface Group<S extends Sighting = ServerRecord> {
+export interface ServerGroup<S extends ServerObservation = ContainerObservation> {
   /** Each server once, by the most direct way to it. */
   readonly members: readonly S[];
   readonly missing: readonly MissingPeer[];
   /** For each sentinel, the names under which it monitors this group's master. */
-  readonly monitors: ReadonlyMap<Sighting, readonly string[]>;
+  readonly monitoredNames: ReadonlyMap<ServerObservation, readonly string[]>;
   /** For each member, every `ip:port` that others use for it. */
-  readonly addresses: ReadonlyMap<Sighting, ReadonlySet<string>>;
+  readonly addresses: ReadonlyMap<ServerObservation, ReadonlySet<string>>;
   /** The other ways to its members, each with the member that it leads to. */
   readonly duplicates: ReadonlyMap<S, S>;
 }
 
-interface Draft {
-  readonly members: Set<Sighting>;
+interface GroupDraft {
+  readonly members: Set<ServerObservation>;
   readonly missing: Map<string, MissingPeer>;
-  readonly monitors: Map<Sighting, Set<string>>;
+  readonly monitoredNames: Map<ServerObservation, Set<string>>;
 }
 
 /**
@@ -59,335 +66,392 @@ interface Draft {
  * that were meant to be connected, but are not, form one group as well (intent.ts), as do those that the user put together.
  * @param hostAddresses addresses of the engine's host, if known
  */
-export function groupServers<S extends Sighting>(
-  sightings: readonly S[],
+export function groupServers<S extends ServerObservation>(
+  observations: readonly S[],
   hostAddresses: readonly string[] = [],
-): Group<S>[] {
+): ServerGroup<S>[] {
   // Every member is one of the sightings, or a copy of one.
-  return new Grouping(withoutUnrelated(sightings), hostAddresses).groups() as Group<S>[];
+  return new ServerGrouper(withoutUnrelated(observations), hostAddresses).buildGroups() as ServerGroup<S>[];
 }
 
-const keyOf = (server: Sighting) => server.id;
+const keyOf = (server: ServerObservation) => server.id;
 
 const isIpAndPort = (address: string): boolean => /^[\d.]+:/.test(address);
 
 /** A running container in which nothing answers may just not listen on TCP. */
-const isShownAlone = (server: ServerRecord) => hasCrashed(server) && server.row.facts.state !== 'running';
+const hasCrashedAndStopped = (server: ContainerObservation) =>
+  hasCrashed(server) && server.row.facts.state !== 'running';
 
-class Grouping {
-  readonly #unions = new DisjointSets();
+class ServerGrouper {
+  readonly #sets = new DisjointSets();
   /** By their address, the mentions of data nodes that were not found. Each has a key of its own. */
-  readonly #missing = new Map<string, (Mention & { readonly key: string })[]>();
-  readonly #duplicates: ReadonlyMap<Sighting, Sighting>;
+  readonly #missingMentions = new Map<string, (MissingPeerMention & { readonly key: string })[]>();
+  readonly #duplicates: ReadonlyMap<ServerObservation, ServerObservation>;
   readonly #peers: PeerFinder;
-  readonly #servers: readonly Sighting[];
+  readonly #servers: readonly ServerObservation[];
   /** The servers in containers, whose commands, files and names may show what they were meant to be. */
-  readonly #contained: readonly ServerRecord[];
-  readonly #masters: readonly ServerRecord[];
+  readonly #containerServers: readonly ContainerObservation[];
+  readonly #masters: readonly ContainerObservation[];
 
-  constructor(sightings: readonly Sighting[], hostAddresses: readonly string[]) {
-    this.#duplicates = duplicatesAmong(sightings);
-    this.#servers = sightings.filter((s) => !this.#duplicates.has(s));
-    const resolver = new AddressResolver(sightings, hostAddresses);
+  constructor(observations: readonly ServerObservation[], hostAddresses: readonly string[]) {
+    this.#duplicates = findDuplicates(observations);
+    this.#servers = observations.filter((s) => !this.#duplicates.has(s));
+    const resolver = new AddressResolver(observations, hostAddresses);
     this.#peers = new PeerFinder(this.#servers, this.#duplicates, resolver);
-    this.#contained = this.#servers.filter(inContainer);
-    this.#masters = this.#contained.filter((s) => s.kind === 'data' && historyOf(s)?.role === 'master');
+    this.#containerServers = this.#servers.filter(isInContainer);
+    this.#masters = this.#containerServers.filter(
+      (s) => s.kind === 'data' && replicationStateOf(s)?.role === 'master',
+    );
   }
 
-  groups(): Group<Sighting>[] {
-    const data = this.#servers.filter((s) => s.kind !== 'sentinel');
+  buildGroups(): ServerGroup<ServerObservation>[] {
+    const dataNodes = this.#servers.filter((s) => s.kind !== 'sentinel');
     // The masters' own lists come last, because they identify replicas by the source addresses of their connections.
-    for (const s of data) this.#follow(s, (m) => m.kind !== 'replica');
-    for (const s of data) this.#follow(s, (m) => m.kind === 'replica');
-    const watched = this.#servers.flatMap((sentinel) => this.#watchedBy(sentinel));
+    for (const s of dataNodes) this.#joinReferencedPeers(s, (m) => m.kind !== 'replica');
+    for (const s of dataNodes) this.#joinReferencedPeers(s, (m) => m.kind === 'replica');
+    const monitoredMasters = this.#servers.flatMap((sentinel) => this.#joinMonitoredServers(sentinel));
     // A stopped replica joins a stopped master only if a running server has mentioned that master.
-    for (const s of data.filter(inContainer)) if (!s.asleep) this.#wouldFollow(s);
-    for (const s of data.filter(inContainer)) if (s.asleep) this.#wouldFollow(s);
-    for (const s of data) this.#followIds(s);
-    this.#joinIntendedClusters(data.filter(inContainer));
-    this.#keepTogether(data);
+    for (const s of dataNodes.filter(isInContainer))
+      if (!s.notRunSinceDiscovery) this.#joinConfiguredMaster(s);
+    for (const s of dataNodes.filter(isInContainer))
+      if (s.notRunSinceDiscovery) this.#joinConfiguredMaster(s);
+    for (const s of dataNodes) this.#joinPeersWithoutAddress(s);
+    this.#joinIntendedClusters(dataNodes.filter(isInContainer));
+    this.#keepSilentInLastGroup(dataNodes);
     for (const server of this.#servers) {
-      const masters = watched.filter(({ sentinel }) => sentinel === server).map(({ key }) => key);
-      this.#joinAsTold(server, masters);
-      if (server.row) this.#joinLockedBeside(server, masters);
+      const masterKeys = monitoredMasters.filter(({ sentinel }) => sentinel === server).map(({ key }) => key);
+      this.#joinExplicitGroup(server, masterKeys);
+      if (server.row) this.#joinLockedInSameContainer(server, masterKeys);
     }
-    const drafts = this.#drafts(data);
-    for (const { sentinel, name, key, others } of watched) {
-      const draft = drafts.get(this.#unions.root(key));
+    const drafts = this.#createDrafts(dataNodes);
+    for (const { sentinel, name, key, otherSentinels } of monitoredMasters) {
+      const draft = drafts.get(this.#sets.root(key));
       if (!draft) continue;
       draft.members.add(sentinel);
-      draft.monitors.set(sentinel, (draft.monitors.get(sentinel) ?? new Set()).add(name));
-      for (const other of others) {
-        const peer = this.#peers.find(other, sentinel);
-        const its = watched.filter((one) => one.sentinel === peer);
-        const isForeign = its.length > 0 && its.every((one) => this.#areApart(one.key, key));
-        if (!isForeign) this.#addSentinel(draft, sentinel, other);
+      draft.monitoredNames.set(sentinel, (draft.monitoredNames.get(sentinel) ?? new Set()).add(name));
+      for (const reference of otherSentinels) {
+        const peer = this.#peers.find(reference, sentinel);
+        const peerMasters = monitoredMasters.filter((one) => one.sentinel === peer);
+        const isOfOtherTopology =
+          peerMasters.length > 0 && peerMasters.every((one) => this.#areSeparateTopologies(one.key, key));
+        if (!isOfOtherTopology) this.#addSentinel(draft, sentinel, reference);
       }
     }
-    for (const server of data) this.#addGreeters(drafts, server);
+    for (const server of dataNodes) this.#addSentinelsFromHellos(drafts, server);
     this.#placeLoneSentinels(drafts);
-    for (const draft of drafts.values()) this.#identifyStopped(draft);
+    for (const draft of drafts.values()) this.#matchMissingToStopped(draft);
     return [...drafts.values()]
-      .filter(({ members }) => [...members].some((s) => !s.ours))
-      .map(({ members, missing, monitors }) => ({
+      .filter(({ members }) => [...members].some((s) => !s.isCreatedByUs))
+      .map(({ members, missing, monitoredNames }) => ({
         members: [...members],
         missing: [...missing.values()],
-        monitors: new Map([...monitors].map(([s, names]) => [s, [...names]])),
+        monitoredNames: new Map([...monitoredNames].map(([s, names]) => [s, [...names]])),
         addresses: this.#peers.addresses,
         duplicates: new Map([...this.#duplicates].filter(([, server]) => members.has(server))),
       }));
   }
 
-  /** @param masters the keys of those that it monitors. A container with several serves several topologies */
-  #joinAsTold(server: Sighting, masters: readonly string[]): void {
-    if (server.together === undefined) return;
-    const keys = [keyOf(server), ...(server.row && masters.length > 1 ? [] : masters)];
-    for (const key of keys) this.#unions.join(key, `together ${server.together}`);
+  /** @param masterKeys the keys of those that it monitors. A container with several serves several topologies */
+  #joinExplicitGroup(server: ServerObservation, masterKeys: readonly string[]): void {
+    if (server.explicitGroupKey === undefined) return;
+    const keys = [keyOf(server), ...(server.row && masterKeys.length > 1 ? [] : masterKeys)];
+    for (const key of keys) this.#sets.union(key, `together ${server.explicitGroupKey}`);
   }
 
   /** A server that does not let us in, and that nobody mentions, belongs with a sentinel in its own container. */
-  #joinLockedBeside({ row }: ServerRecord, masters: readonly string[]): void {
-    const master = only(masters);
-    if (master === undefined) return;
-    for (const s of this.#contained)
-      if (s.locked && s.row.facts.id === row.facts.id && !this.#peers.spokenOf.has(s))
-        this.#join(keyOf(s), master);
+  #joinLockedInSameContainer({ row }: ContainerObservation, masterKeys: readonly string[]): void {
+    const masterKey = onlyItem(masterKeys);
+    if (masterKey === undefined) return;
+    for (const server of this.#containerServers)
+      if (server.isLocked && server.row.facts.id === row.facts.id && !this.#peers.referenced.has(server))
+        this.#joinIfRelated(keyOf(server), masterKey);
   }
 
   /** Joins a data node with the peers it mentions. */
-  #follow(server: Sighting, which: (reference: PeerReference) => boolean): void {
-    if (!server.told || server.ours) return;
-    for (const reference of peerReferences(server.told).filter(which))
-      this.#join(keyOf(server), this.#keyFor(reference, server));
+  #joinReferencedPeers(server: ServerObservation, isIncluded: (reference: PeerReference) => boolean): void {
+    if (!server.liveAnswer || server.isCreatedByUs) return;
+    for (const reference of peerReferencesIn(server.liveAnswer).filter(isIncluded))
+      this.#joinIfRelated(keyOf(server), this.#keyFor(reference, server));
   }
 
   /** A reused address or name can make two topologies meet. They remain two. */
-  #join(a: string, b: string): void {
-    if (!this.#areApart(a, b)) this.#unions.join(a, b);
+  #joinIfRelated(a: string, b: string): void {
+    if (!this.#areSeparateTopologies(a, b)) this.#sets.union(a, b);
   }
 
-  #areApart(a: string, b: string): boolean {
+  #areSeparateTopologies(a: string, b: string): boolean {
     const [left = [], right = []] = [a, b].map((key) =>
-      this.#masters.filter((s) => this.#unions.root(keyOf(s)) === this.#unions.root(key)),
+      this.#masters.filter((s) => this.#sets.root(keyOf(s)) === this.#sets.root(key)),
     );
-    const pairs = left.flatMap((one) => right.map((other) => areStrangers(one, other)));
-    return pairs.length > 0 && pairs.every(Boolean);
+    const pairsUnrelated = left.flatMap((one) => right.map((other) => areUnrelatedMasters(one, other)));
+    return pairsUnrelated.length > 0 && pairsUnrelated.every(Boolean);
   }
 
   /**
    * Joins a node with the master named by its command or file. A node that runs without that master, for example after
    * a promotion, will follow it again at its next start.
    */
-  #wouldFollow(server: ServerRecord): void {
-    const { asleep, wouldFollow } = server;
-    const isLostReplica = server.kind === 'data' && hasCrashed(server) && isNamedReplica(server);
-    const master = wouldFollow
-      ? this.#configuredMaster(wouldFollow, server)
-      : isLostReplica && projectMaster(server, this.#contained);
+  #joinConfiguredMaster(server: ContainerObservation): void {
+    const { notRunSinceDiscovery, configuredMaster } = server;
+    const isCrashedReplica = server.kind === 'data' && hasCrashed(server) && hasReplicaName(server);
+    const master = configuredMaster
+      ? this.#findConfiguredMaster(configuredMaster, server)
+      : isCrashedReplica && findProjectMaster(server, this.#containerServers);
     // Outside Compose, an IP address in an old command may be another server's by now.
-    const areRelated = wouldFollow && isAddress(wouldFollow.ip) ? inOneProject : areNeighbors;
+    const areRelated = configuredMaster && isIpAddress(configuredMaster.ip) ? areInSameProject : areNeighbors;
     if (!master) return;
     const wereLinked =
-      master.told && server.told && shareHistory({ answer: master.told }, { answer: server.told });
-    if (!(asleep || wereLinked || areRelated(master.row, server.row))) return;
-    if (asleep && master.asleep && !this.#peers.spokenOf.has(master) && !hasCrashed(master)) return;
-    this.#join(keyOf(server), keyOf(master));
+      master.liveAnswer &&
+      server.liveAnswer &&
+      shareReplicationHistory({ answer: master.liveAnswer }, { answer: server.liveAnswer });
+    if (!(notRunSinceDiscovery || wereLinked || areRelated(master.row, server.row))) return;
+    if (
+      notRunSinceDiscovery &&
+      master.notRunSinceDiscovery &&
+      !this.#peers.referenced.has(master) &&
+      !hasCrashed(master)
+    )
+      return;
+    this.#joinIfRelated(keyOf(server), keyOf(master));
     // The command of a silent server is no news about another silent one: both also stay with their last group.
-    for (const one of [server, master])
-      if (server.told || master.told || one.before === undefined) this.#peers.spokenOf.add(one);
+    for (const member of [server, master])
+      if (server.liveAnswer || master.liveAnswer || member.lastTopologyId === undefined)
+        this.#peers.referenced.add(member);
   }
 
   /** The master in a server's command or file. That of a stopped server may be long outdated, so it must match exactly. */
-  #configuredMaster(
-    at: Pick<PeerReference, 'ip' | 'port' | 'name'>,
-    from: ServerRecord,
-  ): ServerRecord | undefined {
-    const reference: PeerReference = { kind: 'master', id: '', ...at };
-    const found = this.#peers.find(reference, from);
+  #findConfiguredMaster(
+    address: Pick<PeerReference, 'ip' | 'port' | 'name'>,
+    reporter: ContainerObservation,
+  ): ContainerObservation | undefined {
+    const reference: PeerReference = { kind: 'master', id: '', ...address };
+    const peer = this.#peers.find(reference, reporter);
     // An address that leads back to the server, as 127.0.0.1 does, names no master.
-    if (found?.row && found !== from) return found;
-    const intended = hasCrashed(from) ? this.#intended(reference, from) : undefined;
-    return intended ?? this.#stopped(reference, from);
+    if (peer?.row && peer !== reporter) return peer;
+    const intended = hasCrashed(reporter) ? this.#findIntendedMaster(reference, reporter) : undefined;
+    return intended ?? this.#findStoppedServer(reference, reporter);
   }
 
   /** The stopped service at an address, such as the master before a failover. */
-  #stopped(reference: PeerReference, from: Sighting): ServerRecord | undefined {
-    if (!from.row || this.#peers.at(reference, from)) return undefined;
-    const isKnownThere = (s: ServerRecord) =>
+  #findStoppedServer(
+    reference: PeerReference,
+    reporter: ServerObservation,
+  ): ContainerObservation | undefined {
+    if (!reporter.row || this.#peers.findByAddress(reference, reporter)) return undefined;
+    const wasAtAddress = (s: ContainerObservation) =>
       hasLostAddress(s) &&
-      inOneProject(s.row, from.row) &&
-      this.#peers.addresses.get(s)?.has(addressOf(reference));
-    const server = this.#contained.find(isKnownThere) ?? stoppedService(reference, from, this.#contained);
+      areInSameProject(s.row, reporter.row) &&
+      this.#peers.addresses.get(s)?.has(formatPeerAddress(reference));
+    const server =
+      this.#containerServers.find(wasAtAddress) ??
+      findStoppedService(reference, reporter, this.#containerServers);
     if (!server) return undefined;
     // A container has one IP in a network. If peers know this one as 172.18.0.2, it was not also the server at 172.18.0.5.
-    const others = [...(this.#peers.addresses.get(server) ?? [])].filter((a) => a !== addressOf(reference));
-    return server.row.hostNetwork || !others.some(isIpAndPort) ? server : undefined;
+    const otherAddresses = [...(this.#peers.addresses.get(server) ?? [])].filter(
+      (a) => a !== formatPeerAddress(reference),
+    );
+    return server.row.hostNetwork || !otherAddresses.some(isIpAndPort) ? server : undefined;
   }
 
   /** A cluster node drops a peer's address if it finds another node there, but still lists its id. */
-  #followIds(server: Sighting): void {
-    const peers = server.told?.kind === 'data' && !server.ours ? (server.told.cluster?.peers ?? []) : [];
+  #joinPeersWithoutAddress(server: ServerObservation): void {
+    const peers =
+      server.liveAnswer?.kind === 'data' && !server.isCreatedByUs
+        ? (server.liveAnswer.cluster?.peers ?? [])
+        : [];
     for (const { id } of peers.filter(({ flags }) => flags.includes('noaddr'))) {
-      const peer = this.#peers.withId(id);
+      const peer = this.#peers.findById(id);
       if (!peer) continue;
-      this.#unions.join(keyOf(server), keyOf(peer));
-      this.#peers.spokenOf.add(peer);
+      this.#sets.union(keyOf(server), keyOf(peer));
+      this.#peers.referenced.add(peer);
     }
   }
 
-  #joinIntendedClusters(data: readonly ServerRecord[]): void {
-    const clusterOf = (server: ServerRecord) => this.#unions.root(keyOf(server));
-    const pairs = data
-      .filter((node) => node.told || !this.#peers.spokenOf.has(node))
-      .flatMap((node) => intendedPeers(node, data, clusterOf).map((peer) => ({ node, peer })))
-      .filter(({ peer }) => !peer.locked || !this.#peers.spokenOf.has(peer));
+  #joinIntendedClusters(dataNodes: readonly ContainerObservation[]): void {
+    const clusterOf = (server: ContainerObservation) => this.#sets.root(keyOf(server));
+    const pairs = dataNodes
+      .filter((node) => node.liveAnswer || !this.#peers.referenced.has(node))
+      .flatMap((node) => findIntendedClusterPeers(node, dataNodes, clusterOf).map((peer) => ({ node, peer })))
+      .filter(({ peer }) => !peer.isLocked || !this.#peers.referenced.has(peer));
     for (const { node, peer } of pairs) {
-      this.#unions.join(keyOf(node), keyOf(peer));
-      this.#peers.spokenOf.add(node);
+      this.#sets.union(keyOf(node), keyOf(peer));
+      this.#peers.referenced.add(node);
     }
   }
 
   /** The masters a sentinel monitors. Joins all servers that it assigns to the same master. */
-  #watchedBy(sentinel: Sighting) {
-    if (sentinel.ours) return [];
-    if (!sentinel.told) return sentinel.row ? this.#wouldWatch(sentinel) : [];
-    return sentinelMentions(sentinel.told).map(({ name, data: [master, ...replicas], sentinels }) => {
+  #joinMonitoredServers(sentinel: ServerObservation) {
+    if (sentinel.isCreatedByUs) return [];
+    if (!sentinel.liveAnswer) return sentinel.row ? this.#findConfiguredMonitors(sentinel) : [];
+    return sentinelMentionsIn(sentinel.liveAnswer).map(({ name, data: [master, ...replicas], sentinels }) => {
       const key = this.#keyFor(master, sentinel);
       // A file with a wrong master, such as one from another machine, also lists replicas that were never here.
       const hasWrongMaster =
         master.id === '' &&
         !this.#peers.find(master, sentinel) &&
-        this.#servers.some((s) => s.told && keyOf(s) === key);
+        this.#servers.some((s) => s.liveAnswer && keyOf(s) === key);
       for (const replica of replicas)
         if (!hasWrongMaster || this.#peers.find(replica, sentinel))
-          this.#join(key, this.#keyFor(replica, sentinel));
-      return { sentinel, name, key, others: sentinels };
+          this.#joinIfRelated(key, this.#keyFor(replica, sentinel));
+      return { sentinel, name, key, otherSentinels: sentinels };
     });
   }
 
   /** For a sentinel that is not running, the masters in its file that are present. */
-  #wouldWatch(sentinel: ServerRecord) {
-    return (sentinel.wouldMonitor ?? []).flatMap(({ name, ip, port }) => {
-      const master = this.#configuredMaster({ ip, port, name }, sentinel);
-      return master ? [{ sentinel, name, key: keyOf(master), others: [] }] : [];
+  #findConfiguredMonitors(sentinel: ContainerObservation) {
+    return (sentinel.configuredMonitors ?? []).flatMap(({ name, ip, port }) => {
+      const master = this.#findConfiguredMaster({ ip, port, name }, sentinel);
+      return master ? [{ sentinel, name, key: keyOf(master), otherSentinels: [] }] : [];
     });
   }
 
   /** The key of the referenced server, or that of a missing peer in its place. */
-  #keyFor(reference: PeerReference, from: Sighting): string {
-    const server = this.#peers.find(reference, from);
-    const intended = (!server || server === from) && from.row && this.#intended(reference, from);
+  #keyFor(reference: PeerReference, reporter: ServerObservation): string {
+    const server = this.#peers.find(reference, reporter);
+    const intended =
+      (!server || server === reporter) && reporter.row && this.#findIntendedMaster(reference, reporter);
     if (intended) return keyOf(intended);
     // A replica may announce the address of its master, which is then no further server.
-    if (!server && reference.kind === 'replica' && this.#peers.at(reference, from) === from)
-      return keyOf(from);
-    const meant =
-      server ?? (reference.kind === 'replica' && reference.gone && this.#stopped(reference, from));
-    if (!meant) return this.#missingKey({ reference, from });
-    this.#peers.note(meant, reference);
-    return keyOf(meant);
+    if (
+      !server &&
+      reference.kind === 'replica' &&
+      this.#peers.findByAddress(reference, reporter) === reporter
+    )
+      return keyOf(reporter);
+    const referencedServer =
+      server ??
+      (reference.kind === 'replica' && reference.gone && this.#findStoppedServer(reference, reporter));
+    if (!referencedServer) return this.#addMissingPeer({ reference, from: reporter });
+    this.#peers.addReference(referencedServer, reference);
+    return keyOf(referencedServer);
   }
 
-  #missingKey(mention: Mention): string {
-    const { reference, from } = mention;
+  #addMissingPeer(mention: MissingPeerMention): string {
+    const { reference, from: reporter } = mention;
     // A loopback address refers to a different place in each container, and on each machine.
-    const where = from.row ? namespaceOf(from.row) : hostToDial(reference.ip, from.place);
-    const address = `missing ${addressOf(reference)} ${isLocalhost(reference.ip) ? where : ''}`;
-    const earlier = getOrCreate(this.#missing, address, () => []);
-    const key = `${address} ${earlier.length}`;
-    const same = earlier.find((other) => missSamePeer(mention, other));
-    if (same) this.#unions.join(key, same.key);
-    earlier.push({ ...mention, key });
+    const loopbackScope = reporter.row
+      ? networkNamespaceOf(reporter.row)
+      : hostToDial(reference.ip, reporter.address);
+    const address = `missing ${formatPeerAddress(reference)} ${isLocalhost(reference.ip) ? loopbackScope : ''}`;
+    const earlierMentions = getOrCreate(this.#missingMentions, address, () => []);
+    const key = `${address} ${earlierMentions.length}`;
+    const samePeerMention = earlierMentions.find((other) => areMissingSamePeer(mention, other));
+    if (samePeerMention) this.#sets.union(key, samePeerMention.key);
+    earlierMentions.push({ ...mention, key });
     return key;
   }
 
   /** The master that a server means, if it is not connected to one. */
-  #intended(reference: PeerReference, from: ServerRecord): ServerRecord | undefined {
+  #findIntendedMaster(
+    reference: PeerReference,
+    reporter: ContainerObservation,
+  ): ContainerObservation | undefined {
     // A sentinel in TILT mode does not notice that its master has stopped.
-    const isBlind = from.told?.kind === 'sentinel' && from.told.tilt;
-    if (reference.kind !== 'master' || (reference.connected && !isBlind)) return undefined;
+    const isInTilt = reporter.liveAnswer?.kind === 'sentinel' && reporter.liveAnswer.tilt;
+    if (reference.kind !== 'master' || (reference.connected && !isInTilt)) return undefined;
     // What a sentinel still knows, maybe under another name, is not the master that it is missing.
-    const known = (from.told ? sentinelMentions(from.told) : [])
-      .flatMap(({ data }) => data)
-      .flatMap((peer) => this.#peers.find(peer, from) ?? []);
-    const candidates = this.#contained.filter((s) => !known.includes(s));
-    const intended = intendedMaster(reference, from, candidates, known.length === 0);
-    if (intended?.ownsAddress) this.#peers.note(intended.master, reference);
+    const knownServers = (reporter.liveAnswer ? sentinelMentionsIn(reporter.liveAnswer) : [])
+      .flatMap(({ data: dataNodes }) => dataNodes)
+      .flatMap((peer) => this.#peers.find(peer, reporter) ?? []);
+    const candidates = this.#containerServers.filter((s) => !knownServers.includes(s));
+    const intended = findIntendedMaster(reference, reporter, candidates, knownServers.length === 0);
+    if (intended?.ownsAddress) this.#peers.addReference(intended.master, reference);
     const master =
       intended?.master ??
-      (reference.id === '' ? siblingsMaster(from, candidates, reference.name) : undefined) ??
-      (known.length === 0 ? hostProjectMaster(reference, from, candidates) : undefined);
-    if (master) this.#peers.spokenOf.add(master);
+      (reference.id === '' ? findMasterOfSiblings(reporter, candidates, reference.name) : undefined) ??
+      (knownServers.length === 0 ? findMasterInOtherProject(reference, reporter, candidates) : undefined);
+    if (master) this.#peers.referenced.add(master);
     return master;
   }
 
   /** Keeps servers that do not respond, or are cut off, in the group where they were last seen. */
-  #keepTogether(data: readonly Sighting[]): void {
-    for (const silent of data) {
-      const isHeard = silent.told && silent.row?.facts.cutOffFrom === undefined;
-      if (isHeard || silent.ours || silent.before === undefined || this.#peers.spokenOf.has(silent)) continue;
-      const company = (s: Sighting) => s !== silent && s.before === silent.before;
-      const other = data.find((s) => company(s) && s.told) ?? data.find(company);
-      if (other) this.#unions.join(keyOf(silent), keyOf(other));
+  #keepSilentInLastGroup(dataNodes: readonly ServerObservation[]): void {
+    for (const server of dataNodes) {
+      const isResponding = server.liveAnswer && server.row?.facts.cutOffFrom === undefined;
+      if (
+        isResponding ||
+        server.isCreatedByUs ||
+        server.lastTopologyId === undefined ||
+        this.#peers.referenced.has(server)
+      )
+        continue;
+      const wasInSameGroup = (s: ServerObservation) =>
+        s !== server && s.lastTopologyId === server.lastTopologyId;
+      const formerPeer =
+        dataNodes.find((s) => wasInSameGroup(s) && s.liveAnswer) ?? dataNodes.find(wasInSameGroup);
+      if (formerPeer) this.#sets.union(keyOf(server), keyOf(formerPeer));
     }
   }
 
-  #drafts(data: readonly Sighting[]): Map<string, Draft> {
-    const drafts = new Map<string, Draft>();
-    for (const s of data) if (!this.#isLeftOut(s)) this.#draftFor(drafts, keyOf(s)).members.add(s);
-    for (const [address, mentions] of this.#missing)
-      for (const { key, reference, from } of mentions)
-        if (!isFormerPort(reference, this.#contained))
-          this.#draftFor(drafts, key).missing.set(address, { ...reference, kind: 'data', by: from });
+  #createDrafts(dataNodes: readonly ServerObservation[]): Map<string, GroupDraft> {
+    const drafts = new Map<string, GroupDraft>();
+    for (const s of dataNodes) if (!this.#isLeftOut(s)) this.#draftFor(drafts, keyOf(s)).members.add(s);
+    for (const [address, mentions] of this.#missingMentions)
+      for (const { key, reference, from: reporter } of mentions)
+        if (!isFormerPort(reference, this.#containerServers))
+          this.#draftFor(drafts, key).missing.set(address, {
+            ...reference,
+            kind: 'data',
+            mentionedBy: reporter,
+          });
     return drafts;
   }
 
-  #draftFor(drafts: Map<string, Draft>, key: string): Draft {
-    return getOrCreate(drafts, this.#unions.root(key), () => ({
+  #draftFor(drafts: Map<string, GroupDraft>, key: string): GroupDraft {
+    return getOrCreate(drafts, this.#sets.root(key), () => ({
       members: new Set(),
       missing: new Map(),
-      monitors: new Map(),
+      monitoredNames: new Map(),
     }));
   }
 
   /** Whether nothing shows that a silent server is part of a topology. */
-  #isLeftOut(s: Sighting): boolean {
-    if (s.told || this.#peers.spokenOf.has(s)) return false;
-    if (s.row) return s.asleep === true && (s.before ?? s.together) === undefined && !isShownAlone(s);
-    if (!this.#servers.some(({ told }) => told)) return false;
-    if (s.isSeed) return s.isShared === true;
+  #isLeftOut(server: ServerObservation): boolean {
+    if (server.liveAnswer || this.#peers.referenced.has(server)) return false;
+    if (server.row)
+      return (
+        server.notRunSinceDiscovery === true &&
+        (server.lastTopologyId ?? server.explicitGroupKey) === undefined &&
+        !hasCrashedAndStopped(server)
+      );
+    if (!this.#servers.some(({ liveAnswer }) => liveAnswer)) return false;
+    if (server.isSeed) return server.isShared === true;
     // A master forgets a replica that has died or was promoted. A cluster forgets only what was removed.
-    return !s.lastAnswer || s.kind === 'cluster';
+    return !server.lastAnswer || server.kind === 'cluster';
   }
 
   /** A missing peer is the member that has stopped and lost its address, if neither could be another. */
-  #identifyStopped({ members, missing }: Draft): void {
-    const peers = [...missing].filter(([, { ip }]) => isAddress(ip) && !isLocalhost(ip));
-    const hasNoAddress = (s: ServerRecord) =>
+  #matchMissingToStopped({ members, missing }: GroupDraft): void {
+    const peers = [...missing].filter(([, { ip }]) => isIpAddress(ip) && !isLocalhost(ip));
+    const hasNoAddress = (s: ContainerObservation) =>
       hasLostAddress(s) && ![...(this.#peers.addresses.get(s) ?? [])].some(isIpAndPort);
-    const stopped = [...members].filter(inContainer).filter(hasNoAddress);
+    const stopped = [...members].filter(isInContainer).filter(hasNoAddress);
     for (const [key, peer] of peers) {
-      const server = only(stopped.filter((s) => s.kind === peer.kind && listensOn(s, peer.port)));
-      const alike = peers.filter(([, { kind, port }]) => kind === peer.kind && port === peer.port);
-      if (!server || !peer.gone || alike.length > 1) continue;
-      this.#peers.note(server, { ...peer, kind: 'peer' });
+      const server = onlyItem(stopped.filter((s) => s.kind === peer.kind && listensOn(s, peer.port)));
+      const similarPeers = peers.filter(([, { kind, port }]) => kind === peer.kind && port === peer.port);
+      if (!server || !peer.gone || similarPeers.length > 1) continue;
+      this.#peers.addReference(server, { ...peer, kind: 'peer' });
       missing.delete(key);
     }
   }
 
-  #addSentinel(draft: Draft, from: Sighting, reference: PeerReference): void {
-    const found = this.#peers.find(reference, from);
-    if (found) {
-      this.#peers.note(found, reference);
-      draft.members.add(found);
+  #addSentinel(draft: GroupDraft, reporter: ServerObservation, reference: PeerReference): void {
+    const sentinel = this.#peers.find(reference, reporter);
+    if (sentinel) {
+      this.#peers.addReference(sentinel, reference);
+      draft.members.add(sentinel);
     } else {
-      draft.missing.set(`sentinel ${addressOf(reference)}`, { ...reference, kind: 'sentinel', by: from });
+      draft.missing.set(`sentinel ${formatPeerAddress(reference)}`, {
+        ...reference,
+        kind: 'sentinel',
+        mentionedBy: reporter,
+      });
     }
   }
 
   /** A data node does not list its sentinels, but they greet each other through it. */
-  #addGreeters(drafts: Map<string, Draft>, server: Sighting): void {
-    for (const { ip, port, id = '' } of server.row ? [] : (server.greetings ?? []))
+  #addSentinelsFromHellos(drafts: Map<string, GroupDraft>, server: ServerObservation): void {
+    for (const { ip, port, id = '' } of server.row ? [] : (server.sentinelHellos ?? []))
       this.#addSentinel(this.#draftFor(drafts, keyOf(server)), server, { kind: 'sentinel', id, ip, port });
   }
 
@@ -395,30 +459,37 @@ class Grouping {
    * Places sentinels that monitor nothing and that no one mentions: where the user put them, with the master of their
    * Compose project, in the group where they were last seen, or alone.
    */
-  #placeLoneSentinels(drafts: Map<string, Draft>): void {
-    const placed = new Set([...drafts.values()].flatMap(({ members }) => [...members]));
-    const sentinels = this.#servers.filter((s) => s.kind === 'sentinel' && !s.ours);
-    for (const sentinel of sentinels.filter((s) => s.together !== undefined && !this.#isLeftOut(s)))
+  #placeLoneSentinels(drafts: Map<string, GroupDraft>): void {
+    const groupedServers = new Set([...drafts.values()].flatMap(({ members }) => [...members]));
+    const sentinels = this.#servers.filter((s) => s.kind === 'sentinel' && !s.isCreatedByUs);
+    for (const sentinel of sentinels.filter((s) => s.explicitGroupKey !== undefined && !this.#isLeftOut(s)))
       this.#draftFor(drafts, keyOf(sentinel)).members.add(sentinel);
-    for (const sentinel of sentinels.filter(inContainer)) {
-      if (placed.has(sentinel) || sentinel.together !== undefined) continue;
+    for (const sentinel of sentinels.filter(isInContainer)) {
+      if (groupedServers.has(sentinel) || sentinel.explicitGroupKey !== undefined) continue;
       const master =
-        (sentinel.told || sentinel.locked || hasCrashed(sentinel)) &&
-        projectMaster(sentinel, this.#contained);
-      const intended = master && drafts.get(this.#unions.root(keyOf(master)));
-      if (intended && !sentinel.wouldMonitor?.length) {
-        intended.members.add(sentinel);
+        (sentinel.liveAnswer || sentinel.isLocked || hasCrashed(sentinel)) &&
+        findProjectMaster(sentinel, this.#containerServers);
+      const masterDraft = master && drafts.get(this.#sets.root(keyOf(master)));
+      if (masterDraft && !sentinel.configuredMonitors?.length) {
+        masterDraft.members.add(sentinel);
         continue;
       }
       // If a sentinel has not run since it was discovered and its master is not here either, its file may be long
       // outdated.
-      const hasJustFailed = isShownAlone(sentinel) && projectOf(sentinel.row) === undefined;
-      if (!sentinel.told && !sentinel.locked && sentinel.before === undefined && !hasJustFailed) continue;
-      const { before } = sentinel;
-      const company = [...drafts.values()].find(
-        ({ members }) => before !== undefined && [...members].some((s) => s.before === before),
+      const hasJustFailed = hasCrashedAndStopped(sentinel) && composeProjectOf(sentinel.row) === undefined;
+      if (
+        !sentinel.liveAnswer &&
+        !sentinel.isLocked &&
+        sentinel.lastTopologyId === undefined &&
+        !hasJustFailed
+      )
+        continue;
+      const { lastTopologyId } = sentinel;
+      const previousDraft = [...drafts.values()].find(
+        ({ members }) =>
+          lastTopologyId !== undefined && [...members].some((s) => s.lastTopologyId === lastTopologyId),
       );
-      (company ?? this.#draftFor(drafts, keyOf(sentinel))).members.add(sentinel);
+      (previousDraft ?? this.#draftFor(drafts, keyOf(sentinel))).members.add(sentinel);
     }
   }
 }

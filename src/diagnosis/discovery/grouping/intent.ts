@@ -1,16 +1,21 @@
-import { isAddress, isHostAlias, isLocalhost, isPublic } from '../../../core/model/addresses/addresses';
-import { projectOf, serviceOf } from '../../../core/model/compose-labels';
-import { shareHistory } from '../../../core/model/copies/compare-replies';
-import { countSlots, SLOT_COUNT, uniteSlots } from '../../../core/model/slot-ranges';
-import { only } from '../../../core/model/util/collections';
+import {
+  isHostAlias,
+  isIpAddress,
+  isLocalhost,
+  isPublicAddress,
+} from '../../../core/model/addresses/addresses';
+import { composeProjectOf, composeServiceOf } from '../../../core/model/compose-labels';
+import { shareReplicationHistory } from '../../../core/model/copies/compare-replies';
+import { countSlots, mergeSlotRanges, SLOT_COUNT } from '../../../core/model/slot-ranges';
+import { onlyItem } from '../../../core/model/util/collections';
 import { hasAddress, hostnamesOf } from './address-resolver';
-import { areNeighbors, inOneProject, isGuestOf, ownNetworksOf, shareNetwork } from './compose';
-import { type PeerReference, peerReferences } from './peer-references';
-import { listensOn, type ServerRecord, type Sighting } from './sighting';
+import { areInSameProject, areNeighbors, joinsProjectOf, projectNetworksOf, shareNetwork } from './compose';
+import { type PeerReference, peerReferencesIn } from './peer-references';
+import { type ContainerObservation, listensOn, type ServerObservation } from './sighting';
 
 /** The server that an address was meant to lead to. */
 interface IntendedMaster {
-  readonly master: ServerRecord;
+  readonly master: ContainerObservation;
   /** The address is, or was, the master's own: it is stopped or on another network. Otherwise the address is wrong. */
   readonly ownsAddress: boolean;
 }
@@ -18,47 +23,60 @@ interface IntendedMaster {
 /**
  * Finds the master that a replica or sentinel means by an address at which there is none. Undefined unless exactly one
  * of its neighbors fits, because a repair may connect the two.
- * @param isAbandoned whether none of the data nodes that it knows is left, as when all of them were recreated
+ * @param knowsNoDataNode whether none of the data nodes that it knows is left, as when all of them were recreated
  */
-export function intendedMaster(
+export function findIntendedMaster(
   { ip, port, id }: PeerReference,
-  from: ServerRecord,
-  servers: readonly ServerRecord[],
-  isAbandoned: boolean,
+  reporter: ContainerObservation,
+  servers: readonly ContainerObservation[],
+  knowsNoDataNode: boolean,
 ): IntendedMaster | undefined {
-  const neighbors = neighborsOf(from, servers).filter(
-    ({ kind, row }) => kind === 'data' && row.facts.id !== from.row.facts.id,
+  const neighbors = neighborsOf(reporter, servers).filter(
+    ({ kind, row }) => kind === 'data' && row.facts.id !== reporter.row.facts.id,
   );
   // A sentinel that knows its master's run id has been connected, so its address was right at the time.
-  const wasRight = id !== '';
-  const named = only(neighbors.filter((s) => hasAddress(s, ip) || hostnamesOf(s, from).includes(ip)));
-  if (named && !wasRight) return { master: named, ownsAddress: listensOn(named, port) };
+  const wasConnected = id !== '';
+  const addressOwner = onlyItem(
+    neighbors.filter(
+      (candidate) => hasAddress(candidate, ip) || hostnamesOf(candidate, reporter).includes(ip),
+    ),
+  );
+  if (addressOwner && !wasConnected)
+    return { master: addressOwner, ownsAddress: listensOn(addressOwner, port) };
 
   const masters = neighbors.filter(isMaster);
-  const onHost = stoppedOnHost({ ip, port }, from, masters);
-  if (onHost) return { master: onHost, ownsAddress: true };
-  if (isInOwnNetwork(ip, from) && !masters.some(hasReplicas)) {
-    const mayHaveHadIt = (s: ServerRecord): boolean =>
-      s.row.facts.cutOffFrom !== undefined || (hasLostAddress(s) && inOneProject(s.row, from.row));
-    const stopped = only(masters.filter((s) => mayHaveHadIt(s) && listensOn(s, port)));
+  const stoppedMaster = findStoppedOnHostNetwork({ ip, port }, reporter, masters);
+  if (stoppedMaster) return { master: stoppedMaster, ownsAddress: true };
+  if (isInOwnNetwork(ip, reporter) && !masters.some(hasReplicas)) {
+    const mayHaveHadAddress = (candidate: ContainerObservation): boolean =>
+      candidate.row.facts.cutOffFrom !== undefined ||
+      (hasLostAddress(candidate) && areInSameProject(candidate.row, reporter.row));
+    const stopped = onlyItem(
+      masters.filter((candidate) => mayHaveHadAddress(candidate) && listensOn(candidate, port)),
+    );
     if (stopped) return { master: stopped, ownsAddress: true };
   }
-  const mayHaveMoved = isAbandoned && isInOwnNetwork(ip, from);
-  if ((wasRight && !mayHaveMoved) || mayBeElsewhere(ip)) return undefined;
+  const mayHaveMoved = knowsNoDataNode && isInOwnNetwork(ip, reporter);
+  if ((wasConnected && !mayHaveMoved) || mayBeOutsideEngine(ip)) return undefined;
 
   const isLocal = isLocalhost(ip) || isHostAlias(ip);
-  const fitting = masters.filter((s) => {
-    if (s.asleep && !hasCrashed(s)) return false;
-    if (isNamedMaster(s) || sharesHistory(s, from)) return true;
-    if (isInOwnNetwork(ip, from) && listensOn(s, port) && hasReplacedMaster(s, from)) return true;
+  const candidates = masters.filter((candidate) => {
+    if (candidate.notRunSinceDiscovery && !hasCrashed(candidate)) return false;
+    if (hasMasterName(candidate) || wasReplicatedBy(candidate, reporter)) return true;
+    if (isInOwnNetwork(ip, reporter) && listensOn(candidate, port) && hasReplacedMaster(candidate, reporter))
+      return true;
     // Keys that this server did not supply came from another master.
-    if (from.told?.kind === 'data' && from.told.server.keys > 0) return false;
-    return isLocal || hasReplicas(s) || (inOneProject(s.row, from.row) && familyOf(s) === familyOf(from));
+    if (reporter.liveAnswer?.kind === 'data' && reporter.liveAnswer.server.keys > 0) return false;
+    return (
+      isLocal ||
+      hasReplicas(candidate) ||
+      (areInSameProject(candidate.row, reporter.row) && nameStemOf(candidate) === nameStemOf(reporter))
+    );
   });
-  const master = best(fitting, [
-    (s) => s.row.ports.some(({ outside }) => outside === port) || listensOn(s, port),
+  const master = pickByPreferences(candidates, [
+    (candidate) => candidate.row.ports.some(({ outside }) => outside === port) || listensOn(candidate, port),
     hasReplicas,
-    isNamedMaster,
+    hasMasterName,
   ]);
   return master && { master, ownsAddress: false };
 }
@@ -68,100 +86,135 @@ export function intendedMaster(
  * in two files. Undefined unless its own project has no data nodes, and exactly one master beside it has replicas but no
  * sentinels of its own.
  */
-export function hostProjectMaster(
+export function findMasterInOtherProject(
   { ip, port, id }: PeerReference,
-  from: ServerRecord,
-  servers: readonly ServerRecord[],
-): ServerRecord | undefined {
-  const hasOwnData = servers.some((s) => s.kind !== 'sentinel' && inOneProject(s.row, from.row));
+  reporter: ContainerObservation,
+  servers: readonly ContainerObservation[],
+): ContainerObservation | undefined {
+  const hasDataNodesInProject = servers.some(
+    (candidate) => candidate.kind !== 'sentinel' && areInSameProject(candidate.row, reporter.row),
+  );
   // One that has been connected had the right address, unless the servers were recreated since.
   if (
-    from.kind !== 'sentinel' ||
-    hasOwnData ||
-    mayBeElsewhere(ip) ||
-    (id !== '' && !isInOwnNetwork(ip, from))
+    reporter.kind !== 'sentinel' ||
+    hasDataNodesInProject ||
+    mayBeOutsideEngine(ip) ||
+    (id !== '' && !isInOwnNetwork(ip, reporter))
   )
     return undefined;
-  const isWatched = ({ told: master, row }: ServerRecord): boolean =>
+  const hasOtherSentinels = ({ liveAnswer: master, row }: ContainerObservation): boolean =>
     servers.some(
-      (s) =>
-        s.kind === 'sentinel' &&
-        !inOneProject(s.row, from.row) &&
-        (inOneProject(s.row, row) ||
-          (s.told?.kind === 'sentinel' && s.told.views.some((v) => v.masterRunId === master?.server.runId))),
+      (candidate) =>
+        candidate.kind === 'sentinel' &&
+        !areInSameProject(candidate.row, reporter.row) &&
+        (areInSameProject(candidate.row, row) ||
+          (candidate.liveAnswer?.kind === 'sentinel' &&
+            candidate.liveAnswer.views.some((v) => v.masterRunId === master?.server.runId))),
     );
-  const master = only(
-    servers.filter((s) => s.kind === 'data' && !s.ours && hasReplicas(s) && isGuestOf(from.row, s.row)),
+  const master = onlyItem(
+    servers.filter(
+      (candidate) =>
+        candidate.kind === 'data' &&
+        !candidate.isCreatedByUs &&
+        hasReplicas(candidate) &&
+        joinsProjectOf(reporter.row, candidate.row),
+    ),
   );
   const hasPort = master && (listensOn(master, port) || master.row.ports.some((p) => p.outside === port));
-  return hasPort && !isWatched(master) ? master : undefined;
+  return hasPort && !hasOtherSentinels(master) ? master : undefined;
 }
 
-type Address = Pick<PeerReference, 'ip' | 'port'>;
+type PeerAddress = Pick<PeerReference, 'ip' | 'port'>;
 
 /** On the host's network, the port tells the services of a project apart, by whichever address they know the host. */
-function stoppedOnHost(
-  { ip, port }: Address,
-  from: ServerRecord,
-  servers: readonly ServerRecord[],
-): ServerRecord | undefined {
-  if (!from.row.hostNetwork || mayBeElsewhere(ip)) return undefined;
-  const server = only(
-    servers.filter((s) => s.row.hostNetwork && listensOn(s, port) && inOneProject(s.row, from.row)),
+function findStoppedOnHostNetwork(
+  { ip, port }: PeerAddress,
+  reporter: ContainerObservation,
+  servers: readonly ContainerObservation[],
+): ContainerObservation | undefined {
+  if (!reporter.row.hostNetwork || mayBeOutsideEngine(ip)) return undefined;
+  const server = onlyItem(
+    servers.filter(
+      (candidate) =>
+        candidate.row.hostNetwork &&
+        listensOn(candidate, port) &&
+        areInSameProject(candidate.row, reporter.row),
+    ),
   );
   return server && server.row.facts.state !== 'running' ? server : undefined;
 }
 
 /** The stopped data node of its Compose project that a server means by an address which the engine does not list. */
-export function stoppedService(
-  at: Address,
-  from: ServerRecord,
-  servers: readonly ServerRecord[],
-): ServerRecord | undefined {
-  const project = neighborsOf(from, servers).filter(
-    (s) => s.kind === 'data' && inOneProject(s.row, from.row),
+export function findStoppedService(
+  address: PeerAddress,
+  reporter: ContainerObservation,
+  servers: readonly ContainerObservation[],
+): ContainerObservation | undefined {
+  const projectServers = neighborsOf(reporter, servers).filter(
+    (candidate) => candidate.kind === 'data' && areInSameProject(candidate.row, reporter.row),
   );
-  if (!isInOwnNetwork(at.ip, from)) return stoppedOnHost(at, from, project);
+  if (!isInOwnNetwork(address.ip, reporter))
+    return findStoppedOnHostNetwork(address, reporter, projectServers);
   // The project may also have a cache that is switched off.
-  const isAlike = (s: ServerRecord) => isNamedMaster(s) || familyOf(s) === familyOf(from);
-  const stopped = project.filter((s) => hasLostAddress(s) && listensOn(s, at.port));
-  return only(stopped.filter((s) => isMaster(s) && isAlike(s)));
+  const hasFittingName = (candidate: ContainerObservation) =>
+    hasMasterName(candidate) || nameStemOf(candidate) === nameStemOf(reporter);
+  const stopped = projectServers.filter(
+    (candidate) => hasLostAddress(candidate) && listensOn(candidate, address.port),
+  );
+  return onlyItem(stopped.filter((candidate) => isMaster(candidate) && hasFittingName(candidate)));
 }
 
 /** The master of its Compose project for a sentinel or replica that names none, say because its file is missing. */
-export function projectMaster(
-  from: ServerRecord,
-  servers: readonly ServerRecord[],
-): ServerRecord | undefined {
-  const masters = neighborsOf(from, servers).filter(
-    (s) => s.kind === 'data' && !s.asleep && isMaster(s) && inOneProject(s.row, from.row),
+export function findProjectMaster(
+  reporter: ContainerObservation,
+  servers: readonly ContainerObservation[],
+): ContainerObservation | undefined {
+  const masters = neighborsOf(reporter, servers).filter(
+    (candidate) =>
+      candidate.kind === 'data' &&
+      !candidate.notRunSinceDiscovery &&
+      isMaster(candidate) &&
+      areInSameProject(candidate.row, reporter.row),
   );
-  return best(masters, [hasReplicas, isNamedMaster]);
+  return pickByPreferences(masters, [hasReplicas, hasMasterName]);
 }
 
 /**
  * The master of its Compose project for a sentinel or replica that has never reached the one it names, if others of
  * its kind there have: sentinels with the same master name, or replicas with a similar name.
  */
-export function siblingsMaster(
-  from: ServerRecord,
-  servers: readonly ServerRecord[],
+export function findMasterOfSiblings(
+  reporter: ContainerObservation,
+  servers: readonly ContainerObservation[],
   masterName?: string,
-): ServerRecord | undefined {
-  const project = neighborsOf(from, servers).filter((s) => inOneProject(s.row, from.row));
-  const isFresh = from.told?.kind === 'data' ? from.told.server.keys === 0 : hasCrashed(from);
-  const leads = ({ told: master }: ServerRecord, sibling: ServerRecord): boolean => {
-    const { told } = sibling;
-    if (master?.kind !== 'data' || !told) return false;
-    if (told.kind === 'sentinel')
-      return told.views.some(
+): ContainerObservation | undefined {
+  const projectServers = neighborsOf(reporter, servers).filter((candidate) =>
+    areInSameProject(candidate.row, reporter.row),
+  );
+  const hasNoData =
+    reporter.liveAnswer?.kind === 'data' ? reporter.liveAnswer.server.keys === 0 : hasCrashed(reporter);
+  const isMasterOfSibling = (
+    { liveAnswer: master }: ContainerObservation,
+    sibling: ContainerObservation,
+  ): boolean => {
+    const { liveAnswer } = sibling;
+    if (master?.kind !== 'data' || !liveAnswer) return false;
+    if (liveAnswer.kind === 'sentinel')
+      return liveAnswer.views.some(
         (view) => view.masterName === masterName && view.masterRunId === master.server.runId,
       );
-    const follows = told.replication.role === 'replica' && shareHistory({ answer: told }, { answer: master });
-    return follows && from.kind === 'data' && isFresh && familyOf(sibling) === familyOf(from);
+    const follows =
+      liveAnswer.replication.role === 'replica' &&
+      shareReplicationHistory({ answer: liveAnswer }, { answer: master });
+    return follows && reporter.kind === 'data' && hasNoData && nameStemOf(sibling) === nameStemOf(reporter);
   };
-  return only(
-    project.filter((s) => s.kind === 'data' && isMaster(s) && project.some((sibling) => leads(s, sibling))),
+  return onlyItem(
+    projectServers.filter(
+      (candidate) =>
+        candidate.kind === 'data' &&
+        isMaster(candidate) &&
+        projectServers.some((sibling) => isMasterOfSibling(candidate, sibling)),
+    ),
   );
 }
 
@@ -170,61 +223,70 @@ export function siblingsMaster(
  * neighbors, or else the other nodes like itself.
  * @param clusterOf identifies the cluster that a node is part of
  */
-export function intendedPeers(
-  node: ServerRecord,
-  servers: readonly ServerRecord[],
-  clusterOf: (server: ServerRecord) => string,
-): readonly ServerRecord[] {
+export function findIntendedClusterPeers(
+  node: ContainerObservation,
+  servers: readonly ContainerObservation[],
+  clusterOf: (server: ContainerObservation) => string,
+): readonly ContainerObservation[] {
   if (!isUnjoined(node)) return [];
   const neighbors = neighborsOf(node, servers).filter(
-    (s) => s.kind === 'cluster' && (!s.asleep || hasCrashed(s)),
+    (candidate) => candidate.kind === 'cluster' && (!candidate.notRunSinceDiscovery || hasCrashed(candidate)),
   );
-  if (neighbors.length === 0) return interruptedCreation(node, servers);
+  if (neighbors.length === 0) return findPeersOfInterruptedCreation(node, servers);
   // A project may hold several clusters, which are told apart by their networks or names.
-  const near = narrow(neighbors, (s) => shareNetwork(s.row, node.row));
-  const family = near.filter((s) => familyOf(s) === familyOf(node));
-  const peers = family.length >= 2 ? family : near;
-  const joined = peers.filter((s) => s.told && !isUnjoined(s) && peerReferences(s.told).length > 0);
-  return new Set(joined.map(clusterOf)).size === 1 ? joined : peers.filter(isUnjoined);
+  const nearbyNodes = narrowByPreference(neighbors, (candidate) => shareNetwork(candidate.row, node.row));
+  const sameStemNodes = nearbyNodes.filter((candidate) => nameStemOf(candidate) === nameStemOf(node));
+  const peers = sameStemNodes.length >= 2 ? sameStemNodes : nearbyNodes;
+  const joinedNodes = peers.filter(
+    (candidate) =>
+      candidate.liveAnswer && !isUnjoined(candidate) && peerReferencesIn(candidate.liveAnswer).length > 0,
+  );
+  return new Set(joinedNodes.map(clusterOf)).size === 1 ? joinedNodes : peers.filter(isUnjoined);
 }
 
 /**
  * The other nodes to which one “redis-cli --cluster create” gave their slots and epochs before it failed to join them.
  * That shows even on the default bridge: their slots make up exactly one cluster, and no two have the same epoch.
  */
-function interruptedCreation(node: ServerRecord, servers: readonly ServerRecord[]): readonly ServerRecord[] {
-  const ownLine = (s: ServerRecord) =>
-    s.told?.kind === 'data' && isLoneClusterNode(s)
-      ? s.told.cluster?.peers.find(({ id }) => s.ids.includes(id))
+function findPeersOfInterruptedCreation(
+  node: ContainerObservation,
+  servers: readonly ContainerObservation[],
+): readonly ContainerObservation[] {
+  const selfEntryOf = (candidate: ContainerObservation) =>
+    candidate.liveAnswer?.kind === 'data' && isLoneClusterNode(candidate)
+      ? candidate.liveAnswer.cluster?.peers.find(({ id }) => candidate.ids.includes(id))
       : undefined;
-  const prepared = servers.filter(
-    (s) => ownLine(s)?.configEpoch && projectOf(s.row) === undefined && shareNetwork(s.row, node.row),
+  const nodesWithEpoch = servers.filter(
+    (candidate) =>
+      selfEntryOf(candidate)?.configEpoch &&
+      composeProjectOf(candidate.row) === undefined &&
+      shareNetwork(candidate.row, node.row),
   );
-  const isOneCreation = (nodes: readonly ServerRecord[]): boolean => {
-    const slots = nodes.flatMap((s) => ownLine(s)?.slots ?? []);
+  const isOneCreation = (nodes: readonly ContainerObservation[]): boolean => {
+    const slots = nodes.flatMap((candidate) => selfEntryOf(candidate)?.slots ?? []);
     return (
       nodes.includes(node) &&
       countSlots(slots) === SLOT_COUNT &&
-      countSlots(uniteSlots(slots, [])) === SLOT_COUNT &&
-      new Set(nodes.map((s) => ownLine(s)?.configEpoch)).size === nodes.length
+      countSlots(mergeSlotRanges(slots, [])) === SLOT_COUNT &&
+      new Set(nodes.map((candidate) => selfEntryOf(candidate)?.configEpoch)).size === nodes.length
     );
   };
-  const family = prepared.filter((s) => familyOf(s) === familyOf(node));
-  return [family, prepared].find(isOneCreation)?.filter((s) => s !== node) ?? [];
+  const sameStemNodes = nodesWithEpoch.filter((candidate) => nameStemOf(candidate) === nameStemOf(node));
+  return [sameStemNodes, nodesWithEpoch].find(isOneCreation)?.filter((candidate) => candidate !== node) ?? [];
 }
 
 /** Whether a cluster node knows no other, and does not serve all slots by itself. */
-export const isLoneClusterNode = (server: ServerRecord): boolean =>
-  server.told !== undefined && isUnjoined(server) && peerReferences(server.told).length === 0;
+export const isLoneClusterNode = (server: ContainerObservation): boolean =>
+  server.liveAnswer !== undefined && isUnjoined(server) && peerReferencesIn(server.liveAnswer).length === 0;
 
 /** A node that serves all slots by itself is a complete cluster. One with some of them is left from a failed creation. */
-function isUnjoined(server: ServerRecord): boolean {
-  const { kind, told, ours } = server;
-  if (kind !== 'cluster' || ours) return false;
-  if (told?.kind !== 'data')
-    return hasCrashed(server) || (server.locked === true && projectOf(server.row) !== undefined);
-  const slots = told.cluster?.slotsAssigned ?? 0;
-  return slots === 0 || (slots < SLOT_COUNT && peerReferences(told).length === 0);
+function isUnjoined(server: ContainerObservation): boolean {
+  const { kind, liveAnswer, isCreatedByUs } = server;
+  if (kind !== 'cluster' || isCreatedByUs) return false;
+  if (liveAnswer?.kind !== 'data')
+    return hasCrashed(server) || (server.isLocked === true && composeProjectOf(server.row) !== undefined);
+  const slots = liveAnswer.cluster?.slotsAssigned ?? 0;
+  return slots === 0 || (slots < SLOT_COUNT && peerReferencesIn(liveAnswer).length === 0);
 }
 
 /**
@@ -232,114 +294,156 @@ function isUnjoined(server: ServerRecord): boolean {
  * an engine collects many forgotten containers, so only those count that failed in the last hour. Cluster nodes count for
  * two days: since Redis 8.12, the `docker run` lines of most cluster tutorials end that way.
  */
-export function hasCrashed({ row, asleep, kind }: ServerRecord): boolean {
+export function hasCrashed({ row, notRunSinceDiscovery, kind }: ContainerObservation): boolean {
   const { state, status } = row.facts;
-  if (projectOf(row) === undefined) {
+  if (composeProjectOf(row) === undefined) {
     const [, unit] = /^(?:Exited|Restarting) \(1\) .*(second|minute|hour)/.exec(status) ?? [];
     return unit !== undefined && (unit !== 'hour' || kind === 'cluster');
   }
-  if (state === 'running') return asleep === true;
+  if (state === 'running') return notRunSinceDiscovery === true;
   return state === 'restarting' || /^Exited \((?!(0|130|137|143)\))/.test(status);
 }
 
 /** The engine does not remember which address it had assigned to a container that has stopped. */
-export const hasLostAddress = ({ asleep, row, hadAddresses = [] }: ServerRecord): boolean =>
-  asleep === true && !row.facts.ip && !row.hostNetwork && hadAddresses.length === 0;
+export const hasLostAddress = ({
+  notRunSinceDiscovery,
+  row,
+  formerAddresses = [],
+}: ContainerObservation): boolean =>
+  notRunSinceDiscovery === true && !row.facts.ip && !row.hostNetwork && formerAddresses.length === 0;
 
-export const isNamedReplica = (server: ServerRecord): boolean => /replica|slave/i.test(nameOf(server));
+export const hasReplicaName = (server: ContainerObservation): boolean =>
+  /replica|slave/i.test(serviceOrContainerNameOf(server));
 
-const isNamedMaster = (server: ServerRecord): boolean => /master|primary|leader/i.test(nameOf(server));
+const hasMasterName = (server: ContainerObservation): boolean =>
+  /master|primary|leader/i.test(serviceOrContainerNameOf(server));
 
-const nameOf = ({ row }: ServerRecord): string => serviceOf(row) ?? row.facts.name;
+const serviceOrContainerNameOf = ({ row }: ContainerObservation): string =>
+  composeServiceOf(row) ?? row.facts.name;
 
 /** A name without numbers and roles: `orders-redis-1` and `orders-replica-2` are of one family. */
-export const familyOf = (server: ServerRecord): string =>
-  nameOf(server)
+export const nameStemOf = (server: ContainerObservation): string =>
+  serviceOrContainerNameOf(server)
     .toLowerCase()
     .replace(/redis|valkey|master|primary|replica|slave|sentinel|node|[^a-z]/g, '')
     .replace(/^[mrs]$/, '');
 
-const neighborsOf = (server: ServerRecord, servers: readonly ServerRecord[]): ServerRecord[] =>
-  servers.filter((s) => s !== server && !s.ours && areNeighbors(s.row, server.row));
+const neighborsOf = (
+  server: ContainerObservation,
+  servers: readonly ContainerObservation[],
+): ContainerObservation[] =>
+  servers.filter(
+    (candidate) =>
+      candidate !== server && !candidate.isCreatedByUs && areNeighbors(candidate.row, server.row),
+  );
 
-const isMaster = (server: ServerRecord): boolean =>
-  server.told?.kind === 'data'
-    ? server.told.replication.role === 'master'
-    : !server.wouldFollow && !isNamedReplica(server);
+const isMaster = (server: ContainerObservation): boolean =>
+  server.liveAnswer?.kind === 'data'
+    ? server.liveAnswer.replication.role === 'master'
+    : !server.configuredMaster && !hasReplicaName(server);
 
-const hasReplicas = ({ told }: ServerRecord): boolean =>
-  told?.kind === 'data' && told.replication.role === 'master' && told.replication.replicas.length > 0;
+const hasReplicas = ({ liveAnswer }: ContainerObservation): boolean =>
+  liveAnswer?.kind === 'data' &&
+  liveAnswer.replication.role === 'master' &&
+  liveAnswer.replication.replicas.length > 0;
 
-function sharesHistory({ told: master }: ServerRecord, { told: replica }: ServerRecord): boolean {
+function wasReplicatedBy(
+  { liveAnswer: master }: ContainerObservation,
+  { liveAnswer: replica }: ContainerObservation,
+): boolean {
   if (master?.kind !== 'data' || replica?.kind !== 'data') return false;
   const { replicationId, former } = master.replication;
   return [replicationId, former?.id].includes(replica.replication.replicationId);
 }
 
 /** Whether a master with a similar name started, with data, only after a replica had lost its own. */
-function hasReplacedMaster(master: ServerRecord, replica: ServerRecord): boolean {
-  if (master.told?.kind !== 'data' || replica.told?.kind !== 'data') return false;
-  const { keys, uptimeSeconds } = master.told.server;
-  const link = replica.told.replication;
-  const lostSeconds = (link.role === 'replica' && link.linkDownSeconds) || 0;
+function hasReplacedMaster(master: ContainerObservation, replica: ContainerObservation): boolean {
+  if (master.liveAnswer?.kind !== 'data' || replica.liveAnswer?.kind !== 'data') return false;
+  const { keys, uptimeSeconds } = master.liveAnswer.server;
+  const replication = replica.liveAnswer.replication;
+  const linkDownSeconds = (replication.role === 'replica' && replication.linkDownSeconds) || 0;
   // Both count whole seconds, and were not asked at the same moment.
-  const isYounger = lostSeconds > 0 && uptimeSeconds !== undefined && uptimeSeconds <= lostSeconds + 2;
-  return isYounger && keys > 0 && familyOf(master) === familyOf(replica);
+  const isYounger =
+    linkDownSeconds > 0 && uptimeSeconds !== undefined && uptimeSeconds <= linkDownSeconds + 2;
+  return isYounger && keys > 0 && nameStemOf(master) === nameStemOf(replica);
 }
 
 /** Whether a sentinel only remembers the port on which a replica used to listen. */
 export const isFormerPort = (
   { kind, gone, ip, port }: PeerReference,
-  servers: readonly ServerRecord[],
+  servers: readonly ContainerObservation[],
 ): boolean =>
   kind === 'replica' &&
   gone === true &&
-  servers.some((s) => s.isOnlyServer && s.told?.kind === 'data' && hasAddress(s, ip) && !listensOn(s, port));
+  servers.some(
+    (candidate) =>
+      candidate.isOnlyServer &&
+      candidate.liveAnswer?.kind === 'data' &&
+      hasAddress(candidate, ip) &&
+      !listensOn(candidate, port),
+  );
 
 /** Whether two masters have neither their Compose project nor any replication history in common. */
-export function areStrangers(a: ServerRecord, b: ServerRecord): boolean {
-  if (!a.told || !b.told || ![a, b].every(({ row, ours }) => ours || projectOf(row))) return false;
-  return projectOf(a.row) !== projectOf(b.row) && !shareHistory({ answer: a.told }, { answer: b.told });
+export function areUnrelatedMasters(a: ContainerObservation, b: ContainerObservation): boolean {
+  if (
+    !a.liveAnswer ||
+    !b.liveAnswer ||
+    ![a, b].every(({ row, isCreatedByUs }) => isCreatedByUs || composeProjectOf(row))
+  )
+    return false;
+  return (
+    composeProjectOf(a.row) !== composeProjectOf(b.row) &&
+    !shareReplicationHistory({ answer: a.liveAnswer }, { answer: b.liveAnswer })
+  );
 }
 
 /** An address at which no server was found, and who uses it. */
-export interface Mention {
+export interface MissingPeerMention {
   readonly reference: PeerReference;
-  readonly from: Sighting;
+  readonly from: ServerObservation;
 }
 
 /** Whether two servers that miss a peer at the same address miss the same one. Each network has its own `redis-master`. */
-export function missSamePeer(one: Mention, other: Mention): boolean {
-  const a = one.from;
-  const b = other.from;
-  const { ip, id, connected } = one.reference;
-  if (!a.row || !b.row || inOneProject(a.row, b.row)) return true;
-  if (mayBeElsewhere(ip) || isHostAlias(ip) || connected || other.reference.connected) return true;
-  if (id !== '' && id === other.reference.id) return true;
-  if (a.told && b.told && shareHistory({ answer: a.told }, { answer: b.told })) return true;
-  const rows = [a.row, b.row];
-  if (isAddress(ip) && rows.some((row) => projectOf(row) === undefined)) return true;
-  return shareNetwork(a.row, b.row) && rows.some((row) => ownNetworksOf(row).length === 0);
+export function areMissingSamePeer(mention: MissingPeerMention, otherMention: MissingPeerMention): boolean {
+  const reporter = mention.from;
+  const otherReporter = otherMention.from;
+  const { ip, id, connected } = mention.reference;
+  if (!reporter.row || !otherReporter.row || areInSameProject(reporter.row, otherReporter.row)) return true;
+  if (mayBeOutsideEngine(ip) || isHostAlias(ip) || connected || otherMention.reference.connected) return true;
+  if (id !== '' && id === otherMention.reference.id) return true;
+  if (
+    reporter.liveAnswer &&
+    otherReporter.liveAnswer &&
+    shareReplicationHistory({ answer: reporter.liveAnswer }, { answer: otherReporter.liveAnswer })
+  )
+    return true;
+  const rows = [reporter.row, otherReporter.row];
+  if (isIpAddress(ip) && rows.some((row) => composeProjectOf(row) === undefined)) return true;
+  return (
+    shareNetwork(reporter.row, otherReporter.row) && rows.some((row) => projectNetworksOf(row).length === 0)
+  );
 }
 
 /** Whether a host looks like a server outside this engine, which is merely unreachable now. */
-function mayBeElsewhere(host: string): boolean {
+function mayBeOutsideEngine(host: string): boolean {
   if (isLocalhost(host) || isHostAlias(host)) return false;
-  return isAddress(host) ? isPublic(host) : host.includes('.');
+  return isIpAddress(host) ? isPublicAddress(host) : host.includes('.');
 }
 
 /** Container lists do not include subnets; the engine's default ones have 16 bits. */
-const isInOwnNetwork = (ip: string, { row }: ServerRecord): boolean =>
-  isAddress(ip) &&
+const isInOwnNetwork = (ip: string, { row }: ContainerObservation): boolean =>
+  isIpAddress(ip) &&
   row.addresses.some((own) => own.gateway !== ip && own.ip.split('.', 2).join() === ip.split('.', 2).join());
 
-type Preference = (server: ServerRecord) => boolean;
+type ServerPreference = (server: ContainerObservation) => boolean;
 
 /** The servers that meet a preference, or all if none does. */
-const narrow = (servers: readonly ServerRecord[], prefers: Preference): readonly ServerRecord[] =>
-  servers.some(prefers) ? servers.filter(prefers) : servers;
+const narrowByPreference = (
+  servers: readonly ContainerObservation[],
+  prefers: ServerPreference,
+): readonly ContainerObservation[] => (servers.some(prefers) ? servers.filter(prefers) : servers);
 
-const best = (
-  servers: readonly ServerRecord[],
-  preferences: readonly Preference[],
-): ServerRecord | undefined => only(preferences.reduce(narrow, servers));
+const pickByPreferences = (
+  servers: readonly ContainerObservation[],
+  preferences: readonly ServerPreference[],
+): ContainerObservation | undefined => onlyItem(preferences.reduce(narrowByPreference, servers));

@@ -31,14 +31,14 @@ interface SentinelMentions {
 }
 
 /** The peers that a data node mentions. */
-export function peerReferences(answer: LiveAnswer): PeerReference[] {
+export function peerReferencesIn(answer: LiveAnswer): PeerReference[] {
   if (answer.kind === 'sentinel') return [];
   const { cluster, replication } = answer;
   if (cluster)
     return cluster.peers
       .filter(
         ({ id, ip, flags }) =>
-          id !== cluster.myId && ip !== '' && !NOT_MEMBERS.some((f) => flags.includes(f)),
+          id !== cluster.myId && ip !== '' && !UNLOCATABLE_FLAGS.some((f) => flags.includes(f)),
       )
       .map(({ id, ip, port, hostname }) => ({ kind: 'peer', id, ip, port, hostname }));
   const replicas = (replication.replicas ?? []).map(
@@ -46,20 +46,27 @@ export function peerReferences(answer: LiveAnswer): PeerReference[] {
   );
   if (replication.role === 'master') return replicas;
   const { masterHost: ip, masterPort: port, link, replicationId, syncInProgress } = replication;
-  const connected = link === 'up' || syncInProgress;
+  const isConnected = link === 'up' || syncInProgress;
   return [
-    { kind: 'master', id: '', ip, port, connected, replicationId: link === 'up' ? replicationId : undefined },
+    {
+      kind: 'master',
+      id: '',
+      ip,
+      port,
+      connected: isConnected,
+      replicationId: link === 'up' ? replicationId : undefined,
+    },
     ...replicas,
   ];
 }
 
 /** Flags of CLUSTER NODES entries that cannot be located: the node has not joined yet, or its address is unknown. */
-const NOT_MEMBERS = ['handshake', 'noaddr'];
+const UNLOCATABLE_FLAGS = ['handshake', 'noaddr'];
 
 /** The peers that a sentinel mentions, for each master it monitors. */
-export function sentinelMentions(answer: LiveAnswer): SentinelMentions[] {
+export function sentinelMentionsIn(answer: LiveAnswer): SentinelMentions[] {
   if (answer.kind !== 'sentinel') return [];
-  const mention = (
+  const toReferences = (
     kind: PeerReference['kind'],
     peers: SentinelView['replicas' | 'otherSentinels'],
   ): PeerReference[] =>
@@ -76,18 +83,18 @@ export function sentinelMentions(answer: LiveAnswer): SentinelMentions[] {
         gone: view.flags.includes('s_down'),
         connected: !view.flags.includes('s_down') && !view.flags.includes('disconnected'),
       },
-      ...mention('replica', view.replicas),
+      ...toReferences('replica', view.replicas),
     ],
-    sentinels: mention('sentinel', view.otherSentinels),
+    sentinels: toReferences('sentinel', view.otherSentinels),
   }));
 }
 
 /** A key that changes only when an answer shows another server, other peers, slots or another role, or its first keys, which is when servers must be grouped again. */
-export function mentionKey(answer: LiveAnswer): string {
-  const said = [
-    ...peerReferences(answer),
-    ...sentinelMentions(answer).flatMap((m) => [m.name, ...m.data, ...m.sentinels]),
+export function groupingKeyOf(answer: LiveAnswer): string {
+  const mentions = [
+    ...peerReferencesIn(answer),
+    ...sentinelMentionsIn(answer).flatMap((m) => [m.name, ...m.data, ...m.sentinels]),
   ];
-  const own = answer.kind === 'data' && [answer.replication.role, answer.cluster?.slotsAssigned];
-  return JSON.stringify([answer.server.runId, answer.server.keys === 0, own, said]);
+  const roleAndSlots = answer.kind === 'data' && [answer.replication.role, answer.cluster?.slotsAssigned];
+  return JSON.stringify([answer.server.runId, answer.server.keys === 0, roleAndSlots, mentions]);
 }

@@ -1,29 +1,29 @@
-import { namesOf } from '../../../core/model/node-names';
-import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
-import { countSlots, formatSlots, includesSlot, rangesWhere } from '../../../core/model/slot-ranges';
+import { joinNames } from '../../../core/model/node-names';
+import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { countSlots, formatSlots, includesSlot, slotRangesWhere } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { isAloneByChoice, nodeAt } from '../../../core/model/topology';
+import { findNodeAt, hasNoReplicaByChoice } from '../../../core/model/topology';
 import { distinctBy, groupBy } from '../../../core/model/util/collections';
-import { defineRule, type Found, quoteSome, unlessOutOfSight } from '../define-rule';
-import { isGone, lostElectorate, mayServeOthers } from './cluster-membership';
+import { defineRule, type MatchDraft, quoteFirstFew, withholdIfMasterUnseen } from '../define-rule';
+import { findLostElectorate, isPeerGone, mayServeOthers } from './cluster-membership';
 import {
   type ClusterMember,
-  claimedAt,
-  isMaster,
+  claimOfSlot,
+  clusterMembersIn,
+  hasMasterFlag,
   type ListedMaster,
-  linesAbout,
   listedMasters,
-  membersIn,
   peerLine,
-  signatureOf,
+  peerLinesAbout,
   slotClaims,
   slotsWhere,
   unownedSlots,
+  viewSignatureOf,
 } from './cluster-views';
 
 /** Masters with slots that do not answer, while a majority of masters still does. */
-export const ownerAway = defineRule({
+export const slotOwnerDown = defineRule({
   id: 'owner-away',
   needs: ['cluster'],
   uses: ['container'],
@@ -32,20 +32,24 @@ export const ownerAway = defineRule({
   repairs: ['takeOver', 'startNodes', 'unpauseNodes', 'joinNetwork'],
   afterMs: 5000,
   find: (snapshot) => {
-    const members = membersIn(snapshot);
-    if (lostElectorate(snapshot)) return [];
-    const answering = new Set(members.map((m) => m.view.myId));
-    const away = members.flatMap(({ view }) =>
-      view.peers.filter((peer) => peer.slots.length > 0 && !answering.has(peer.id)),
+    const members = clusterMembersIn(snapshot);
+    if (findLostElectorate(snapshot)) return [];
+    const respondingIds = new Set(members.map((m) => m.view.myId));
+    const downOwners = members.flatMap(({ view }) =>
+      view.peers.filter((peer) => peer.slots.length > 0 && !respondingIds.has(peer.id)),
     );
-    return distinctBy(away, ({ id }) => id)
+    return distinctBy(downOwners, ({ id }) => id)
       .filter((peer) => !mayServeOthers(peer, snapshot))
-      .map((peer) => awayOwner(snapshot, members, peer));
+      .map((peer) => matchDownOwner(snapshot, members, peer));
   },
 });
 
-function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[], peer: ClusterPeer): Found {
-  const node = nodeAt(snapshot, peer.ip, peer.port);
+function matchDownOwner(
+  snapshot: TopologySnapshot,
+  members: readonly ClusterMember[],
+  peer: ClusterPeer,
+): MatchDraft {
+  const node = findNodeAt(snapshot, peer.ip, peer.port);
   const name = node?.name ?? `${peer.ip}:${peer.port}`;
   const replicas = members.filter((m) => m.self.masterId === peer.id);
   return {
@@ -53,16 +57,19 @@ function awayOwner(snapshot: TopologySnapshot, members: readonly ClusterMember[]
     what: text('Slots {0} are not served: their master {1} is not responding', formatSlots(peer.slots), name),
     why: text('Keys in these slots cannot be read or written.'),
     nodes: node ? [node.id] : [],
-    evidence: linesAbout(peer.id, members).slice(0, 6),
-    ...unlessOutOfSight([node], remedyFor(node, replicas), snapshot),
+    evidence: peerLinesAbout(peer.id, members).slice(0, 6),
+    ...withholdIfMasterUnseen([node], remedyForDownOwner(node, replicas), snapshot),
     explains: ['refuses-all'],
   };
 }
 
-function remedyFor(node: NodeSnapshot | undefined, replicas: readonly ClusterMember[]): Found['remedy'] {
+function remedyForDownOwner(
+  node: NodeSnapshot | undefined,
+  replicas: readonly ClusterMember[],
+): MatchDraft['remedy'] {
   if (replicas.length > 0) return { kind: 'takeOver', replicas: replicas.map((r) => r.node.id) };
   return (
-    wakeNodes(node ? [node] : []) ??
+    bringBackRemedy(node ? [node] : []) ??
     text(
       'It has no replica that could take over. Restart the node if it is down, or else tell the others its current address with CLUSTER MEET.',
     )
@@ -78,14 +85,20 @@ export const refusesAll = defineRule({
   repairs: ['allowPartialCoverage'],
   afterMs: 5000,
   find: (snapshot) => {
-    const down = membersIn(snapshot).filter(
+    const downMembers = clusterMembersIn(snapshot).filter(
       (m) => m.view.state === 'fail' && m.node.evidence?.config?.requireFullCoverage === true,
     );
     const claims = slotClaims(snapshot);
-    const served = slotsWhere(claims, ({ claimants }) => claimants.length > 0);
-    const holes = slotsWhere(claims, ({ claimants }) => claimants.length === 0);
-    if (down.length === 0 || served.length === 0 || holes.length === 0 || lostElectorate(snapshot)) return [];
-    const nodes = down.map((m) => m.node);
+    const servedSlots = slotsWhere(claims, ({ claimants }) => claimants.length > 0);
+    const unservedSlots = slotsWhere(claims, ({ claimants }) => claimants.length === 0);
+    if (
+      downMembers.length === 0 ||
+      servedSlots.length === 0 ||
+      unservedSlots.length === 0 ||
+      findLostElectorate(snapshot)
+    )
+      return [];
+    const nodes = downMembers.map((m) => m.node);
     return {
       about: 'cluster',
       what: text('All commands are rejected, even for slots that are served'),
@@ -93,7 +106,7 @@ export const refusesAll = defineRule({
         'With cluster-require-full-coverage yes, a cluster with one missing slot rejects everything.',
       ),
       nodes: idsOf(nodes),
-      evidence: quoteSome(nodes, (n) =>
+      evidence: quoteFirstFew(nodes, (n) =>
         evidenceLine(n, 'cluster_state:fail, cluster-require-full-coverage yes'),
       ),
       remedy: { kind: 'allowPartialCoverage', nodes: idsOf(nodes) },
@@ -112,7 +125,7 @@ export const twoOwners = defineRule({
     const claims = slotClaims(snapshot);
     const slots = slotsWhere(claims, ({ claimants }) => claimants.length > 1);
     if (slots.length === 0) return [];
-    const rivals = new Set(slots.flatMap(([first]) => claimedAt(claims, first)?.claimants ?? []));
+    const rivals = new Set(slots.flatMap(([first]) => claimOfSlot(claims, first)?.claimants ?? []));
     return {
       about: formatSlots(slots),
       what: text('Slots {0} have two owners', formatSlots(slots)),
@@ -133,26 +146,28 @@ export const unassignedSlots = defineRule({
   repairs: ['coverSlots'],
   afterMs: 3000,
   find: (snapshot) => {
-    const members = membersIn(snapshot);
+    const members = clusterMembersIn(snapshot);
     const slots = unownedSlots(snapshot);
     if (slots.length === 0) return [];
-    const strays = snapshot.nodes.flatMap((node) =>
+    const strayKeyLines = snapshot.nodes.flatMap((node) =>
       (node.evidence?.strayKeys ?? [])
         .filter(({ slot }) => includesSlot(slots, slot))
-        .map(({ slot, keys }) => observation(node, `keys in slot ${slot}: ${keys}`)),
+        .map(({ slot, keys }) => observationLine(node, `keys in slot ${slot}: ${keys}`)),
     );
     const count = countSlots(slots);
     return {
       about: formatSlots(slots),
       what:
-        strays.length > 0
+        strayKeyLines.length > 0
           ? text('{0} slots are unassigned, and some contain keys: {1}', count, formatSlots(slots))
           : text('{0} slots are unassigned: {1}', count, formatSlots(slots)),
       why: text('Keys in these slots cannot be read or written.'),
       nodes: [],
       evidence: [
-        ...quoteSome(members, (m) => evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`)),
-        ...strays.slice(0, 6),
+        ...quoteFirstFew(members, (m) =>
+          evidenceLine(m.node, `cluster_slots_assigned:${m.view.slotsAssigned}`),
+        ),
+        ...strayKeyLines.slice(0, 6),
       ],
       remedy: { kind: 'coverSlots', slots },
       explains: ['refuses-all'],
@@ -169,43 +184,43 @@ export const viewsDiffer = defineRule({
   repairs: ['agreeOnSlots'],
   afterMs: 5000,
   find: (snapshot) => {
-    const members = membersIn(snapshot);
-    const groups = groupBy(members, ({ view }) => signatureOf(view));
+    const members = clusterMembersIn(snapshot);
+    const groups = groupBy(members, ({ view }) => viewSignatureOf(view));
     if (groups.length < 2) return [];
-    const [most = [], ...rest] = groups.sort((a, b) => b.length - a.length);
+    const [majority = [], ...minorities] = groups.sort((a, b) => b.length - a.length);
     const claims = slotClaims(snapshot);
-    const ownersBy = members.map((m) => ownersIn(m));
+    const ownersPerMember = members.map((m) => slotOwnerIdsOf(m));
     // Slots with two claimants or none have findings of their own.
     const unowned = unownedSlots(snapshot);
-    const slots = rangesWhere(
-      (s) =>
-        (claimedAt(claims, s)?.claimants.length ?? 0) < 2 &&
-        !includesSlot(unowned, s) &&
-        new Set(ownersBy.map((owners) => owners[s])).size > 1,
+    const slots = slotRangesWhere(
+      (slot) =>
+        (claimOfSlot(claims, slot)?.claimants.length ?? 0) < 2 &&
+        !includesSlot(unowned, slot) &&
+        new Set(ownersPerMember.map((owners) => owners[slot])).size > 1,
     );
     if (slots.length === 0) return [];
-    const differing = rest.flat().map((m) => m.node);
+    const differing = minorities.flat().map((m) => m.node);
     return {
-      about: `${namesOf(differing)} ${formatSlots(slots)}`,
+      about: `${joinNames(differing)} ${formatSlots(slots)}`,
       what: text(
         '{0} and the other nodes disagree about the owner of slots {1}',
-        namesOf(differing),
+        joinNames(differing),
         formatSlots(slots),
       ),
       why: text('Clients are redirected back and forth, or to a node that does not own the slot.'),
       nodes: idsOf(differing),
-      evidence: quoteSome([...most.slice(0, 1), ...rest.flat()], (m) =>
-        observation(m.node, ownerLine(m, slots[0]?.[0])),
+      evidence: quoteFirstFew([...majority.slice(0, 1), ...minorities.flat()], (m) =>
+        observationLine(m.node, ownerLine(m, slots[0]?.[0])),
       ),
       remedy: { kind: 'agreeOnSlots', slots },
     };
   },
 });
 
-function ownersIn({ view }: ClusterMember): (string | undefined)[] {
+function slotOwnerIdsOf({ view }: ClusterMember): (string | undefined)[] {
   const owners: (string | undefined)[] = [];
   for (const { id, slots } of view.peers) {
-    for (const [first, last] of slots) for (let s = first; s <= last; s++) owners[s] = id;
+    for (const [first, last] of slots) for (let slot = first; slot <= last; slot++) owners[slot] = id;
   }
   return owners;
 }
@@ -216,26 +231,26 @@ function ownerLine({ view }: ClusterMember, slot = 0): string {
 }
 
 /** Masters with slots and the number of their replicas, stopped ones included. */
-function replicaCounts(snapshot: TopologySnapshot): (ListedMaster & { replicas: number })[] {
-  const ownLines = new Map(membersIn(snapshot).map(({ self }) => [self.id, self]));
+function countReplicasPerMaster(snapshot: TopologySnapshot): (ListedMaster & { replicas: number })[] {
+  const selfEntries = new Map(clusterMembersIn(snapshot).map(({ self }) => [self.id, self]));
   // An old master that returns follows the new one at once, but its peers hear of that only with its next ping.
   const masterIdOf = (peer: ClusterPeer): string | undefined =>
-    peer.masterId ?? (peer.linkConnected ? ownLines.get(peer.id)?.masterId : undefined);
+    peer.masterId ?? (peer.linkConnected ? selfEntries.get(peer.id)?.masterId : undefined);
   // A pod that does not answer may be that replica, at a new address.
   const allAnswer = snapshot.nodes.every(({ answer }) => answer.kind === 'data');
   const hasLostPod = (peer: ClusterPeer): boolean =>
-    snapshot.origin === 'kubernetes' && allAnswer && !peer.linkConnected && isGone(peer, snapshot);
+    snapshot.origin === 'kubernetes' && allAnswer && !peer.linkConnected && isPeerGone(peer, snapshot);
   return listedMasters(snapshot).map((master) => ({
     ...master,
     // A replica that has failed still counts, since it is reported as a node that is down. One whose pod is gone is not.
-    replicas: master.by.view.peers.filter(
+    replicas: master.reporter.view.peers.filter(
       (p) => masterIdOf(p) === master.line.id && !p.flags.includes('noaddr') && !hasLostPod(p),
     ).length,
   }));
 }
 
 /** A master without a replica, if replicas were planned or other masters have one. Stopped replicas count. */
-export const bareMaster = defineRule({
+export const masterWithoutReplica = defineRule({
   id: 'bare-master',
   needs: ['cluster'],
   uses: ['container'],
@@ -244,47 +259,53 @@ export const bareMaster = defineRule({
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork', 'attachReplica'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const counts = replicaCounts(snapshot);
-    const expected =
+    const counts = countReplicasPerMaster(snapshot);
+    const areReplicasExpected =
       counts.some((c) => c.replicas > 0) || snapshot.nodes.some((n) => n.intended === 'replica');
-    if (!expected) return [];
+    if (!areReplicasExpected) return [];
     // A replica whose machine does not respond is covered by the finding about that machine.
     return counts
       .filter((c) => c.replicas === 0)
-      .map(({ node, by }) => ({ node, by, absent: returning(snapshot, node, by.view) }))
+      .map(({ node, reporter }) => ({
+        node,
+        by: reporter,
+        absent: findFutureReplicas(snapshot, node, reporter.view),
+      }))
       .filter(({ absent }) => !absent.some(({ container }) => container?.machineIsAway))
       .map(({ node, by, absent }) => ({
-        ...(isAloneByChoice(node, snapshot) && { severity: 'info' }),
+        ...(hasNoReplicaByChoice(node, snapshot) && { severity: 'info' }),
         what: text('{0} has no replica', node.name),
         why: text('If it fails, no replica can take over, and its slots are not served.'),
         nodes: [node.id],
-        evidence: [observation(by.node, `lists no replica of ${node.name}`)],
-        remedy: wakeNodes(absent) ?? awaitPods(snapshot, by.view) ?? attachReplica(node),
+        evidence: [observationLine(by.node, `lists no replica of ${node.name}`)],
+        remedy:
+          bringBackRemedy(absent) ?? adviseWaitingForPods(snapshot, by.view) ?? attachReplicaRepair(node),
       }));
   },
 });
 
-const attachReplica = ({ id }: NodeSnapshot) => ({ kind: 'attachReplica', master: id }) as const;
+const attachReplicaRepair = ({ id }: NodeSnapshot) => ({ kind: 'attachReplica', master: id }) as const;
 
 /** A pod that is down has a new address, so the cluster's entry for a replaced master does not lead to it. */
-function awaitPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Text | undefined {
-  const down = nodes.filter(({ pod, answer }) => pod && answer.kind === 'unreachable');
-  if (down.length === 0 || !peers.some((peer) => isMaster(peer) && peer.slots.length === 0)) return undefined;
-  return text('Get {0} running first: an old master returns as a replica.', namesOf(down));
+function adviseWaitingForPods({ nodes }: TopologySnapshot, { peers }: ClusterView): Text | undefined {
+  const downPods = nodes.filter(({ pod, answer }) => pod && answer.kind === 'unreachable');
+  if (downPods.length === 0 || !peers.some((peer) => hasMasterFlag(peer) && peer.slots.length === 0))
+    return undefined;
+  return text('Get {0} running first: an old master returns as a replica.', joinNames(downPods));
 }
 
 /**
  * Nodes that will become replicas of a master when they run again, because it took over their slots while they were
  * down. Nothing records which master that was, but nodes created here belong to the master of the same shard.
  */
-const returning = (
+const findFutureReplicas = (
   snapshot: TopologySnapshot,
   master: NodeSnapshot,
   { peers }: ClusterView,
 ): NodeSnapshot[] =>
   peers
-    .filter((p) => isMaster(p) && p.slots.length === 0)
-    .flatMap((p) => nodeAt(snapshot, p.ip, p.port) ?? [])
+    .filter((p) => hasMasterFlag(p) && p.slots.length === 0)
+    .flatMap((p) => findNodeAt(snapshot, p.ip, p.port) ?? [])
     .filter((n) => snapshot.origin === 'discovered' || n.shard === master.shard);
 
 /** Replicas that could be distributed better. Masters without any have their own finding. */
@@ -296,18 +317,18 @@ export const unevenReplicas = defineRule({
   repairs: ['spreadReplicas'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const counts = replicaCounts(snapshot);
-    const numbers = counts.map((c) => c.replicas);
-    const least = Math.min(...numbers);
-    const most = Math.max(...numbers);
-    if (counts.length < 2 || least === 0 || most - least < 2) return [];
+    const counts = countReplicasPerMaster(snapshot);
+    const replicaCounts = counts.map((c) => c.replicas);
+    const minCount = Math.min(...replicaCounts);
+    const maxCount = Math.max(...replicaCounts);
+    if (counts.length < 2 || minCount === 0 || maxCount - minCount < 2) return [];
     return {
       about: 'cluster',
-      what: text('Replicas are distributed unevenly: {0} to {1} per master', least, most),
+      what: text('Replicas are distributed unevenly: {0} to {1} per master', minCount, maxCount),
       why: text('Masters with few replicas are at the greatest risk.'),
       nodes: [],
-      evidence: counts.map(({ node, by, replicas }) =>
-        observation(by.node, `replicas of ${node.name} that it lists: ${replicas}`),
+      evidence: counts.map(({ node, reporter, replicas }) =>
+        observationLine(reporter.node, `replicas of ${node.name} that it lists: ${replicas}`),
       ),
       remedy: { kind: 'spreadReplicas' },
     };
@@ -315,7 +336,7 @@ export const unevenReplicas = defineRule({
 });
 
 /** The first major version in which nodes can announce a host name to clients (cluster-announce-hostname). */
-const ANNOUNCES = 7;
+const MIN_HOSTNAME_VERSION = 7;
 
 export const unreachableRedirection = defineRule({
   id: 'unreachable-redirection',
@@ -324,10 +345,11 @@ export const unreachableRedirection = defineRule({
   severities: ['info'],
   repairs: ['publishPort'],
   find: (snapshot) => {
-    const unreachable = membersIn(snapshot).filter(({ node }) => {
+    const unreachable = clusterMembersIn(snapshot).filter(({ node }) => {
       const { addressReachable, config } = node.evidence ?? {};
-      const announces = config && (config.announceIp || config.announceHostname || config.announceClientIp);
-      return addressReachable === false && announces === '';
+      const announcedAddress =
+        config && (config.announceIp || config.announceHostname || config.announceClientIp);
+      return addressReachable === false && announcedAddress === '';
     });
     if (unreachable.length === 0) return [];
     const nodes = unreachable.map((m) => m.node);
@@ -338,8 +360,8 @@ export const unreachableRedirection = defineRule({
         'A cluster client connects to the address in MOVED replies, which here is inside a container network.',
       ),
       nodes: idsOf(nodes),
-      evidence: quoteSome(unreachable, (m) =>
-        observation(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
+      evidence: quoteFirstFew(unreachable, (m) =>
+        observationLine(m.node, `no connection from this machine to ${m.self.ip}:${m.self.port}`),
       ),
       remedy: canBePublished(snapshot)
         ? { kind: 'publishPort', nodes: idsOf(nodes) }
@@ -353,11 +375,11 @@ export const unreachableRedirection = defineRule({
 /** Whether every node can publish the port number it announces on this machine, and can announce a host name. */
 function canBePublished({ nodes }: TopologySnapshot): boolean {
   const ports = new Set(nodes.map((n) => n.port));
-  return ports.size === nodes.length && nodes.every(mayAnnounce);
+  return ports.size === nodes.length && nodes.every(canAnnounceHostname);
 }
 
-function mayAnnounce({ answer, container, port, evidence }: NodeSnapshot): boolean {
+function canAnnounceHostname({ answer, container, port, evidence }: NodeSnapshot): boolean {
   if (answer.kind !== 'data' || evidence?.engineIsAway !== false) return false;
-  const itsOwn = container?.publishedPort === undefined || container?.publishedPort === port;
-  return itsOwn && Number.parseInt(answer.server.version, 10) >= ANNOUNCES;
+  const isPortUnmapped = container?.publishedPort === undefined || container?.publishedPort === port;
+  return isPortUnmapped && Number.parseInt(answer.server.version, 10) >= MIN_HOSTNAME_VERSION;
 }

@@ -1,14 +1,14 @@
 // What a move of slots can leave behind: open slots, and keys on a master that does not own them.
 
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
-import { type EvidenceLine, evidenceLine, observation } from '../../../core/model/rules/rule';
-import { formatSlots, rangesOf } from '../../../core/model/slot-ranges';
-import { strandedOn } from '../../../core/model/slots/slot-owners';
+import { type EvidenceLine, evidenceLine, observationLine } from '../../../core/model/rules/rule';
+import { formatSlots, toSlotRanges } from '../../../core/model/slot-ranges';
+import { strandedKeysOn } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { getOrCreate, groupBy } from '../../../core/model/util/collections';
-import { defineRule, type Found, onEach } from '../define-rule';
-import { type ClusterMember, claimedAt, membersIn, slotClaims, unownedSlots } from './cluster-views';
+import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
+import { type ClusterMember, claimOfSlot, clusterMembersIn, slotClaims, unownedSlots } from './cluster-views';
 
 /**
  * Slots whose migration started but never finished. Slots that are open in the same way between the same nodes share a
@@ -22,45 +22,60 @@ export const openSlotsRule = defineRule({
   repairs: ['closeSlots'],
   afterMs: 15_000,
   find: (snapshot) => {
-    const alike = groupBy(opened(snapshot), (open) =>
-      [wayOpen(open), ...[...open.migrating, ...open.importing].map((m) => m.node.id)].join(' '),
+    const similarSlots = groupBy(findOpenSlots(snapshot), (openSlot) =>
+      [
+        classifyOpenSlot(openSlot),
+        ...[...openSlot.migrating, ...openSlot.importing].map((m) => m.node.id),
+      ].join(' '),
     );
-    return alike.map((open) => finding(open, snapshot));
+    return similarSlots.map((openSlot) => matchOpenSlots(openSlot, snapshot));
   },
 });
 
-function finding(alike: readonly [OpenedSlot, ...OpenedSlot[]], snapshot: TopologySnapshot): Found {
-  const [first] = alike;
-  const slots = alike.map((o) => o.slot);
-  const ranges = formatSlots(rangesOf(slots));
-  const who = [...new Set([...first.migrating, ...first.importing])];
-  const way = wayOpen(first);
-  const what = wordsFor(first, ranges);
-  const peerId = who[0]?.view.open.find(({ slot }) => slot === first.slot)?.peerId;
-  const unasked = snapshot.nodes.find((node) => peerId && peerReportOn(node, snapshot)?.id === peerId);
+function matchOpenSlots(
+  similarSlots: readonly [OpenSlotParticipants, ...OpenSlotParticipants[]],
+  snapshot: TopologySnapshot,
+): MatchDraft {
+  const [first] = similarSlots;
+  const slots = similarSlots.map((o) => o.slot);
+  const ranges = formatSlots(toSlotRanges(slots));
+  const involvedMembers = [...new Set([...first.migrating, ...first.importing])];
+  const state = classifyOpenSlot(first);
+  const what = describeOpenSlots(first, ranges);
+  const peerId = involvedMembers[0]?.view.open.find(({ slot }) => slot === first.slot)?.peerId;
+  const unqueriedPeer = snapshot.nodes.find((node) => peerId && peerReportOn(node, snapshot)?.id === peerId);
   return {
-    about: `${way} ${ranges}`,
-    severity: way === 'severalWithKeys' || way === 'notOwner' ? 'error' : 'warning',
-    what: unasked ? text('Slots {0} are open between {1} and {2}', ranges, names(who), unasked.name) : what,
+    about: `${state} ${ranges}`,
+    severity: state === 'severalWithKeys' || state === 'notOwner' ? 'error' : 'warning',
+    what: unqueriedPeer
+      ? text(
+          'Slots {0} are open between {1} and {2}',
+          ranges,
+          memberNames(involvedMembers),
+          unqueriedPeer.name,
+        )
+      : what,
     why: text(
       'While a slot’s migration is unfinished, multi-key commands on that slot are rejected, and the slot cannot be moved again.',
     ),
-    nodes: who.map((m) => m.node.id),
-    evidence: alike.slice(0, 2).flatMap((open) => who.flatMap((m) => lines(m, open))),
+    nodes: involvedMembers.map((m) => m.node.id),
+    evidence: similarSlots
+      .slice(0, 2)
+      .flatMap((openSlot) => involvedMembers.flatMap((m) => openSlotLines(m, openSlot))),
     remedy: { kind: 'closeSlots', slots },
   };
 }
 
-function lines({ node, view }: ClusterMember, { slot }: OpenedSlot): EvidenceLine[] {
-  const keys = keysIn(node, slot);
-  const marks = view.open.filter((o) => o.slot === slot);
-  return marks.flatMap(({ kind, peerId }) => [
+function openSlotLines({ node, view }: ClusterMember, { slot }: OpenSlotParticipants): EvidenceLine[] {
+  const keys = keyCountInSlot(node, slot);
+  const openEntries = view.open.filter((o) => o.slot === slot);
+  return openEntries.flatMap(({ kind, peerId }) => [
     evidenceLine(node, `[${slot}-${kind === 'migrating' ? '>' : '<'}-${peerId.slice(0, 8)}…]`),
-    ...(keys === undefined ? [] : [observation(node, `keys in slot ${slot}: ${keys}`)]),
+    ...(keys === undefined ? [] : [observationLine(node, `keys in slot ${slot}: ${keys}`)]),
   ]);
 }
 
-interface OpenedSlot {
+interface OpenSlotParticipants {
   readonly slot: number;
   readonly migrating: readonly ClusterMember[];
   readonly importing: readonly ClusterMember[];
@@ -69,64 +84,74 @@ interface OpenedSlot {
 }
 
 /** How a slot is open. Each way needs a different repair; redis-cli gives up on `severalWithKeys` and `notOwner`. */
-type WayOpen =
+type OpenSlotState =
   'moving' | 'elsewhere' | 'onlyMigrating' | 'onlyImporting' | 'several' | 'severalWithKeys' | 'notOwner';
 
-function opened(snapshot: TopologySnapshot): OpenedSlot[] {
-  const members = membersIn(snapshot);
-  const ownersOf = (slot: number) => claimedAt(slotClaims(snapshot), slot)?.claimants ?? [];
-  const found = new Map<number, { migrating: ClusterMember[]; importing: ClusterMember[] }>();
+function findOpenSlots(snapshot: TopologySnapshot): OpenSlotParticipants[] {
+  const members = clusterMembersIn(snapshot);
+  const ownersOf = (slot: number) => claimOfSlot(slotClaims(snapshot), slot)?.claimants ?? [];
+  const participantsBySlot = new Map<number, { migrating: ClusterMember[]; importing: ClusterMember[] }>();
   for (const member of members) {
     for (const { slot, kind } of member.view.open) {
-      if (isCopied(member, slot, members)) continue;
-      getOrCreate(found, slot, () => ({ migrating: [], importing: [] }))[kind].push(member);
+      if (isReplicatedFromMaster(member, slot, members)) continue;
+      getOrCreate(participantsBySlot, slot, () => ({ migrating: [], importing: [] }))[kind].push(member);
     }
   }
-  return [...found].sort(([a], [b]) => a - b).map(([slot, at]) => ({ slot, ...at, owners: ownersOf(slot) }));
+  return [...participantsBySlot]
+    .sort(([a], [b]) => a - b)
+    .map(([slot, participants]) => ({ slot, ...participants, owners: ownersOf(slot) }));
 }
 
 /** From version 8.0 on, Valkey replicates open slots. A replica merely repeats those of its master. */
-function isCopied({ self }: ClusterMember, slot: number, members: readonly ClusterMember[]): boolean {
+function isReplicatedFromMaster(
+  { self }: ClusterMember,
+  slot: number,
+  members: readonly ClusterMember[],
+): boolean {
   const master = members.find((m) => m.view.myId === self.masterId);
   return master?.view.open.some((o) => o.slot === slot) ?? false;
 }
 
-function wayOpen({ slot, migrating, importing, owners }: OpenedSlot): WayOpen {
+function classifyOpenSlot({ slot, migrating, importing, owners }: OpenSlotParticipants): OpenSlotState {
   const [source] = migrating;
   const [target] = importing;
   if (source && !owners.includes(source)) return 'notOwner';
   if (importing.length > 1)
-    return importing.some((m) => keysIn(m.node, slot)) ? 'severalWithKeys' : 'several';
+    return importing.some((m) => keyCountInSlot(m.node, slot)) ? 'severalWithKeys' : 'several';
   if (source && target) {
-    const to = source.view.open.find((o) => o.slot === slot)?.peerId;
-    return to === target.view.myId ? 'moving' : 'elsewhere';
+    const targetId = source.view.open.find((o) => o.slot === slot)?.peerId;
+    return targetId === target.view.myId ? 'moving' : 'elsewhere';
   }
   return source ? 'onlyMigrating' : 'onlyImporting';
 }
 
-const keysIn = ({ evidence }: NodeSnapshot, slot: number): number | undefined =>
+const keyCountInSlot = ({ evidence }: NodeSnapshot, slot: number): number | undefined =>
   evidence?.strayKeys?.find((k) => k.slot === slot)?.keys;
 
-const names = (members: readonly ClusterMember[]) => members.map((m) => m.node.name).join(', ');
+const memberNames = (members: readonly ClusterMember[]) => members.map((m) => m.node.name).join(', ');
 
 /** Describes slots that are open in the same way. @param ranges the slots, as text */
-function wordsFor(open: OpenedSlot, ranges: string): Text {
-  const from = names(open.migrating);
-  const to = names(open.importing);
+function describeOpenSlots(openSlot: OpenSlotParticipants, ranges: string): Text {
+  const sourceNames = memberNames(openSlot.migrating);
+  const targetNames = memberNames(openSlot.importing);
   return {
-    moving: text('The migration of slots {0} from {1} to {2} has stalled', ranges, from, to),
+    moving: text('The migration of slots {0} from {1} to {2} has stalled', ranges, sourceNames, targetNames),
     elsewhere: text(
       '{2} is importing slots {0}, but {1} is migrating them to a different node',
       ranges,
-      from,
-      to,
+      sourceNames,
+      targetNames,
     ),
-    onlyMigrating: text('{1} is migrating slots {0}, but no node is importing them', ranges, from),
-    onlyImporting: text('{1} is importing slots {0}, but no node is migrating them', ranges, to),
-    several: text('Several nodes are importing slots {0}: {1}', ranges, to),
-    severalWithKeys: text('Several nodes are importing slots {0} and already hold keys: {1}', ranges, to),
-    notOwner: text('{1} is migrating slots {0}, which it does not own', ranges, from),
-  }[wayOpen(open)];
+    onlyMigrating: text('{1} is migrating slots {0}, but no node is importing them', ranges, sourceNames),
+    onlyImporting: text('{1} is importing slots {0}, but no node is migrating them', ranges, targetNames),
+    several: text('Several nodes are importing slots {0}: {1}', ranges, targetNames),
+    severalWithKeys: text(
+      'Several nodes are importing slots {0} and already hold keys: {1}',
+      ranges,
+      targetNames,
+    ),
+    notOwner: text('{1} is migrating slots {0}, which it does not own', ranges, sourceNames),
+  }[classifyOpenSlot(openSlot)];
 }
 
 export const strandedKeysRule = defineRule({
@@ -136,12 +161,12 @@ export const strandedKeysRule = defineRule({
   severities: ['error'],
   repairs: ['returnKeys'],
   afterMs: 5000,
-  find: onEach(membersIn, ({ node }, snapshot) => {
-    const stranded = strandedOn(node);
+  find: onEachOf(clusterMembersIn, ({ node }, snapshot) => {
+    const stranded = strandedKeysOn(node);
     // Hidden keys may be those of the unassigned slots, which have a finding of their own.
     if (!stranded || (!stranded.slots && unownedSlots(snapshot).length > 0)) return undefined;
     const { keys, slots } = stranded;
-    const ranges = slots && formatSlots(rangesOf(slots.map(({ slot }) => slot)));
+    const ranges = slots && formatSlots(toSlotRanges(slots.map(({ slot }) => slot)));
     return {
       what: ranges
         ? text('{0} has {1} keys in slots that it does not own: {2}', node.name, keys, ranges)
@@ -150,8 +175,8 @@ export const strandedKeysRule = defineRule({
         'Clients are sent to the owner of a slot, so they do not find these keys. Valkey and newer versions of Redis delete them when the master restarts, and Valkey 9 also at a failover.',
       ),
       evidence: slots
-        ? slots.slice(0, 6).map((one) => observation(node, `keys in slot ${one.slot}: ${one.keys}`))
-        : [observation(node, `INFO keyspace counts ${keys} keys more than CLUSTER SLOT-STATS`)],
+        ? slots.slice(0, 6).map((one) => observationLine(node, `keys in slot ${one.slot}: ${one.keys}`))
+        : [observationLine(node, `INFO keyspace counts ${keys} keys more than CLUSTER SLOT-STATS`)],
       remedy: { kind: 'returnKeys', node: node.id },
     };
   }),

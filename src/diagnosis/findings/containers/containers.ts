@@ -1,19 +1,26 @@
 import { formatBytes } from '../../../core/model/format';
-import { namesOf, someNames } from '../../../core/model/node-names';
+import { joinFirstNames, joinNames } from '../../../core/model/node-names';
 import { isPaused } from '../../../core/model/node-presence';
-import { isBelow, type ModulesEvidence } from '../../../core/model/observed/evidence';
-import { HOST, networksOf } from '../../../core/model/rules/networks';
-import { withRecreation } from '../../../core/model/rules/restart-advice';
-import { evidenceLine, idsOf, observation, reconnect } from '../../../core/model/rules/rule';
-import { exitsOf, symptomsOfAbsence } from '../../../core/model/rules/symptoms';
+import { isWithinPath, type ModulesEvidence } from '../../../core/model/observed/evidence';
+import { HOST_NETWORK, networksOf } from '../../../core/model/rules/networks';
+import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
+import { evidenceLine, idsOf, observationLine, reconnectRemedy } from '../../../core/model/rules/rule';
+import { symptomsOfAbsence, symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
-import { processOf, runnerOf } from '../../../core/model/sources';
+import { containerStatusOf, processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
-import { SOON_MS } from '../../../topologies/create/tls';
-import { defineRule, type Found, foundOnce, onEachNode, onNodesThat, quoteSome } from '../define-rule';
+import { requireContainer } from '../../../core/model/topology';
+import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../../topologies/create/tls';
+import {
+  combineMatches,
+  defineRule,
+  type MatchDraft,
+  onEachNode,
+  onNodesWhere,
+  quoteFirstFew,
+} from '../define-rule';
 
-export const cutOff = defineRule({
+export const cutOffFromNetwork = defineRule({
   id: 'cut-off',
   needs: ['container'],
   summary: 'A running node is connected to no network',
@@ -21,64 +28,75 @@ export const cutOff = defineRule({
   repairs: ['joinNetwork'],
   find: (snapshot) =>
     [...new Set(snapshot.nodes.flatMap(({ container }) => container?.cutOffFrom ?? []))].map((network) => {
-      const lost = snapshot.nodes.filter(({ container }) => container?.cutOffFrom === network);
+      const cutOffNodes = snapshot.nodes.filter(({ container }) => container?.cutOffFrom === network);
       return {
         what:
-          lost.length === 1
-            ? text('{0} is cut off from its network', namesOf(lost))
-            : text('{0} nodes are cut off from their network: {1}', lost.length, someNames(lost)),
+          cutOffNodes.length === 1
+            ? text('{0} is cut off from its network', joinNames(cutOffNodes))
+            : text(
+                '{0} nodes are cut off from their network: {1}',
+                cutOffNodes.length,
+                joinFirstNames(cutOffNodes),
+              ),
         why: text('A node that is cut off keeps running, but neither clients nor other nodes can reach it.'),
-        nodes: idsOf(lost),
-        evidence: quoteSome(lost, (node) => observation(node, `${containerOf(node).status}; networks: -`)),
-        remedy: reconnect(lost, network),
-        explains: symptomsOfAbsence(lost, snapshot),
+        nodes: idsOf(cutOffNodes),
+        evidence: quoteFirstFew(cutOffNodes, (node) =>
+          observationLine(node, `${requireContainer(node).status}; networks: -`),
+        ),
+        remedy: reconnectRemedy(cutOffNodes, network),
+        explains: symptomsOfAbsence(cutOffNodes, snapshot),
       };
     }),
 });
 
 /** Certificates that have expired or soon will. The repair renews all of them, because they were issued together. */
-export const endingCertificate = defineRule({
+export const expiringCertificate = defineRule({
   id: 'ending-certificate',
   needs: ['container'],
   summary: 'TLS certificates have expired, or will within a month',
   severities: ['error', 'info'],
   repairs: ['renewCertificates'],
   find: ({ nodes }) => {
-    const certified = nodes.filter((node) => node.evidence?.certificate);
-    const ending = certified.filter((node) => leftMs(node) < SOON_MS);
-    if (ending.length === 0) return [];
-    const ended = ending.filter((node) => leftMs(node) <= 0);
-    const names = namesOf(ended.length > 0 ? ended : ending);
+    const nodesWithCertificate = nodes.filter((node) => node.evidence?.certificate);
+    const expiring = nodesWithCertificate.filter(
+      (node) => remainingValidityMs(node) < CERTIFICATE_EXPIRY_THRESHOLD_MS,
+    );
+    if (expiring.length === 0) return [];
+    const expired = expiring.filter((node) => remainingValidityMs(node) <= 0);
+    const names = joinNames(expired.length > 0 ? expired : expiring);
     return {
       about: 'certificates',
-      severity: ended.length > 0 ? 'error' : 'info',
+      severity: expired.length > 0 ? 'error' : 'info',
       what:
-        ended.length > 0
+        expired.length > 0
           ? text('The certificates of these nodes have expired: {0}', names)
           : text('The certificates of these nodes expire within a month: {0}', names),
       why: text(
         'Clients, replicas and other nodes refuse to connect to a node whose certificate has expired.',
       ),
-      nodes: idsOf(ending),
-      evidence: ending.map((node) => observation(node, `notAfter=${new Date(endOf(node)).toISOString()}`)),
-      remedy: { kind: 'renewCertificates', nodes: idsOf(certified) },
+      nodes: idsOf(expiring),
+      evidence: expiring.map((node) =>
+        observationLine(node, `notAfter=${new Date(certificateExpiryOf(node)).toISOString()}`),
+      ),
+      remedy: { kind: 'renewCertificates', nodes: idsOf(nodesWithCertificate) },
     };
   },
 });
 
 /** Expiry, in ms since 1970. A certificate is worthless once its authority's has expired. */
-function endOf({ evidence }: NodeSnapshot): number {
+function certificateExpiryOf({ evidence }: NodeSnapshot): number {
   const { until, authorityUntil } = evidence?.certificate ?? {};
   return Math.min(until ?? Number.POSITIVE_INFINITY, authorityUntil ?? Number.POSITIVE_INFINITY);
 }
 
-const leftMs = (node: NodeSnapshot): number => endOf(node) - (node.evidence?.at ?? 0);
+const remainingValidityMs = (node: NodeSnapshot): number =>
+  certificateExpiryOf(node) - (node.evidence?.at ?? 0);
 
 /**
  * A node whose certificate does not cover all its current addresses, because it was moved or joined another network.
  * Only the address on the topology's network is a warning, because servers and applications use that one.
  */
-export const foreignCertificate = defineRule({
+export const certificateMissesAddress = defineRule({
   id: 'foreign-certificate',
   needs: ['container'],
   summary: 'A TLS certificate does not cover the current address of its node',
@@ -87,23 +105,23 @@ export const foreignCertificate = defineRule({
   find: onEachNode((node) => {
     const { certificate, container } = node.evidence ?? {};
     const { ip } = node.container ?? {};
-    const has = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
-    const missing = [...has].filter((one) => one && !certificate?.addresses.includes(one));
+    const currentAddresses = new Set([ip, ...(container?.networks ?? []).map(({ address }) => address)]);
+    const missing = [...currentAddresses].filter((one) => one && !certificate?.addresses.includes(one));
     if (!certificate || missing.length === 0) return undefined;
     return {
       severity: missing.includes(ip) ? 'warning' : 'info',
       what: text('The certificate of {0} does not cover its current address', node.name),
       why: text('Clients that verify certificates refuse to connect to it at {0}.', missing.join(', ')),
-      evidence: [observation(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
+      evidence: [observationLine(node, `subjectAltName ${certificate.addresses.join(', ')}`)],
       remedy: { kind: 'renewCertificates', nodes: [node.id] },
     };
   }),
 });
 
 /** Share of a core that rules out waiting for disk or memory, even if others compete for the processor. */
-const BUSY = 0.2;
+const MIN_BUSY_CORE_SHARE = 0.2;
 
-export const hanging = defineRule({
+export const serverHangs = defineRule({
   id: 'hanging',
   needs: ['container'],
   summary: 'A server is busy and does not respond',
@@ -118,7 +136,7 @@ export const hanging = defineRule({
       ),
       evidence: [
         evidenceLine(node, node.answer.kind === 'unreachable' ? node.answer.cause : ''),
-        observation(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
+        observationLine(node, `CPU: ${Math.round((node.evidence?.coreShare ?? 0) * 100)} % of a core`),
       ],
       remedy: node.evidence?.isStartedByHand
         ? text(
@@ -132,12 +150,13 @@ export const hanging = defineRule({
   }),
 });
 
-export const timesOut = ({ container, answer }: NodeSnapshot): boolean =>
+export const isTimingOut = ({ container, answer }: NodeSnapshot): boolean =>
   container?.state === 'running' && answer.kind === 'unreachable' && answer.reason === 'timeout';
 
-const isBusy = (node: NodeSnapshot): boolean => timesOut(node) && (node.evidence?.coreShare ?? 0) >= BUSY;
+const isBusy = (node: NodeSnapshot): boolean =>
+  isTimingOut(node) && (node.evidence?.coreShare ?? 0) >= MIN_BUSY_CORE_SHARE;
 
-interface Affected {
+interface NodeWithDuplicateModules {
   readonly node: NodeSnapshot;
   readonly modules: ModulesEvidence;
 }
@@ -153,46 +172,52 @@ export const modulesTwice = defineRule({
   severities: ['error', 'warning'],
   repairs: ['startNodes', 'loadModulesOnce'],
   find: ({ nodes }) => {
-    const affected = nodes.flatMap((node): Affected[] =>
+    const affected = nodes.flatMap((node): NodeWithDuplicateModules[] =>
       node.evidence?.modules ? [{ node, modules: node.evidence.modules }] : [],
     );
     const running = affected.filter(({ node }) => node.answer.kind === 'data');
-    const ended = affected.filter(({ modules }) => modules.ended !== undefined);
-    return [...ended.map((one) => hasEnded(one, ended)), ...(running.length > 0 ? [willEnd(running)] : [])];
+    const exited = affected.filter(({ modules }) => modules.ended !== undefined);
+    return [
+      ...exited.map((one) => matchExitedNode(one, exited)),
+      ...(running.length > 0 ? [matchNodesThatWillExit(running)] : []),
+    ];
   },
 });
 
-const WHY_TWICE = text(
+const WHY_LOADED_TWICE = text(
   'The image’s entry point loads its modules at every start, and CONFIG REWRITE, which is part of every failover, also adds them to the configuration file. A server exits if it has to load a module twice. Starting or restarting a node from here removes the duplicates first; Docker does not.',
 );
 
-function hasEnded({ node, modules }: Affected, all: readonly Affected[]): Found {
+function matchExitedNode(
+  { node, modules }: NodeWithDuplicateModules,
+  allExited: readonly NodeWithDuplicateModules[],
+): MatchDraft {
   // A container that the engine keeps restarting cannot be started, only re-created.
-  const stopped = node.container?.state === 'exited';
+  const isStopped = node.container?.state === 'exited';
   return {
     severity: 'error',
     what: text('{0} exited because it had to load a module twice', node.name),
-    why: WHY_TWICE,
+    why: WHY_LOADED_TWICE,
     nodes: [node.id],
-    evidence: [evidenceLine(node, modules.ended ?? ''), ...linesOf({ node, modules })],
-    remedy: { kind: stopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] },
-    explains: exitsOf(all.map((one) => one.node)),
+    evidence: [evidenceLine(node, modules.ended ?? ''), ...moduleLines({ node, modules })],
+    remedy: { kind: isStopped ? 'startNodes' : 'loadModulesOnce', nodes: [node.id] },
+    explains: symptomsOfExit(allExited.map((one) => one.node)),
   };
 }
 
-function willEnd(affected: readonly Affected[]): Found {
+function matchNodesThatWillExit(affected: readonly NodeWithDuplicateModules[]): MatchDraft {
   const nodes = affected.map(({ node }) => node);
   return {
     severity: 'warning',
-    what: text('These nodes will not start again when Docker restarts them: {0}', namesOf(nodes)),
-    why: WHY_TWICE,
+    what: text('These nodes will not start again when Docker restarts them: {0}', joinNames(nodes)),
+    why: WHY_LOADED_TWICE,
     nodes: idsOf(nodes),
-    evidence: affected.flatMap(linesOf),
+    evidence: affected.flatMap(moduleLines),
     remedy: { kind: 'loadModulesOnce', nodes: idsOf(nodes) },
   };
 }
 
-const linesOf = ({ node, modules }: Affected) =>
+const moduleLines = ({ node, modules }: NodeWithDuplicateModules) =>
   modules.lines.map((line) => evidenceLine(node, `${modules.configFile}: ${line}`));
 
 /** A data node that stores its data in the container itself, where it is lost with the container. */
@@ -203,26 +228,26 @@ export const noVolume = defineRule({
   severities: ['info'],
   repairs: ['recreateWithVolume'],
   find: (snapshot) => {
-    const exposed = snapshot.nodes.flatMap((node) => {
+    const nodesWithoutVolume = snapshot.nodes.flatMap((node) => {
       const { config, container } = node.evidence ?? {};
       if (!config?.persistent || !container) return [];
       const mounts = container.mounts.map(({ destination }) => destination);
-      return mounts.some((mount) => isBelow(config.dir, mount)) ? [] : { node, dir: config.dir, mounts };
+      return mounts.some((mount) => isWithinPath(config.dir, mount)) ? [] : { node, dir: config.dir, mounts };
     });
-    return foundOnce(exposed, (all) => {
-      const nodes = all.map(({ node }) => node);
+    return combineMatches(nodesWithoutVolume, (items) => {
+      const nodes = items.map(({ node }) => node);
       return {
         what:
-          all.length === 1
-            ? text('{0} stores its data in {1}, which is not on a volume', namesOf(nodes), all[0].dir)
-            : text('The data of {0} is not on a volume', someNames(nodes)),
+          items.length === 1
+            ? text('{0} stores its data in {1}, which is not on a volume', joinNames(nodes), items[0].dir)
+            : text('The data of {0} is not on a volume', joinFirstNames(nodes)),
         why: text('When the container is removed or recreated, its data is lost.'),
         nodes: idsOf(nodes),
-        evidence: all
+        evidence: items
           .slice(0, 3)
           .flatMap(({ node, dir, mounts }) => [
             evidenceLine(node, `dir ${dir}`),
-            observation(node, `mounts: ${mounts.join(', ') || '-'}`),
+            observationLine(node, `mounts: ${mounts.join(', ') || '-'}`),
           ]),
         remedy: { kind: 'recreateWithVolume', nodes: idsOf(nodes) },
       };
@@ -234,11 +259,13 @@ export const noVolume = defineRule({
  * Engines keep reporting an OOM kill after a manual restart, when it no longer matters. It does if the engine did the
  * restart.
  */
-function wasKilled(node: NodeSnapshot): boolean {
-  const { oomKilled, restartCount = 0 } = processOf(node) ?? {};
+function wasOomKilled(node: NodeSnapshot): boolean {
+  const { oomKilled, restartCount = 0 } = processFactsOf(node) ?? {};
   // A pod reports its last end for as long as it exists.
   const isLongAgo = node.pod && 'server' in node.answer && (node.answer.server.uptimeSeconds ?? 0) > 3600;
-  return oomKilled === true && !isLongAgo && (runnerOf(node)?.state !== 'running' || restartCount > 0);
+  return (
+    oomKilled === true && !isLongAgo && (containerStatusOf(node)?.state !== 'running' || restartCount > 0)
+  );
 }
 
 export const outOfMemory = defineRule({
@@ -248,50 +275,50 @@ export const outOfMemory = defineRule({
   summary: 'A server was killed because it ran out of memory',
   severities: ['error'],
   find: onEachNode((node) => {
-    if (!wasKilled(node)) return undefined;
+    if (!wasOomKilled(node)) return undefined;
     return {
       what: text('{0} was killed because it ran out of memory', node.name),
       why: text(
         'Any data that the node had not written to disk is lost, and the node will run out of memory again.',
       ),
       evidence: [
-        evidenceLine(node, `OOMKilled, ${runnerOf(node)?.status}`),
-        observation(node, `memory limit ${formatBytes(processOf(node)?.memoryLimit ?? 0)}`),
+        evidenceLine(node, `OOMKilled, ${containerStatusOf(node)?.status}`),
+        observationLine(node, `memory limit ${formatBytes(processFactsOf(node)?.memoryLimit ?? 0)}`),
       ],
       remedy: text(
         'Give the container more memory, or set maxmemory well below the container’s memory limit.',
       ),
-      explains: exitsOf([node]),
+      explains: symptomsOfExit([node]),
     };
   }),
 });
 
 /** A frozen container: its clock stands still, and its connections stay open but silent. */
-export const paused = defineRule({
+export const containerPaused = defineRule({
   id: 'paused',
   needs: ['container'],
   summary: 'A container is paused',
   severities: ['warning'],
   repairs: ['unpauseNodes'],
-  find: onNodesThat(isPaused, (found, snapshot) => {
-    const ours = found.filter(({ evidence }) => evidence?.isPausedByUs);
+  find: onNodesWhere(isPaused, (pausedNodes, snapshot) => {
+    const pausedByUs = pausedNodes.filter(({ evidence }) => evidence?.isPausedByUs);
     return {
       what:
-        found.length === 1
-          ? text('{0} is paused', namesOf(found))
-          : text('{0} nodes are paused: {1}', found.length, someNames(found)),
+        pausedNodes.length === 1
+          ? text('{0} is paused', joinNames(pausedNodes))
+          : text('{0} nodes are paused: {1}', pausedNodes.length, joinFirstNames(pausedNodes)),
       why:
-        ours.length > 0
+        pausedByUs.length > 0
           ? text(
               'Topology Lab has paused {0} for the start of an old master, and has not finished. Do not unpause it with Docker: it could make the new master copy older data. The repair first makes the old master a replica.',
-              someNames(ours),
+              joinFirstNames(pausedByUs),
             )
           : text(
               'Clients wait for a paused node instead of getting an error. When the node is unpaused, it is unaware that time has passed.',
             ),
-      evidence: quoteSome(found, (node) => evidenceLine(node, containerOf(node).status)),
-      remedy: { kind: 'unpauseNodes', nodes: idsOf(found) },
-      explains: symptomsOfAbsence(found, snapshot),
+      evidence: quoteFirstFew(pausedNodes, (node) => evidenceLine(node, requireContainer(node).status)),
+      remedy: { kind: 'unpauseNodes', nodes: idsOf(pausedNodes) },
+      explains: symptomsOfAbsence(pausedNodes, snapshot),
     };
   }),
 });
@@ -303,27 +330,29 @@ export const portTaken = defineRule({
   summary: 'Two containers need the same port of the host',
   severities: ['warning'],
   find: onEachNode((node) => {
-    const taken = node.evidence?.container?.portTaken;
-    if (!taken) return undefined;
-    const isOnHost = networksOf(node)?.includes(HOST);
+    const conflict = node.evidence?.container?.portTaken;
+    if (!conflict) return undefined;
+    const isOnHostNetwork = networksOf(node)?.includes(HOST_NETWORK);
     return {
-      what: isOnHost
+      what: isOnHostNetwork
         ? text(
             '{0} and {1} both need port {2} of the host’s network, where “-p” has no effect',
             node.name,
-            taken.by,
-            taken.port,
+            conflict.by,
+            conflict.port,
           )
-        : text('{0} and {1} publish the same port, {2}', node.name, taken.by, taken.port),
+        : text('{0} and {1} publish the same port, {2}', node.name, conflict.by, conflict.port),
       why: text('Only one of them can run at a time.'),
-      evidence: [observation(node, `${containerOf(node).status}; ${taken.by}: 0.0.0.0:${taken.port}`)],
-      remedy: withRecreation(
-        isOnHost
+      evidence: [
+        observationLine(node, `${requireContainer(node).status}; ${conflict.by}: 0.0.0.0:${conflict.port}`),
+      ],
+      remedy: withRecreationWarning(
+        isOnHostNetwork
           ? text('Give each server a port of its own, with “--port” or in its configuration file.')
           : text('Recreate one of the containers with a different port.'),
         [node],
       ),
-      explains: exitsOf([node]),
+      explains: symptomsOfExit([node]),
     };
   }),
 });

@@ -1,28 +1,28 @@
 import { ownSlots } from '../../../core/model/cluster-facts';
-import { sentinelViews } from '../../../core/model/health/node-health';
+import { allSentinelViews } from '../../../core/model/health/node-health';
 import { machinesOf } from '../../../core/model/machines';
-import { someNames } from '../../../core/model/node-names';
+import { joinFirstNames } from '../../../core/model/node-names';
 import { idsOf } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
-import { formatSlots, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
+import { formatSlots, mergeSlotRanges, type SlotRange } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { topologyStructure, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { unseenMachinesOf, vitalMachines } from '../../../topologies/create/placement';
-import { MAJORITY_ELECTS } from '../cluster/cluster-membership';
-import { defineRule, type Found } from '../define-rule';
+import { WHY_MAJORITY_MATTERS } from '../cluster/cluster-membership';
+import { defineRule, type MatchDraft } from '../define-rule';
 import { shardsIn } from '../roles';
 
-export const machineAway = defineRule({
+export const machineUnresponsive = defineRule({
   id: 'machine-away',
   needs: ['container'],
   summary: 'A machine of a Swarm is not responding',
   severities: ['warning'],
   find: (snapshot) => {
-    const away = snapshot.nodes.filter(({ container }) => container?.machineIsAway);
-    const unseen = unseenMachinesOf(snapshot).map((machine) =>
-      match(machine, 'unseen', [], {
+    const unresponsiveNodes = snapshot.nodes.filter(({ container }) => container?.machineIsAway);
+    const unseenMachineMatches = unseenMachinesOf(snapshot).map((machine) =>
+      machineMatch(machine, 'unseen', [], {
         what: text(
           'The machine {0} is not responding, and more nodes of this topology may be on it',
           machine,
@@ -33,17 +33,21 @@ export const machineAway = defineRule({
         ),
       }),
     );
-    const known = machinesOf(away).map((machine) => {
-      const there = away.filter(isOn(machine));
-      return match(machine, 'away', there, {
-        what: text('{0} is not responding, and neither are its nodes: {1}', machine, someNames(there)),
+    const knownMachineMatches = machinesOf(unresponsiveNodes).map((machine) => {
+      const onMachine = unresponsiveNodes.filter(isOnMachine(machine));
+      return machineMatch(machine, 'away', onMachine, {
+        what: text(
+          '{0} is not responding, and neither are its nodes: {1}',
+          machine,
+          joinFirstNames(onMachine),
+        ),
         why: text('Until the machine responds again, these nodes are unavailable to the topology.'),
         remedy: text(
           'Start the machine or restore its network connection. Then start any stopped nodes on it.',
         ),
       });
     });
-    return [...known, ...unseen];
+    return [...knownMachineMatches, ...unseenMachineMatches];
   },
 });
 
@@ -61,14 +65,14 @@ export const machineStopped = defineRule({
     // If nothing runs anywhere, that is deliberate.
     const machines = nodes.some(({ container }) => container?.state === 'running') ? machinesOf(nodes) : [];
     return machines.flatMap((machine) => {
-      const there = nodes.filter(isOn(machine));
-      if (!there.every(isStopped)) return [];
-      return match(machine, 'stopped', there, {
-        what: text('All nodes on {0} are stopped: {1}', machine, someNames(there)),
+      const onMachine = nodes.filter(isOnMachine(machine));
+      if (!onMachine.every(isStopped)) return [];
+      return machineMatch(machine, 'stopped', onMachine, {
+        what: text('All nodes on {0} are stopped: {1}', machine, joinFirstNames(onMachine)),
         why: text(
           'Containers do not start by themselves after their machine was switched off. Masters that were replaced in a failover come back as replicas.',
         ),
-        remedy: { kind: 'startNodes', nodes: idsOf(there) },
+        remedy: { kind: 'startNodes', nodes: idsOf(onMachine) },
       });
     });
   },
@@ -77,7 +81,7 @@ export const machineStopped = defineRule({
 /** With fewer masters or sentinels, any failure stops failover, wherever they are. */
 const MIN_VOTERS = 3;
 
-export const vitalMachine = defineRule({
+export const singlePointOfFailure = defineRule({
   id: 'vital-machine',
   needs: ['container'],
   summary: 'If one machine of a Swarm fails, the others cannot take over',
@@ -88,40 +92,47 @@ export const vitalMachine = defineRule({
     const machines = machinesOf(snapshot.nodes);
     // While a machine is away, every other one may be vital. That ends when it returns.
     if (machines.length < 2 || snapshot.nodes.some(({ container }) => container?.machineIsAway)) return [];
-    return [...shardsOnOne(machines, snapshot), ...mostMasters(snapshot), ...mostSentinels(snapshot)];
+    return [
+      ...matchShardsOnOneMachine(machines, snapshot),
+      ...matchMasterMajorityOnMachine(snapshot),
+      ...matchSentinelMajorityOnMachine(snapshot),
+    ];
   },
 });
 
-const isOn =
+const isOnMachine =
   (machine: string) =>
   ({ container }: NodeSnapshot): boolean =>
     container?.machine === machine;
 
-const match = (
+const machineMatch = (
   machine: string,
-  what: string,
+  keyPrefix: string,
   nodes: readonly NodeSnapshot[],
-  said: Pick<Found, 'what' | 'why' | 'remedy'>,
-): Found => ({
-  about: `${what}:${machine}`,
+  description: Pick<MatchDraft, 'what' | 'why' | 'remedy'>,
+): MatchDraft => ({
+  about: `${keyPrefix}:${machine}`,
   nodes: idsOf(nodes),
   // The engines say where a node is. The nodes themselves do not know.
   evidence: [],
-  ...said,
+  ...description,
 });
 
 /** Shards with replicas, all of which are on the machine of their master. */
-function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): Found[] {
+function matchShardsOnOneMachine(machines: readonly string[], snapshot: TopologySnapshot): MatchDraft[] {
   const shards = shardsIn(snapshot).flatMap(({ master, replicas, nodes }) =>
     master && replicas.length > 0 ? [{ master, nodes }] : [],
   );
   return machines.flatMap((machine) => {
-    const there = shards.filter(({ nodes }) => nodes.every(isOn(machine)));
-    if (there.length === 0) return [];
-    const slots = there.reduce<SlotRange[]>((all, { master }) => uniteSlots(all, ownSlots(master)), []);
+    const onMachine = shards.filter(({ nodes }) => nodes.every(isOnMachine(machine)));
+    if (onMachine.length === 0) return [];
+    const slots = onMachine.reduce<SlotRange[]>(
+      (all, { master }) => mergeSlotRanges(all, ownSlots(master)),
+      [],
+    );
     if (snapshot.shape === 'cluster' && slots.length === 0) return [];
-    const nodes = there.flatMap((shard) => shard.nodes);
-    return match(machine, 'shards', nodes, {
+    const nodes = onMachine.flatMap((shard) => shard.nodes);
+    return machineMatch(machine, 'shards', nodes, {
       what:
         snapshot.shape === 'cluster'
           ? text('If {0} fails, slots {1} are not served', machine, formatSlots(slots))
@@ -132,35 +143,35 @@ function shardsOnOne(machines: readonly string[], snapshot: TopologySnapshot): F
   });
 }
 
-function mostMasters(snapshot: TopologySnapshot): Found[] {
+function matchMasterMajorityOnMachine(snapshot: TopologySnapshot): MatchDraft[] {
   const masters = votingMasters(snapshot);
   if (masters.length < MIN_VOTERS) return [];
   return vitalMachines(masters, majorityOf(masters.length)).map((machine) => {
-    const there = masters.filter(isOn(machine));
-    return match(machine, 'masters', there, {
+    const onMachine = masters.filter(isOnMachine(machine));
+    return machineMatch(machine, 'masters', onMachine, {
       what: text(
         'If {0} fails, the cluster stops: {1} of {2} masters are on it',
         machine,
-        there.length,
+        onMachine.length,
         masters.length,
       ),
-      why: MAJORITY_ELECTS,
+      why: WHY_MAJORITY_MATTERS,
       remedy: { kind: 'spreadMasters' },
     });
   });
 }
 
-function mostSentinels(snapshot: TopologySnapshot): Found[] {
+function matchSentinelMajorityOnMachine(snapshot: TopologySnapshot): MatchDraft[] {
   const { sentinels } = topologyStructure(snapshot);
   if (sentinels.length < MIN_VOTERS) return [];
-  const quorum = Math.max(0, ...sentinelViews(snapshot).map(({ view }) => view.quorum));
+  const quorum = Math.max(0, ...allSentinelViews(snapshot).map(({ view }) => view.quorum));
   return vitalMachines(sentinels, Math.max(majorityOf(sentinels.length), quorum)).map((machine) => {
-    const there = sentinels.filter(isOn(machine));
-    return match(machine, 'sentinels', there, {
+    const onMachine = sentinels.filter(isOnMachine(machine));
+    return machineMatch(machine, 'sentinels', onMachine, {
       what: text(
         'If {0} fails, the sentinels cannot fail over: {1} of {2} sentinels are on that machine',
         machine,
-        there.length,
+        onMachine.length,
         sentinels.length,
       ),
       why: text('A failover needs the quorum and a majority of all sentinels.'),

@@ -1,14 +1,14 @@
 import { describeMissing } from '../../../core/model/health/describe-missing';
-import { shellLine } from '../../../core/model/quoting';
-import { observation, type Rule } from '../../../core/model/rules/rule';
+import { shellCommandLine } from '../../../core/model/quoting';
+import { type FindingRule, observationLine } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import { text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
-import { engineOf, ownCommand } from '../../repair/plans/by-hand';
-import { defineRule, quoteSome } from '../define-rule';
+import { labCommandLine, shellAccessOf } from '../../repair/plans/by-hand';
+import { defineRule, quoteFirstFew } from '../define-rule';
 
 /** What follows when the other nodes look for one that is gone. Their own repairs would give it up, with its data. */
-const WITHOUT_A_NODE: readonly RuleId[] = [
+const MISSING_NODE_SYMPTOMS: readonly RuleId[] = [
   'no-master',
   'owner-away',
   'lost-majority',
@@ -52,9 +52,11 @@ const partsRemoved = defineRule({
         '“docker system prune” removes stopped containers and unused networks. The nodes’ saved data is still in their volumes, so the repair can recreate the nodes. If you no longer need a node or its data, remove its volume.',
       ),
       nodes: [],
-      evidence: quoteSome(missing.nodes, (node) => observation(node, `volume ${node.remains.volumeName}`)),
+      evidence: quoteFirstFew(missing.nodes, (node) =>
+        observationLine(node, `volume ${node.remains.volumeName}`),
+      ),
       remedy: { kind: 'rebuild' },
-      explains: [WITHOUT_A_NODE, isDown && ['cut-off', 'exited']],
+      explains: [MISSING_NODE_SYMPTOMS, isDown && ['cut-off', 'exited']],
     };
   },
 });
@@ -68,7 +70,7 @@ const unfinishedRestore = defineRule({
     const { unfinishedRestore } = snapshot;
     if (!unfinishedRestore) return [];
     const { source, backup, volume, isDataWhole } = unfinishedRestore;
-    const common = {
+    const commonFields = {
       about: 'data',
       what: text('The restore or import of "{0}" has not finished', source),
       nodes: [],
@@ -76,27 +78,34 @@ const unfinishedRestore = defineRule({
     };
     if (isDataWhole)
       return {
-        ...common,
+        ...commonFields,
         why: text('No data is missing, but clients may still be unable to read or write it.'),
         remedy: text('The next operation on the topology lets them in again.'),
       };
-    const keep = shellLine(...(engineOf(snapshot).docker ?? ['docker']), 'volume', 'rm', volume);
+    const keepDataCommand = shellCommandLine(
+      ...(shellAccessOf(snapshot).docker ?? ['docker']),
+      'volume',
+      'rm',
+      volume,
+    );
     return {
-      ...common,
+      ...commonFields,
       why: text('The previous data may already have been deleted, and the new data may be incomplete.'),
       remedy:
         backup === undefined
           ? text('Run the restore or import again. To keep the data as it is now instead, run this:')
           : text(
               'Run the restore or import again. To keep the data as it is now instead, run “{0}”. To get the previous data back, use {1} with the backup "{2}":',
-              keep,
+              keepDataCommand,
               userAction('restore'),
               backup,
             ),
-      commands: [backup === undefined ? keep : ownCommand(snapshot, 'restore', backup, '--yes')],
+      commands: [
+        backup === undefined ? keepDataCommand : labCommandLine(snapshot, 'restore', backup, '--yes'),
+      ],
     };
   },
 });
 
 /** These rules need no running node, and no container at all. */
-export const MISSING_PARTS: readonly Rule[] = [partsRemoved, unfinishedRestore];
+export const MISSING_PARTS_RULES: readonly FindingRule[] = [partsRemoved, unfinishedRestore];

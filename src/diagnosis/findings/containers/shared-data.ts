@@ -1,18 +1,18 @@
 import { dataFilesOf } from '../../../core/model/config/data-files';
-import { someNames } from '../../../core/model/node-names';
-import type { DataFile } from '../../../core/model/observed/evidence';
+import { joinFirstNames } from '../../../core/model/node-names';
+import type { ServerDataFile } from '../../../core/model/observed/evidence';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
 
 /** A server's use of a file. Servers of other topologies have no id here. */
-interface Use extends DataFile {
+interface DataFileUse extends ServerDataFile {
   readonly name: string;
   readonly id?: string;
 }
 
-const CONSEQUENCES: Readonly<Record<DataFile['setting'], Text>> = {
+const CONSEQUENCES: Readonly<Record<ServerDataFile['setting'], Text>> = {
   dbfilename: text(
     'Each snapshot overwrites the last one, so a server that restarts may load the keys of another and lose its own.',
   ),
@@ -24,18 +24,21 @@ const CONSEQUENCES: Readonly<Record<DataFile['setting'], Text>> = {
   ),
 };
 
-function usesIn({ nodes }: TopologySnapshot): Use[] {
-  const own = nodes.flatMap((node) => {
+function dataFileUsesIn({ nodes }: TopologySnapshot): DataFileUse[] {
+  const ownUses = nodes.flatMap((node) => {
     const { id, name, evidence } = node;
     return evidence?.container
       ? dataFilesOf(node, evidence, evidence.container.mounts).map((file) => ({ ...file, id, name }))
       : [];
   });
-  const foreign = groupBy(
+  const otherServers = groupBy(
     nodes.flatMap(({ evidence }) => evidence?.otherServers ?? []),
     ({ id }) => id,
   );
-  return [...own, ...foreign.flatMap(([{ name, files }]) => files.map((file) => ({ ...file, name })))];
+  return [
+    ...ownUses,
+    ...otherServers.flatMap(([{ name, files }]) => files.map((file) => ({ ...file, name }))),
+  ];
 }
 
 export const sharedData = defineRule({
@@ -45,10 +48,11 @@ export const sharedData = defineRule({
   // Nothing is lost until one of them restarts.
   severities: ['info'],
   find: (snapshot) => {
-    const shared = groupBy(usesIn(snapshot), ({ machine, place }) => `${machine} ${place}`).filter(
-      (uses) => uses.length > 1 && uses.some(({ writes }) => writes) && uses.some(({ id }) => id),
-    );
-    return groupBy(shared, (uses) => uses.map(({ name }) => name).join()).map((files): Found => {
+    const sharedFiles = groupBy(
+      dataFileUsesIn(snapshot),
+      ({ machine, place }) => `${machine} ${place}`,
+    ).filter((uses) => uses.length > 1 && uses.some(({ writes }) => writes) && uses.some(({ id }) => id));
+    return groupBy(sharedFiles, (uses) => uses.map(({ name }) => name).join()).map((files): MatchDraft => {
       const [servers] = files;
       const ids = servers.flatMap(({ id }) => id ?? []);
       const settings = files.map(([{ setting }]) => setting);
@@ -57,13 +61,13 @@ export const sharedData = defineRule({
         about: [...ids, ...settings].join(' '),
         what: text(
           '{0} store their data in the same place: {1}',
-          someNames(servers),
+          joinFirstNames(servers),
           files.map(([{ place }]) => place).join(', '),
         ),
         brief: text('shares its data files with another server'),
         why: joinTexts(consequences, ' ') ?? text(''),
         nodes: ids,
-        evidence: quoteSome(files.flat(), ({ name, setting, place }) => ({
+        evidence: quoteFirstFew(files.flat(), ({ name, setting, place }) => ({
           node: name,
           words: `(${setting} → ${place})`,
         })),

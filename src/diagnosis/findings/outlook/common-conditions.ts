@@ -1,46 +1,49 @@
-import { someNames } from '../../../core/model/node-names';
+import { joinFirstNames } from '../../../core/model/node-names';
 import type { FailoverCondition, Finding } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { dataNodes, nodeAt, observedRole } from '../../../core/model/topology';
+import { dataNodes, findNodeAt, observedRole } from '../../../core/model/topology';
 import { mastersWithoutSurvivor } from '../replication/master-loss';
-import { demandingReplicas, possibleLinks } from './failover-readiness';
+import { possibleReplicationLinks, replicasThatWouldRejectWrites } from './failover-readiness';
 
 // What the failover conditions of Sentinel and of Cluster share.
 
-export type Doubt = Pick<FailoverCondition, 'outcome' | 'reason'> | undefined;
+export type ConditionObjection = Pick<FailoverCondition, 'outcome' | 'reason'> | undefined;
 
-export interface Definition extends Pick<FailoverCondition, 'id' | 'what'> {
+export interface ConditionDefinition extends Pick<FailoverCondition, 'id' | 'what'> {
   /** Each warning or error of these rules violates it. */
   readonly rules: readonly RuleId[];
-  readonly concerns?: (finding: Finding, snapshot: TopologySnapshot) => boolean;
+  readonly isRelevant?: (finding: Finding, snapshot: TopologySnapshot) => boolean;
   /** Whether a failover may work although it is violated, by these findings or by none. Never, if omitted. */
-  readonly isSurvivable?: (against: readonly Finding[], snapshot: TopologySnapshot) => boolean;
+  readonly isSurvivable?: (violations: readonly Finding[], snapshot: TopologySnapshot) => boolean;
   /** Undefined if the snapshot confirms it. */
-  readonly doubt: (snapshot: TopologySnapshot) => Doubt;
+  readonly check: (snapshot: TopologySnapshot) => ConditionObjection;
 }
 
-type Named = readonly { readonly name: string }[];
+type NamedItems = readonly { readonly name: string }[];
 
-const doubtAbout =
+const createObjectionFactory =
   (outcome: 'violated' | 'notChecked') =>
-  (nodes: Named, reason: (names: string) => Text): Doubt =>
-    nodes.length > 0 ? { outcome, reason: reason(someNames([...new Set(nodes)])) } : undefined;
+  (nodes: NamedItems, reason: (names: string) => Text): ConditionObjection =>
+    nodes.length > 0 ? { outcome, reason: reason(joinFirstNames([...new Set(nodes)])) } : undefined;
 
-export const violatedOn = doubtAbout('violated');
+export const violatedOn = createObjectionFactory('violated');
 
-export const unknownOn = doubtAbout('notChecked');
+export const notCheckedOn = createObjectionFactory('notChecked');
 
-export const notChecked = (reason: Text): NonNullable<Doubt> => ({ outcome: 'notChecked', reason });
+export const notChecked = (reason: Text): NonNullable<ConditionObjection> => ({
+  outcome: 'notChecked',
+  reason,
+});
 
 /** @param lacksReply whether we have no reply of a node to that command */
 export const unavailableOn = (
   nodes: readonly NodeSnapshot[],
   command: string,
   lacksReply: (node: NodeSnapshot) => boolean,
-): Doubt =>
-  unknownOn(nodes.filter(lacksReply), (names) => text('{0} is not available on {1}', command, names));
+): ConditionObjection =>
+  notCheckedOn(nodes.filter(lacksReply), (names) => text('{0} is not available on {1}', command, names));
 
 /** Whether a node is known to be stopped or paused, so that it takes no part in a failover. */
 export const isHalted = ({ container }: NodeSnapshot): boolean =>
@@ -55,63 +58,63 @@ export const withoutHalted = (nodes: readonly NodeSnapshot[]): NodeSnapshot[] =>
 /**
  * Whether an address that other nodes report is that of a halted node. A stopped container may have lost its address, but
  * is the only explanation for an unknown one if all other nodes answer.
- * @param kind the nodes that it may belong to
+ * @param candidates the nodes that it may belong to
  */
 export function isHaltedAt(
   snapshot: TopologySnapshot,
-  kind: readonly NodeSnapshot[],
+  candidates: readonly NodeSnapshot[],
   ip: string,
   port: number,
 ): boolean {
-  const node = nodeAt(snapshot, ip, port);
-  return node ? isHalted(node) : kind.some(isHalted) && withoutHalted(kind).every(observedRole);
+  const node = findNodeAt(snapshot, ip, port);
+  return node ? isHalted(node) : candidates.some(isHalted) && withoutHalted(candidates).every(observedRole);
 }
 
 /** The failover is due, and only its course will show whether it works. */
-export const MASTER_HALTED: Doubt = {
+export const MASTER_HALTED: ConditionObjection = {
   outcome: 'violated',
   reason: text('the master is not running, and has not been replaced yet'),
 };
 
 /** The nodes whose state is unknown. */
-export const unanswered = (nodes: readonly NodeSnapshot[]): Doubt =>
-  unknownOn(
+export const checkAllResponded = (nodes: readonly NodeSnapshot[]): ConditionObjection =>
+  notCheckedOn(
     withoutHalted(nodes).filter((node) => !observedRole(node) && node.answer.kind !== 'notAsked'),
     (names) => text('no answer from {0}', names),
   ) ??
-  unknownOn(
+  notCheckedOn(
     withoutHalted(nodes).filter((node) => !observedRole(node)),
     (names) => text('{0} could not be queried', names),
   );
 
-export const inOneContainer = (snapshot: TopologySnapshot): Doubt =>
+export const checkSeparateContainers = (snapshot: TopologySnapshot): ConditionObjection =>
   violatedOn(mastersWithoutSurvivor(snapshot), (names) =>
     text('the replicas of {0} run in their master’s container, so they stop when it stops', names),
   );
 
-const withoutConfig = (snapshot: TopologySnapshot): Doubt =>
-  unanswered(dataNodes(snapshot)) ??
+const checkConfigAvailable = (snapshot: TopologySnapshot): ConditionObjection =>
+  checkAllResponded(dataNodes(snapshot)) ??
   unavailableOn(withoutHalted(dataNodes(snapshot)), 'CONFIG GET', ({ evidence }) => !evidence?.config);
 
-export const logins: Definition = {
+export const loginsCondition: ConditionDefinition = {
   id: 'logins',
   what: text('The other nodes can log in to a new master'),
   rules: ['failover-login', 'link-without-password', 'link-wrong-password'],
-  doubt: (snapshot) =>
-    withoutConfig(snapshot) ??
+  check: (snapshot) =>
+    checkConfigAvailable(snapshot) ??
     unavailableOn(
-      possibleLinks(snapshot).map(({ master }) => master),
+      possibleReplicationLinks(snapshot).map(({ master }) => master),
       'ACL',
       ({ evidence }) => !evidence?.deniedCommands,
     ),
 };
 
-export const writes: Definition = {
+export const writesCondition: ConditionDefinition = {
   id: 'writes',
   what: text('A new master has enough replicas to accept writes'),
   rules: ['failover-writes'],
-  doubt: (snapshot) =>
-    violatedOn(demandingReplicas(snapshot, withoutHalted), (names) =>
+  check: (snapshot) =>
+    violatedOn(replicasThatWouldRejectWrites(snapshot, withoutHalted), (names) =>
       text('“{0}” is set on {1}', 'min-replicas-to-write', names),
-    ) ?? withoutConfig(snapshot),
+    ) ?? checkConfigAvailable(snapshot),
 };

@@ -1,7 +1,7 @@
 import type { FailoverCondition } from '../../../core/model/rules/rule';
 import { type Text, text } from '../../../core/model/text';
 
-export const outcomeWords = ({ outcome }: FailoverCondition): Text =>
+export const describeConditionOutcome = ({ outcome }: FailoverCondition): Text =>
   ({ confirmed: text('confirmed'), violated: text('violated'), notChecked: text('not checked') })[outcome];
 
 /** The condition that decides the outlook; undefined if all are confirmed. */

@@ -1,6 +1,6 @@
 import { ownSlots, selfPeer } from '../../../core/model/cluster-facts';
-import { someNames } from '../../../core/model/node-names';
-import { isWritten } from '../../../core/model/rules/owners-choice';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { isConfiguredAtStart } from '../../../core/model/rules/owners-choice';
 import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
@@ -8,26 +8,33 @@ import { text } from '../../../core/model/text';
 import { dataNodes, hasChosenNodes } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { LINK_INPUTS } from '../../links/ends';
-import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
-import { MAJORITY_ELECTS } from '../cluster/cluster-membership';
-import { membersIn } from '../cluster/cluster-views';
-import { defineRule, type Found, foundOnce, onNodesThat, quoteSome, splitByChoice } from '../define-rule';
+import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { WHY_MAJORITY_MATTERS } from '../cluster/cluster-membership';
+import { clusterMembersIn } from '../cluster/cluster-views';
+import {
+  combineMatches,
+  defineRule,
+  type MatchDraft,
+  onNodesWhere,
+  quoteFirstFew,
+  splitByChoice,
+} from '../define-rule';
 import { brokenLinks } from '../replication/replication-links';
 import { shardsIn } from '../roles';
-import { opinionsIn } from '../sentinel/sentinel-views';
+import { monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
 // What works today, but would make a failover fail or leave a node behind.
 
-const mayBeMaster = ({ answer }: NodeSnapshot): boolean =>
+const canBeMaster = ({ answer }: NodeSnapshot): boolean =>
   answer.kind === 'data' && (answer.replication.role === 'master' || answer.replication.priority !== 0);
 
 /** Each data node with every other node of its shard that it may have to replicate. */
-export const possibleLinks = (
+export const possibleReplicationLinks = (
   snapshot: TopologySnapshot,
 ): { replica: NodeSnapshot; master: NodeSnapshot }[] =>
   shardsIn(snapshot).flatMap(({ nodes }) =>
     nodes
-      .filter(mayBeMaster)
+      .filter(canBeMaster)
       .flatMap((master) => nodes.filter((n) => n !== master).map((replica) => ({ replica, master }))),
   );
 
@@ -40,44 +47,46 @@ export const failoverLogin = defineRule({
   repairs: ['setMasterPassword'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const unlinked = new Set(brokenLinks(snapshot).map(({ node }) => node));
-    const failing = possibleLinks(snapshot).flatMap(({ replica, master }) => {
-      if (unlinked.has(replica) || unlinked.has(master)) return [];
+    const nodesWithBrokenLink = new Set(brokenLinks(snapshot).map(({ node }) => node));
+    const failingLogins = possibleReplicationLinks(snapshot).flatMap(({ replica, master }) => {
+      if (nodesWithBrokenLink.has(replica) || nodesWithBrokenLink.has(master)) return [];
       const mismatch = loginMismatch({ kind: 'replication', from: replica, to: master });
       return mismatch ? { replica, mismatch } : [];
     });
-    if (failing.length === 0) return [];
-    const nodes = [...new Set(failing.map(({ replica }) => replica))];
+    if (failingLogins.length === 0) return [];
+    const nodes = [...new Set(failingLogins.map(({ replica }) => replica))];
     const lacksPassword = nodes.every(
       ({ evidence }) => !evidence?.config?.masterLogin && evidence?.config?.access.unnamed !== 'open',
     );
     return {
       // Nothing fails over by itself in plain replication.
       severity: snapshot.shape === 'replication' ? 'info' : 'warning',
-      what: text('After a failover, {0} would be unable to log in to the new master', someNames(nodes)),
+      what: text('After a failover, {0} would be unable to log in to the new master', joinFirstNames(nodes)),
       why: text(
         'Any node can become a replica, so all other nodes must accept the password in its masterauth.',
       ),
       nodes: idsOf(nodes),
-      evidence: failing.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
-      remedy: lacksPassword ? { kind: 'setMasterPassword', nodes: idsOf(nodes) } : USE_ONE_PASSWORD,
+      evidence: failingLogins.slice(0, 3).flatMap(({ mismatch }) => mismatch.evidence),
+      remedy: lacksPassword ? { kind: 'setMasterPassword', nodes: idsOf(nodes) } : SAME_PASSWORD_ADVICE,
     };
   },
 });
 
 /**
  * The replicas that would reject writes as masters, because they ask for more replicas than they would have.
- * @param counted which of a shard's replicas count
+ * @param selectCounted which of a shard's replicas count
  */
-export const demandingReplicas = (
+export const replicasThatWouldRejectWrites = (
   snapshot: TopologySnapshot,
-  counted = (replicas: readonly NodeSnapshot[]): readonly NodeSnapshot[] => replicas,
+  selectCounted = (replicas: readonly NodeSnapshot[]): readonly NodeSnapshot[] => replicas,
 ): NodeSnapshot[] =>
   shardsIn(snapshot).flatMap(({ master, replicas }) =>
     master
       ? replicas.filter((node) => {
           const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
-          return mayBeMaster(node) && minReplicasMaxLag > 0 && minReplicasToWrite >= counted(replicas).length;
+          return (
+            canBeMaster(node) && minReplicasMaxLag > 0 && minReplicasToWrite >= selectCounted(replicas).length
+          );
         })
       : [],
   );
@@ -91,11 +100,11 @@ export const failoverWrites = defineRule({
   find: (snapshot) => {
     // Whoever sets this for a topology that is created here wants to see its effect.
     if (snapshot.shape === 'replication' || snapshot.origin === 'created') return [];
-    return foundOnce(demandingReplicas(snapshot), (nodes) => ({
-      what: text('After a failover, {0} would reject writes for lack of replicas', someNames(nodes)),
+    return combineMatches(replicasThatWouldRejectWrites(snapshot), (nodes) => ({
+      what: text('After a failover, {0} would reject writes for lack of replicas', joinFirstNames(nodes)),
       why: text('Until the old master is back, the new one has one replica fewer.'),
       nodes: idsOf(nodes),
-      evidence: quoteSome(nodes, (node) =>
+      evidence: quoteFirstFew(nodes, (node) =>
         evidenceLine(node, `min-replicas-to-write ${node.evidence?.config?.minReplicasToWrite}`),
       ),
       remedy: text('Add a replica, or lower min-replicas-to-write.'),
@@ -109,16 +118,17 @@ export const noReplica = defineRule({
   severities: ['warning', 'info'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const [only, ...others] = dataNodes(snapshot);
-    if (only?.answer.kind !== 'data' || others.length > 0 || opinionsIn(snapshot).length === 0) return [];
-    const { replication } = only.answer;
+    const [onlyNode, ...others] = dataNodes(snapshot);
+    if (onlyNode?.answer.kind !== 'data' || others.length > 0 || monitoringSentinelsIn(snapshot).length === 0)
+      return [];
+    const { replication } = onlyNode.answer;
     if (replication.role !== 'master' || replication.replicas.length > 0) return [];
     return {
       ...(hasChosenNodes(snapshot) && { severity: 'info' }),
-      what: text('{0} has no replica', only.name),
+      what: text('{0} has no replica', onlyNode.name),
       why: text('If the master fails, the sentinels have no replica to promote.'),
-      nodes: [only.id],
-      evidence: [evidenceLine(only, 'connected_slaves:0')],
+      nodes: [onlyNode.id],
+      evidence: [evidenceLine(onlyNode, 'connected_slaves:0')],
       remedy: text('Add a replica, or set replicaof on the server that was meant to be one.'),
     };
   },
@@ -137,30 +147,30 @@ export const failoverDisabled = defineRule({
   repairs: ['setConfig'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const disabled = shardsIn(snapshot).flatMap(({ master, replicas }) =>
+    const disabledReplicas = shardsIn(snapshot).flatMap(({ master, replicas }) =>
       master && ownSlots(master).length > 0 && replicas.every(neverFailsOver) ? replicas : [],
     );
-    const matchOf = (nodes: readonly NodeSnapshot[]): Found => ({
-      what: text('Automatic failover is turned off on {0}', someNames(nodes)),
+    const matchOf = (nodes: readonly NodeSnapshot[]): MatchDraft => ({
+      what: text('Automatic failover is turned off on {0}', joinFirstNames(nodes)),
       why: text('If the master of such a replica fails, there is no other replica that can take over.'),
       nodes: idsOf(nodes),
-      evidence: quoteSome(nodes, (node) => evidenceLine(node, 'cluster-replica-no-failover yes')),
+      evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, 'cluster-replica-no-failover yes')),
       remedy: { kind: 'setConfig', nodes: idsOf(nodes), settings: { 'cluster-replica-no-failover': 'no' } },
     });
     return splitByChoice(
-      disabled,
-      (node) => isWritten(node, snapshot, 'cluster-replica-no-failover', 'yes'),
+      disabledReplicas,
+      (node) => isConfiguredAtStart(node, snapshot, 'cluster-replica-no-failover', 'yes'),
       (nodes) => (nodes.length === 0 ? [] : [matchOf(nodes)]),
     );
   },
 });
 
 /** The default of the servers, in milliseconds. */
-const USUAL_NODE_TIMEOUT_MS = 15_000;
+const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
-const timeoutOf = ({ evidence }: NodeSnapshot) => Number(evidence?.settings?.['cluster-node-timeout']);
+const nodeTimeoutMsOf = ({ evidence }: NodeSnapshot) => Number(evidence?.settings?.['cluster-node-timeout']);
 
-const hasShortTimeout = (node: NodeSnapshot) => selfPeer(node) && timeoutOf(node) < MIN_NODE_TIMEOUT_MS;
+const hasShortTimeout = (node: NodeSnapshot) => selfPeer(node) && nodeTimeoutMsOf(node) < MIN_NODE_TIMEOUT_MS;
 
 export const shortNodeTimeout = defineRule({
   id: 'short-node-timeout',
@@ -169,16 +179,18 @@ export const shortNodeTimeout = defineRule({
   severities: ['warning'],
   repairs: ['setConfig'],
   afterMs: 5000,
-  find: onNodesThat(hasShortTimeout, (nodes) => ({
-    what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, someNames(nodes)),
+  find: onNodesWhere(hasShortTimeout, (nodes) => ({
+    what: text('The node timeout is under {0} ms on {1}', MIN_NODE_TIMEOUT_MS, joinFirstNames(nodes)),
     why: text(
       'cluster-node-timeout is in milliseconds, not seconds. Even a very short delay can cause a failover, or make the cluster reject commands.',
     ),
-    evidence: quoteSome(nodes, (node) => evidenceLine(node, `cluster-node-timeout ${timeoutOf(node)}`)),
+    evidence: quoteFirstFew(nodes, (node) =>
+      evidenceLine(node, `cluster-node-timeout ${nodeTimeoutMsOf(node)}`),
+    ),
     remedy: {
       kind: 'setConfig',
       nodes: idsOf(nodes),
-      settings: { 'cluster-node-timeout': String(USUAL_NODE_TIMEOUT_MS) },
+      settings: { 'cluster-node-timeout': String(DEFAULT_NODE_TIMEOUT_MS) },
     },
     explains: [{ rules: ['settings-differ'], on: idsOf(nodes) }],
   })),
@@ -197,21 +209,21 @@ export const tooFewMasters = defineRule({
   severities: ['warning', 'info'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const [member] = membersIn(snapshot);
+    const [member] = clusterMembersIn(snapshot);
     if (member?.view.state !== 'ok') return [];
     const { peers } = member.view;
-    const voters = peers.filter(({ slots }) => slots.length > 0).length;
+    const voterCount = peers.filter(({ slots }) => slots.length > 0).length;
     // Whoever creates a cluster with one master here wants the cluster protocol, not failover.
-    if (voters === 1 && snapshot.origin === 'created') return [];
-    if (voters >= 3 || !peers.some(({ masterId }) => masterId !== undefined)) return [];
+    if (voterCount === 1 && snapshot.origin === 'created') return [];
+    if (voterCount >= 3 || !peers.some(({ masterId }) => masterId !== undefined)) return [];
     const isManaged = !sourceCan(snapshot, 'members') && seemsManaged(member.node);
     return {
       about: 'cluster',
       ...((hasChosenNodes(snapshot) || isManaged) && { severity: 'info' }),
       what: text('No replica can be elected: fewer than 3 masters serve slots'),
-      why: MAJORITY_ELECTS,
+      why: WHY_MAJORITY_MATTERS,
       nodes: [],
-      evidence: [evidenceLine(member.node, `cluster_size:${voters}`)],
+      evidence: [evidenceLine(member.node, `cluster_size:${voterCount}`)],
       remedy: isManaged
         ? text(
             'A managed service promotes replicas itself; that was not checked. If this is not a managed service, use at least 3 masters.',

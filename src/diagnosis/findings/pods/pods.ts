@@ -2,18 +2,18 @@ import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { nodeHealth, whyNotAsked } from '../../../core/model/health/node-health';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import { maskSecrets } from '../../../core/model/mask';
-import { someNames } from '../../../core/model/node-names';
-import { shortStatus } from '../../../core/model/observed/pod-facts';
-import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { shortPodStatus } from '../../../core/model/observed/pod-facts';
+import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import { symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import { render, type Text, text } from '../../../core/model/text';
 import { userAction } from '../../../core/model/user-actions';
 import { groupBy } from '../../../core/model/util/collections';
-import { describeLine, logLine } from '../../kubernetes/kubectl-lines';
+import { kubectlDescribeLine, kubectlLogsLine } from '../../kubernetes/kubectl-lines';
 import { isRestarting } from '../containers/exits';
-import { defineRule, type Explained, type Found, quoteSome } from '../define-rule';
-import { tryCommand } from '../next-step';
-import { type InPod, inPods, podNames } from './services';
+import { defineRule, type MatchDraft, quoteFirstFew, type SymptomList } from '../define-rule';
+import { adviseRunning } from '../next-step';
+import { type PodNode, podNames, podNodesOf } from './services';
 
 export const podNotRunning = defineRule({
   id: 'pod-not-running',
@@ -24,25 +24,25 @@ export const podNotRunning = defineRule({
   afterMs: 10_000,
   find: (snapshot) =>
     groupBy(
-      inPods(snapshot.nodes).filter(({ pod }) => pod.state === 'waiting' || pod.state === 'exited'),
+      podNodesOf(snapshot.nodes).filter(({ pod }) => pod.state === 'waiting' || pod.state === 'exited'),
       ({ pod }) => pod.status,
-    ).map((nodes): Found => {
+    ).map((nodes): MatchDraft => {
       const [{ pod, evidence }] = nodes;
-      const said = pod.waitsFor && (evidence?.fatalLine ?? evidence?.log?.at(-1)?.message);
+      const initLogMessage = pod.waitsFor && (evidence?.fatalLine ?? evidence?.log?.at(-1)?.message);
       return {
-        what: said
+        what: initLogMessage
           ? text(
               '{0} is not running, because its init container {1} does not finish: {2}',
               podNames(nodes),
               pod.waitsFor,
-              maskSecrets(said),
+              maskSecrets(initLogMessage),
             )
           : text('{0} is not running: {1}', podNames(nodes), pod.status),
-        brief: text('{0}', shortStatus(pod)),
+        brief: text('{0}', shortPodStatus(pod)),
         why: text('It serves no clients, and takes no part in replication or a failover.'),
         nodes: idsOf(nodes),
-        evidence: quoteSome(nodes, (node) => evidenceLine(node, node.pod.status)),
-        remedy: tryCommand(pod.waitsFor ? logLine(pod) : describeLine(pod)),
+        evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, node.pod.status)),
+        remedy: adviseRunning(pod.waitsFor ? kubectlLogsLine(pod) : kubectlDescribeLine(pod)),
         explains: symptomsOfAbsence(nodes, snapshot),
       };
     }),
@@ -55,9 +55,9 @@ export const podNotReady = defineRule({
   // Charts wait up to 20 s before the first probe.
   afterMs: 30_000,
   find: ({ nodes }) =>
-    groupBy(inPods(nodes), ({ pod }) => pod.uid)
-      .filter((same) => same.every((node) => 'server' in node.answer && !isRestarting(node)))
-      .flatMap(([node]): Found | [] => {
+    groupBy(podNodesOf(nodes), ({ pod }) => pod.uid)
+      .filter((podNodes) => podNodes.every((node) => 'server' in node.answer && !isRestarting(node)))
+      .flatMap(([node]): MatchDraft | [] => {
         const { pod } = node;
         if (pod.notReady === undefined || pod.isTerminating) return [];
         return {
@@ -67,13 +67,13 @@ export const podNotReady = defineRule({
           ),
           nodes: [node.id],
           evidence: [evidenceLine(node, pod.notReady)],
-          remedy: tryCommand(describeLine(pod)),
+          remedy: adviseRunning(kubectlDescribeLine(pod)),
         };
       }),
 });
 
 /** Pods that have restarted since have the new password, and the others turn them away. */
-const OF_CHANGED_PASSWORD: Explained = [
+const CHANGED_PASSWORD_SYMPTOMS: SymptomList = [
   'link-wrong-password',
   'restarting',
   'pod-not-ready',
@@ -81,19 +81,19 @@ const OF_CHANGED_PASSWORD: Explained = [
   'unreachable-replica',
 ];
 
-function howToAsk(node: InPod): Text {
+function adviseOnPodAccess(node: PodNode): Text {
   const { answer, pod } = node;
   const reason = answer.kind === 'notAsked' ? answer.reason : undefined;
-  const changed = changedSecretOf(node);
-  if (changed !== undefined)
+  const changedSecret = changedSecretOf(node);
+  if (changedSecret !== undefined)
     return text(
       'Put the old password back into the Secret {0}, or restart these pods, the replicas first. Until then, a pod that restarts gets another password than the others.',
-      changed,
+      changedSecret,
     );
   if (reason === 'outOfReach')
     return text(
       'Check that you may forward ports in this namespace, and that the server listens on 127.0.0.1 too. {0}',
-      tryCommand(describeLine(pod)),
+      adviseRunning(kubectlDescribeLine(pod)),
     );
   if (reason === 'untrusted')
     return text('Check that you may read the Secret with the pod’s certificates, and that it has their CA.');
@@ -111,14 +111,14 @@ function howToAsk(node: InPod): Text {
       );
 }
 
-function whatIsUnchecked(same: readonly [InPod, ...InPod[]]): Text {
-  const changed = changedSecretOf(same[0]);
-  return changed === undefined
-    ? text('{0} could not be queried: {1}', someNames(same), whyNotAsked(same[0]) ?? '')
+function describeUnqueriedPods(podNodes: readonly [PodNode, ...PodNode[]]): Text {
+  const changedSecret = changedSecretOf(podNodes[0]);
+  return changedSecret === undefined
+    ? text('{0} could not be queried: {1}', joinFirstNames(podNodes), whyNotAsked(podNodes[0]) ?? '')
     : text(
         'The Secret {1} was changed after {0} had started, and its password is rejected there',
-        someNames(same),
-        changed,
+        joinFirstNames(podNodes),
+        changedSecret,
       );
 }
 
@@ -130,44 +130,46 @@ export const podNotChecked = defineRule({
   afterMs: 3000,
   find: ({ nodes }) =>
     groupBy(
-      inPods(nodes).filter(({ answer }) => answer.kind === 'notAsked'),
+      podNodesOf(nodes).filter(({ answer }) => answer.kind === 'notAsked'),
       (node) => `${whyNotAsked(node)?.key} ${changedSecretOf(node)}`,
-    ).map((same) => ({
-      what: whatIsUnchecked(same),
+    ).map((podNodes) => ({
+      what: describeUnqueriedPods(podNodes),
       why: text('Its pod is running, but whether its server works is not known.'),
-      nodes: idsOf(same),
-      evidence: same
+      nodes: idsOf(podNodes),
+      evidence: podNodes
         .slice(0, 3)
         .flatMap((node) =>
           'cause' in node.answer && node.answer.cause ? evidenceLine(node, node.answer.cause) : [],
         ),
-      remedy: howToAsk(same[0]),
-      ...(changedSecretOf(same[0]) !== undefined && { explains: OF_CHANGED_PASSWORD }),
+      remedy: adviseOnPodAccess(podNodes[0]),
+      ...(changedSecretOf(podNodes[0]) !== undefined && { explains: CHANGED_PASSWORD_SYMPTOMS }),
     })),
 });
 
 /** Shown only if no other finding explains why a topology is not healthy (evaluate-rules.ts). */
-export const podsUnwell = defineRule({
+export const podsUnhealthy = defineRule({
   id: 'pods-unwell',
   summary: 'Servers in pods are not healthy, and no other finding says why',
   severities: ['warning'],
   afterMs: 30_000,
   find: (snapshot) => {
-    const all = inPods(snapshot.nodes);
-    const [first] = all;
+    const podNodes = podNodesOf(snapshot.nodes);
+    const [first] = podNodes;
     if (!first) return [];
     const { level, sentence } = topologyHealth(snapshot);
     if (level !== 'warning' && level !== 'error') return [];
-    const unwell = all.filter((node) => nodeHealth(node, snapshot).level !== 'ok');
+    const unhealthyNodes = podNodes.filter((node) => nodeHealth(node, snapshot).level !== 'ok');
     return {
       about: 'pods',
       what: sentence,
       why: text(
         'No check has found the cause. If a pod has just been replaced, this may pass within a minute.',
       ),
-      nodes: idsOf(unwell),
-      evidence: quoteSome(unwell, (one) => observation(one, render(nodeHealth(one, snapshot).sentence))),
-      remedy: tryCommand(logLine((unwell[0] ?? first).pod)),
+      nodes: idsOf(unhealthyNodes),
+      evidence: quoteFirstFew(unhealthyNodes, (one) =>
+        observationLine(one, render(nodeHealth(one, snapshot).sentence)),
+      ),
+      remedy: adviseRunning(kubectlLogsLine((unhealthyNodes[0] ?? first).pod)),
     };
   },
 });

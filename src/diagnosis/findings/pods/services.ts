@@ -1,28 +1,32 @@
-import { someNames } from '../../../core/model/node-names';
+import { joinFirstNames } from '../../../core/model/node-names';
 import type { PodFacts, PodService } from '../../../core/model/observed/pod-facts';
-import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
+import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
-import { failingOver } from '../../../topologies/failover/plan-failover';
-import { labelLine, patchServiceLine } from '../../kubernetes/kubectl-lines';
-import { isSelected, POD_NAME_LABEL } from '../../kubernetes/services';
-import { type Cure, defineRule, type Found } from '../define-rule';
-import { onlyMaster } from '../replication/replication-links';
+import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
+import { kubectlLabelLine, kubectlPatchServiceLine } from '../../kubernetes/kubectl-lines';
+import { isSelectedByService, POD_NAME_LABEL } from '../../kubernetes/services';
+import { defineRule, type MatchDraft, type MatchRemedy } from '../define-rule';
+import { soleMasterOf } from '../replication/replication-links';
 
-const selectedBy = (name: string, nodes: readonly InPod[]): InPod[] =>
-  nodes.filter(({ pod }) => pod.services.some((one) => one.name === name && isSelected(one)));
+const nodesSelectedBy = (serviceName: string, nodes: readonly PodNode[]): PodNode[] =>
+  nodes.filter(({ pod }) => pod.services.some((one) => one.name === serviceName && isSelectedByService(one)));
 
-const selectorWords = ({ selector }: PodService): string =>
+const formatSelector = ({ selector }: PodService): string =>
   Object.entries(selector)
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
 
 /** A Service that is called after a release selects all of its servers. */
-const isForWrites = ({ name, purpose }: PodService, data: readonly InPod[]): boolean =>
-  purpose === 'writes' || (purpose === 'named' && selectedBy(name, data).length < data.length);
+const isForWrites = ({ name, purpose }: PodService, dataPods: readonly PodNode[]): boolean =>
+  purpose === 'writes' || (purpose === 'named' && nodesSelectedBy(name, dataPods).length < dataPods.length);
 
-function moveLabel(service: PodService, master: InPod, replicas: readonly InPod[]): Cure | undefined {
+function moveLabelRemedy(
+  service: PodService,
+  master: PodNode,
+  replicas: readonly PodNode[],
+): MatchRemedy | undefined {
   const { roleLabel: label, differing, selector, isEmpty } = service;
   if (label === undefined || Object.keys(differing).join() !== label) return undefined;
   const value = differing[label];
@@ -36,13 +40,13 @@ function moveLabel(service: PodService, master: InPod, replicas: readonly InPod[
       label,
     ),
     commands: [
-      ...replicas.map(({ pod }) => labelLine(pod, label, value)),
-      labelLine(master.pod, label, selector[label]),
+      ...replicas.map(({ pod }) => kubectlLabelLine(pod, label, value)),
+      kubectlLabelLine(master.pod, label, selector[label]),
     ],
   };
 }
 
-function changeSelector({ name, differing }: PodService, master: InPod): Cure {
+function changeSelectorRemedy({ name, differing }: PodService, master: PodNode): MatchRemedy {
   if (!master.pod.hasNameLabel)
     return {
       remedy: text(
@@ -59,11 +63,11 @@ function changeSelector({ name, differing }: PodService, master: InPod): Cure {
       'Let the Service select {0} by its name. It then follows no failover, and a chart may give the pods their old roles when they restart, so check again after that.',
       master.name,
     ),
-    commands: [patchServiceLine(master.pod, name, { spec: { selector } })],
+    commands: [kubectlPatchServiceLine(master.pod, name, { spec: { selector } })],
   };
 }
 
-function wrongPods(service: PodService, master: InPod, replicas: readonly InPod[]): Found {
+function matchWrongPods(service: PodService, master: PodNode, replicas: readonly PodNode[]): MatchDraft {
   const { name, isEmpty } = service;
   return {
     about: name,
@@ -73,15 +77,15 @@ function wrongPods(service: PodService, master: InPod, replicas: readonly InPod[
     why: text('Clients that use this Service cannot write.'),
     nodes: idsOf(isEmpty ? [master] : replicas),
     evidence: [
-      { node: name, words: `selector ${selectorWords(service)}` },
+      { node: name, words: `selector ${formatSelector(service)}` },
       ...replicas.map((node) => evidenceLine(node, 'role:slave')),
       evidenceLine(master, 'role:master'),
     ],
-    ...(moveLabel(service, master, replicas) ?? changeSelector(service, master)),
+    ...(moveLabelRemedy(service, master, replicas) ?? changeSelectorRemedy(service, master)),
   };
 }
 
-function wrongPort({ name, targets }: PodService, master: InPod): Found {
+function matchWrongPort({ name, targets }: PodService, master: PodNode): MatchDraft {
   const patch = [{ op: 'replace', path: '/spec/ports/0/targetPort', value: master.port }];
   return {
     about: name,
@@ -96,15 +100,15 @@ function wrongPort({ name, targets }: PodService, master: InPod): Found {
     nodes: [master.id],
     evidence: [
       { node: name, words: `targetPort ${targets.join(', ')}` },
-      observation(master, `answers on port ${master.port}`),
+      observationLine(master, `answers on port ${master.port}`),
     ],
     remedy: text('Correct its targetPort, and make the same change in the manifest or the chart’s values.'),
-    commands: [patchServiceLine(master.pod, name, patch)],
+    commands: [kubectlPatchServiceLine(master.pod, name, patch)],
   };
 }
 
 /** A port that leads to no container. Any other may be that of a proxy or an exporter beside the server. */
-const leadsNowhere = ({ targets, isHeadless }: PodService, master: InPod): boolean =>
+const leadsNowhere = ({ targets, isHeadless }: PodService, master: PodNode): boolean =>
   !isHeadless &&
   targets.length === 1 &&
   targets[0] !== master.port &&
@@ -119,38 +123,42 @@ export const serviceMissesMaster = defineRule({
   // Operators move the label some seconds after a failover.
   afterMs: 15_000,
   find: (snapshot) => {
-    const [master] = inPods([onlyMaster(snapshot) ?? []].flat());
-    if (!master || snapshot.shape === 'cluster' || failingOver(snapshot) !== undefined) return [];
-    const data = inPods(dataNodes(snapshot));
+    const [master] = podNodesOf([soleMasterOf(snapshot) ?? []].flat());
+    if (!master || snapshot.shape === 'cluster' || findFailingOverSentinel(snapshot) !== undefined) return [];
+    const dataPods = podNodesOf(dataNodes(snapshot));
     return master.pod.services
-      .filter((service) => isForWrites(service, data))
-      .flatMap((service): Found | [] => {
-        const replicas = selectedBy(service.name, data).filter((node) => observedRole(node) === 'replica');
-        const reachesData = service.targets.length === 0 || service.targets.includes(master.port);
-        if (reachesData && (replicas.length > 0 || service.isEmpty))
-          return wrongPods(service, master, replicas);
-        return isSelected(service) && leadsNowhere(service, master) ? wrongPort(service, master) : [];
+      .filter((service) => isForWrites(service, dataPods))
+      .flatMap((service): MatchDraft | [] => {
+        const replicas = nodesSelectedBy(service.name, dataPods).filter(
+          (node) => observedRole(node) === 'replica',
+        );
+        const targetsServerPort = service.targets.length === 0 || service.targets.includes(master.port);
+        if (targetsServerPort && (replicas.length > 0 || service.isEmpty))
+          return matchWrongPods(service, master, replicas);
+        return isSelectedByService(service) && leadsNowhere(service, master)
+          ? matchWrongPort(service, master)
+          : [];
       });
   },
 });
 
 /** The Services that lead to a replica, of which nothing shows whether clients write through them. */
 export function servicesOfUnknownUse(snapshot: TopologySnapshot): string[] {
-  const data = snapshot.shape === 'cluster' ? [] : inPods(dataNodes(snapshot));
-  const names = data
+  const dataPods = snapshot.shape === 'cluster' ? [] : podNodesOf(dataNodes(snapshot));
+  const names = dataPods
     .filter((node) => observedRole(node) === 'replica')
     .flatMap(({ pod, port }) =>
-      pod.services.filter((one) => isSelected(one) && !one.isHeadless && one.targets.includes(port)),
+      pod.services.filter((one) => isSelectedByService(one) && !one.isHeadless && one.targets.includes(port)),
     )
-    .filter((service) => service.purpose !== 'reads' && !isForWrites(service, data))
+    .filter((service) => service.purpose !== 'reads' && !isForWrites(service, dataPods))
     .map(({ name }) => name);
   return [...new Set(names)];
 }
 
-export type InPod = NodeSnapshot & { readonly pod: PodFacts };
+export type PodNode = NodeSnapshot & { readonly pod: PodFacts };
 
-export const inPods = (nodes: readonly NodeSnapshot[]): InPod[] =>
-  nodes.filter((node): node is InPod => node.pod !== undefined);
+export const podNodesOf = (nodes: readonly NodeSnapshot[]): PodNode[] =>
+  nodes.filter((node): node is PodNode => node.pod !== undefined);
 
-export const podNames = (nodes: readonly InPod[]): string =>
-  someNames([...new Set(nodes.map(({ pod }) => pod.name))].map((name) => ({ name })));
+export const podNames = (nodes: readonly PodNode[]): string =>
+  joinFirstNames([...new Set(nodes.map(({ pod }) => pod.name))].map((name) => ({ name })));

@@ -1,80 +1,92 @@
 import { backupNotice } from '../../../core/model/copies/compare-replies';
-import { configWord, shellLine, shellWord } from '../../../core/model/quoting';
-import { advise, type Repair } from '../../../core/model/rules/remedy';
-import { repairText } from '../../../core/model/rules/repair-text';
+import { quoteConfigArg, quoteShellArg, shellCommandLine } from '../../../core/model/quoting';
+import { adviceRemedy, type Repair } from '../../../core/model/rules/remedy';
+import { describeRepair } from '../../../core/model/rules/repair-text';
 import type { Finding } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, type TextArg, text } from '../../../core/model/text';
-import { addressOf, mastersOf, observedRole } from '../../../core/model/topology';
+import { mastersOf, nodeAddressOf, observedRole } from '../../../core/model/topology';
 import { type UserAction, userAction } from '../../../core/model/user-actions';
-import { REWRITE } from '../../../topologies/failover/failover-plan';
-import { fetchPassword, podClientLine, whatUndoes } from '../../kubernetes/kubectl-lines';
-import { ASK_FOR_LOGIN, askFor, clientProgram } from '../../repair/plans/by-hand';
+import { REWRITE_COMMAND } from '../../../topologies/failover/failover-plan';
+import { describeUndoRisk, fetchPasswordLine, podClientLine } from '../../kubernetes/kubectl-lines';
+import { cliProgramOf, LOGIN_PROMPT_LINE, passwordPromptLine } from '../../repair/plans/by-hand';
 import { planRepair } from '../../repair/plans/plan-repair';
 import type { RepairPlan } from '../../repair/plans/repair-plan';
-import { PASSWORD, type RepairStep } from '../../repair/plans/repair-step';
+import { PASSWORD_PLACEHOLDER, type RepairStep } from '../../repair/plans/repair-step';
 import type { KeyCounts } from '../../repair/plans/settle-slots';
-import { tryCommand } from '../next-step';
+import { adviseRunning } from '../next-step';
 
 /** The options with which redis-cli reaches a node from this machine. */
-export type ClientOptions = (nodeId: string) => readonly string[];
+export type CliOptionsLookup = (nodeId: string) => readonly string[];
 
-const GOSSIP_MS = 5000;
+const GOSSIP_DELAY_MS = 5000;
 
-const OPEN_SLOT = 'CLUSTER SETSLOT slot IMPORTING owner-id';
+const OPEN_SLOT_COMMAND = 'CLUSTER SETSLOT slot IMPORTING owner-id';
 
 /** Turns the repair of a finding into advice, with the commands that the user can run. */
-export function asCommands(finding: Finding, topology: TopologySnapshot, optionsOf: ClientOptions): Finding {
+export function withRepairAsCommands(
+  finding: Finding,
+  topology: TopologySnapshot,
+  cliOptionsOf: CliOptionsLookup,
+): Finding {
   const { withheld: _, remedy, ...rest } = finding;
-  const { advice, commands = finding.commands }: Advised =
-    remedy.kind === 'advice' ? { advice: remedy.text } : adviceFor(remedy.repair, topology, optionsOf);
-  const said = withoutOwnActions(advice);
-  const advised = { ...rest, remedy: advise(said), ...(commands && { commands }) };
-  const warning = !finding.causedBy && whatUndoes(commands ?? [], topology);
-  if (!warning) return advised;
+  const { advice, commands = finding.commands }: AdviceWithCommands =
+    remedy.kind === 'advice' ? { advice: remedy.text } : adviceFor(remedy.repair, topology, cliOptionsOf);
+  const adviceText = withoutOwnActions(advice);
+  const advisedFinding = { ...rest, remedy: adviceRemedy(adviceText), ...(commands && { commands }) };
+  const warning = !finding.causedBy && describeUndoRisk(commands ?? [], topology);
+  if (!warning) return advisedFinding;
   // The advice of a refusal ends by leading up to its commands.
-  const both = remedy.kind === 'advice' ? joinTexts([warning, said], ' ') : joinTexts([said, warning], ' ');
-  return { ...advised, remedy: advise(both) };
+  const combinedText =
+    remedy.kind === 'advice' ? joinTexts([warning, adviceText], ' ') : joinTexts([adviceText, warning], ' ');
+  return { ...advisedFinding, remedy: adviceRemedy(combinedText) };
 }
 
 /** Our own actions refuse servers that we only read. */
-const INSTEAD: Partial<Record<UserAction, TextArg>> = {
+const ACTION_REPLACEMENTS: Partial<Record<UserAction, TextArg>> = {
   failover: '“REPLICAOF NO ONE”',
   repair: userAction('showStatus'),
 };
 
-const withoutOwnActions = (said: Text): Text => ({
-  ...said,
-  args: said.args.map((arg) =>
-    typeof arg === 'object' ? (INSTEAD[arg.action as UserAction] ?? withoutOwnActions(arg)) : arg,
+const withoutOwnActions = (message: Text): Text => ({
+  ...message,
+  args: message.args.map((arg) =>
+    typeof arg === 'object' ? (ACTION_REPLACEMENTS[arg.action as UserAction] ?? withoutOwnActions(arg)) : arg,
   ),
 });
 
-interface Advised {
+interface AdviceWithCommands {
   readonly advice: Text;
   readonly commands?: readonly string[];
 }
 
-function adviceFor(repair: Repair, topology: TopologySnapshot, optionsOf: ClientOptions): Advised {
-  const said = startFirst(repair, topology) ?? repairText(repair, topology.nodes);
+function adviceFor(
+  repair: Repair,
+  topology: TopologySnapshot,
+  cliOptionsOf: CliOptionsLookup,
+): AdviceWithCommands {
+  const description = adviseRestartingMaster(repair, topology) ?? describeRepair(repair, topology.nodes);
   // Sentinels would undo a change of roles that goes behind their backs.
-  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(repair.kind)) return { advice: said };
-  const planned = planRepair(repair, topology, keyCounts(topology));
+  if (topology.maybeSentinels && ['takeOver', 'repoint'].includes(repair.kind))
+    return { advice: description };
+  const planned = planRepair(repair, topology, strayKeyCountsOf(topology));
   const plan =
-    planned.kind === 'choose' ? planned.ways.find(({ name }) => name === planned.preferred)?.plan : planned;
+    planned.kind === 'choose'
+      ? planned.strategies.find(({ name }) => name === planned.preferred)?.plan
+      : planned;
   if (plan?.kind === 'cannot') return { advice: plan.why };
-  const steps = plan?.steps.map((step) => linesOf(step, topology, optionsOf)) ?? [undefined];
+  const linesPerStep = plan?.steps.map((step) => shellLinesOf(step, topology, cliOptionsOf)) ?? [undefined];
   // Who gets a slot depends on who has its keys.
   const isGuess =
     'slots' in repair &&
     topology.nodes.some(({ intended, evidence }) => intended === 'master' && !evidence?.strayKeys);
   // Half of a repair can do harm.
-  if (!plan || isGuess || needsComparison(plan) || !steps.every((lines) => lines !== undefined))
-    return { advice: joinTexts([said, ...slotAdvice(repair, topology)], ' ') };
-  const costs = joinTexts(plan.givesUp.map(withoutBackup), '; ');
+  if (!plan || isGuess || needsComparison(plan) || !linesPerStep.every((lines) => lines !== undefined))
+    return { advice: joinTexts([description, ...slotAdvice(repair, topology)], ' ') };
+  const lossesText = joinTexts(plan.costs.map(replaceBackupNotice), '; ');
   return {
-    advice: joinTexts([said, ...(costs ? [costs] : [])], ' '),
-    commands: [...questionsFor(steps.flat(), topology), ...steps.flat()],
+    advice: joinTexts([description, ...(lossesText ? [lossesText] : [])], ' '),
+    commands: [...passwordPromptsFor(linesPerStep.flat(), topology), ...linesPerStep.flat()],
   };
 }
 
@@ -83,39 +95,46 @@ function adviceFor(repair: Repair, topology: TopologySnapshot, optionsOf: Client
  * owner then deletes its own.
  */
 function slotAdvice(repair: Repair, topology: TopologySnapshot): Text[] {
-  const notFix = text('Do not use “{0}”, which can delete some of these keys.', 'redis-cli --cluster fix');
+  const avoidFixWarning = text(
+    'Do not use “{0}”, which can delete some of these keys.',
+    'redis-cli --cluster fix',
+  );
   if (repair.kind === 'closeSlots')
     return [
       text(
         'List the keys of each slot with CLUSTER GETKEYSINSLOT, and MIGRATE them to the importing master. When none is left, run “{0}” on that master, and then on the others.',
         'CLUSTER SETSLOT slot NODE importer-id',
       ),
-      notFix,
+      avoidFixWarning,
     ];
   if (repair.kind === 'returnKeys')
     return [
-      text('On the master that has the keys, open each slot with “{0}”.', OPEN_SLOT),
+      text('On the master that has the keys, open each slot with “{0}”.', OPEN_SLOT_COMMAND),
       text('MIGRATE its keys to the owner, and close it with “{0}”.', 'CLUSTER SETSLOT slot STABLE'),
-      notFix,
+      avoidFixWarning,
     ];
   if (!('slots' in repair)) return [];
-  const first = topology.nodes.find(observedRole);
-  const tool = `--cluster fix ${(first && addressOf(first)) ?? 'HOST:PORT'}`;
+  const respondingNode = topology.nodes.find(observedRole);
+  const fixArgs = `--cluster fix ${(respondingNode && nodeAddressOf(respondingNode)) ?? 'HOST:PORT'}`;
   return [
     text('Save a copy of every master’s data first, because the next command can delete keys.'),
-    first?.pod
-      ? tryCommand(`${podClientLine(first.pod, first, [clientProgram(first)], true)} ${tool}`)
-      : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${tool}`),
+    respondingNode?.pod
+      ? adviseRunning(
+          `${podClientLine(respondingNode.pod, respondingNode, [cliProgramOf(respondingNode)], true)} ${fixArgs}`,
+        )
+      : text('Run “{0}” on a machine that can reach all nodes.', `redis-cli ${fixArgs}`),
   ];
 }
 
 /** A master that comes back loses no write, whereas a promotion may. */
-function startFirst({ kind }: Repair, { shape, nodes }: TopologySnapshot): Text | undefined {
-  const lost = nodes.find(({ intended, answer }) => intended === 'master' && answer.kind === 'unreachable');
-  return kind === 'takeOver' && shape !== 'sentinel' && lost && !lost.pod
+function adviseRestartingMaster({ kind }: Repair, { shape, nodes }: TopologySnapshot): Text | undefined {
+  const downMaster = nodes.find(
+    ({ intended, answer }) => intended === 'master' && answer.kind === 'unreachable',
+  );
+  return kind === 'takeOver' && shape !== 'sentinel' && downMaster && !downMaster.pod
     ? text(
         'Start {0} again only if it saves its data to disk, because a master that starts empty erases the data of its replicas. Otherwise, promote a replica.',
-        lost.name,
+        downMaster.name,
       )
     : undefined;
 }
@@ -124,27 +143,32 @@ const hasPassword = ({ nodes }: TopologySnapshot): boolean =>
   nodes.some(({ evidence }) => evidence?.access && evidence.access.unnamed !== 'open');
 
 /** The lines that ask for the passwords which commands need. */
-const questionsFor = (lines: readonly string[], topology: TopologySnapshot): string[] => [
-  ...(topology.nodes.some(({ evidence }) => evidence?.client?.needsPassword) ? [ASK_FOR_LOGIN] : []),
-  ...(lines.some((line) => line.startsWith(HAS_PASSWORD))
-    ? [fetchPassword('PASSWORD', mastersOf(topology)) ?? askFor('PASSWORD', 'Password of the master')]
+const passwordPromptsFor = (lines: readonly string[], topology: TopologySnapshot): string[] => [
+  ...(topology.nodes.some(({ evidence }) => evidence?.client?.needsPassword) ? [LOGIN_PROMPT_LINE] : []),
+  ...(lines.some((line) => line.startsWith(PASSWORD_TEST_COMMAND))
+    ? [
+        fetchPasswordLine('PASSWORD', mastersOf(topology)) ??
+          passwordPromptLine('PASSWORD', 'Password of the master'),
+      ]
     : []),
 ];
 
-const HAS_PASSWORD = 'test -n "$PASSWORD"';
+const PASSWORD_TEST_COMMAND = 'test -n "$PASSWORD"';
 
 /** A plan's promise to compare and back up data, which commands cannot keep. */
 const isBackupNotice = ({ key }: Text): boolean => key === backupNotice([''])[0]?.key;
 
-const withoutBackup = (said: Text): Text =>
-  isBackupNotice(said) ? text('This overwrites the data of {0}: save a copy first.', ...said.args) : said;
+const replaceBackupNotice = (message: Text): Text =>
+  isBackupNotice(message)
+    ? text('This overwrites the data of {0}: save a copy first.', ...message.args)
+    : message;
 
 /** Whether only comparing the keys would show that the right copy survives. */
-const needsComparison = ({ overwrites = [], steps, givesUp }: RepairPlan): boolean =>
+const needsComparison = ({ overwrites = [], steps, costs }: RepairPlan): boolean =>
   overwrites.some(({ needsConsent }) => needsConsent) ||
-  (steps.some(({ kind }) => kind === 'takeOver') && givesUp.some(isBackupNotice));
+  (steps.some(({ kind }) => kind === 'takeOver') && costs.some(isBackupNotice));
 
-const keyCounts = ({ nodes }: TopologySnapshot): KeyCounts =>
+const strayKeyCountsOf = ({ nodes }: TopologySnapshot): KeyCounts =>
   new Map(
     nodes.map(({ id, evidence }) => [
       id,
@@ -153,20 +177,20 @@ const keyCounts = ({ nodes }: TopologySnapshot): KeyCounts =>
   );
 
 /** Undefined for a step that takes more than sending commands. */
-function linesOf(
+function shellLinesOf(
   step: RepairStep,
   topology: TopologySnapshot,
-  optionsOf: ClientOptions,
+  cliOptionsOf: CliOptionsLookup,
 ): string[] | undefined {
   const { shape, nodes } = topology;
-  const client = (id: string, readsInput = false): string => {
+  const cliFor = (id: string, readsInput = false): string => {
     const node = nodes.find((one) => one.id === id);
     return node?.pod
-      ? podClientLine(node.pod, node, [clientProgram(node)], readsInput)
-      : shellLine('redis-cli', ...optionsOf(id));
+      ? podClientLine(node.pod, node, [cliProgramOf(node)], readsInput)
+      : shellCommandLine('redis-cli', ...cliOptionsOf(id));
   };
-  const cli = client(step.node.id);
-  const reading = client(step.node.id, true);
+  const cli = cliFor(step.node.id);
+  const cliWithStdin = cliFor(step.node.id, true);
   if (step.kind === 'takeOver' && shape !== 'sentinel') {
     // A master that we merely cannot reach may still be serving clients.
     const isAccountedFor = ({ answer }: NodeSnapshot): boolean =>
@@ -177,30 +201,33 @@ function linesOf(
       return promotion === undefined ? undefined : [`${cli} ${promotion}`];
     }
     if (step.node.ip === '') return undefined;
-    const others = nodes.filter(({ id, answer }) => id !== step.node.id && answer.kind === 'data');
-    const follow = `REPLICAOF ${shellWord(step.node.ip)} ${step.node.port}`;
-    return [`${cli} REPLICAOF NO ONE`, ...others.map(({ id }) => `${client(id)} ${follow}`)];
+    const otherDataNodes = nodes.filter(({ id, answer }) => id !== step.node.id && answer.kind === 'data');
+    const replicaOfCommand = `REPLICAOF ${quoteShellArg(step.node.ip)} ${step.node.port}`;
+    return [
+      `${cli} REPLICAOF NO ONE`,
+      ...otherDataNodes.map(({ id }) => `${cliFor(id)} ${replicaOfCommand}`),
+    ];
   }
   if (step.kind !== 'command') return undefined;
   // CONFIG REWRITE would make every temporary setting permanent.
   const commands = [...step.commands, ...((hasPassword(topology) && step.withPassword) || [])].filter(
-    (command) => command !== REWRITE,
+    (command) => command !== REWRITE_COMMAND,
   );
   // A transaction needs one connection.
   const lines = commands.some(([name]) => name === 'MULTI')
     ? [
-        `printf '%s\\n' ${commands.map((words) => shellWord(words.map(configWord).join(' '))).join(' ')} | ${reading}`,
+        `printf '%s\\n' ${commands.map((args) => quoteShellArg(args.map(quoteConfigArg).join(' '))).join(' ')} | ${cliWithStdin}`,
       ]
-    : commands.map((words) => commandLine(words.includes(PASSWORD) ? reading : cli, words));
+    : commands.map((args) => commandLine(args.includes(PASSWORD_PLACEHOLDER) ? cliWithStdin : cli, args));
   // A node cannot follow a master until gossip has told it of that one, and the next finding may ask for that.
-  const restMs = step.restMs ?? (step.until && commands[0]?.[1] === 'MEET' ? GOSSIP_MS : 0);
-  return restMs > 0 ? [...lines, `sleep ${Math.ceil(restMs / 1000)}`] : lines;
+  const sleepMs = step.restMs ?? (step.until && commands[0]?.[1] === 'MEET' ? GOSSIP_DELAY_MS : 0);
+  return sleepMs > 0 ? [...lines, `sleep ${Math.ceil(sleepMs / 1000)}`] : lines;
 }
 
 /** A password comes last, and goes through standard input, where other users cannot see it. */
-function commandLine(cli: string, words: readonly string[]): string {
-  const rest = shellLine(...words.filter((word) => word !== PASSWORD));
-  return words.includes(PASSWORD)
-    ? `${HAS_PASSWORD} && printf %s "$PASSWORD" | ${cli} -x ${rest}`
-    : `${cli} ${rest}`;
+function commandLine(cli: string, args: readonly string[]): string {
+  const argsLine = shellCommandLine(...args.filter((arg) => arg !== PASSWORD_PLACEHOLDER));
+  return args.includes(PASSWORD_PLACEHOLDER)
+    ? `${PASSWORD_TEST_COMMAND} && printf %s "$PASSWORD" | ${cli} -x ${argsLine}`
+    : `${cli} ${argsLine}`;
 }

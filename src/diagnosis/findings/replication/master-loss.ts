@@ -1,13 +1,13 @@
-import { someNames } from '../../../core/model/node-names';
-import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { hasName } from '../../links/ends';
+import { isNodeHostname } from '../../links/ends';
 import { defineRule } from '../define-rule';
 import { replicasIn, shardsIn } from '../roles';
-import { knownSentinels, opinionsIn } from '../sentinel/sentinel-views';
+import { knownSentinelCount, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
 // What stops with the master's container, and is needed to replace it.
 
@@ -34,17 +34,23 @@ export const sentinelsWithMaster = defineRule({
   severities: ['warning'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const opinions = opinionsIn(snapshot);
-    const { view, monitored: master } = opinions[0] ?? {};
+    const sentinels = monitoringSentinelsIn(snapshot);
+    const { view, monitored: master } = sentinels[0] ?? {};
     if (!view || !master) return [];
     // With everything in one container, only the failure of a process is meant to be survived.
-    const survives = replicasIn(snapshot).some(
+    const hasSurvivingReplica = replicasIn(snapshot).some(
       ({ node }) => masterOf(node, snapshot) === master && !stopsWith(node, master),
     );
-    const lost = opinions.map(({ node }) => node).filter((node) => stopsWith(node, master));
-    const known = Math.max(knownSentinels(view), opinions.length);
-    const needed = Math.max(view.quorum, majorityOf(known));
-    if (!survives || lost.length === 0 || known - lost.length >= needed || needed > known) return [];
+    const stoppingSentinels = sentinels.map(({ node }) => node).filter((node) => stopsWith(node, master));
+    const sentinelCount = Math.max(knownSentinelCount(view), sentinels.length);
+    const neededVotes = Math.max(view.quorum, majorityOf(sentinelCount));
+    if (
+      !hasSurvivingReplica ||
+      stoppingSentinels.length === 0 ||
+      sentinelCount - stoppingSentinels.length >= neededVotes ||
+      neededVotes > sentinelCount
+    )
+      return [];
     return {
       about: master.id,
       what: text(
@@ -52,12 +58,14 @@ export const sentinelsWithMaster = defineRule({
         master.name,
       ),
       why: text('A failover needs the quorum, and the votes of a majority of all sentinels.'),
-      nodes: idsOf(lost),
+      nodes: idsOf(stoppingSentinels),
       evidence: [
-        ...lost.map((node) => observation(node, `depends on the container ${master.container?.name}`)),
-        observation(
+        ...stoppingSentinels.map((node) =>
+          observationLine(node, `depends on the container ${master.container?.name}`),
+        ),
+        observationLine(
           master,
-          `${known - lost.length} of ${known} sentinels would be left, ${needed} are needed`,
+          `${sentinelCount - stoppingSentinels.length} of ${sentinelCount} sentinels would be left, ${neededVotes} are needed`,
         ),
       ],
       remedy: text('Run at least 3 sentinels with a quorum of 2, each in a container of its own.'),
@@ -72,26 +80,27 @@ export const slowLookups = defineRule({
   severities: ['warning'],
   afterMs: 5000,
   find: (snapshot) => {
-    const askers = [
-      ...opinionsIn(snapshot).map(({ node, monitored }) => ({ node, master: monitored })),
+    const resolvingNodes = [
+      ...monitoringSentinelsIn(snapshot).map(({ node, monitored }) => ({ node, master: monitored })),
       ...replicasIn(snapshot).map(({ node }) => ({ node, master: masterOf(node, snapshot) })),
     ];
-    const blocked = askers.flatMap(({ node, master }) => {
+    const blockedLookups = resolvingNodes.flatMap(({ node, master }) => {
       const { name = '', blocks, isGuess } = node.evidence?.lookup ?? {};
       // A container's name stops resolving when it stops, unlike db.example.com.
       // If the master has stopped already, `unresolved-name` reports that.
-      const goesAway = master?.answer.kind === 'data' && master.container && hasName(master, name);
-      return blocks && !isGuess && goesAway ? { node, name } : [];
+      const wouldStopResolving =
+        master?.answer.kind === 'data' && master.container && isNodeHostname(master, name);
+      return blocks && !isGuess && wouldStopResolving ? { node, name } : [];
     });
-    const [first] = blocked;
+    const [first] = blockedLookups;
     if (!first) return [];
-    const nodes = blocked.map(({ node }) => node);
+    const nodes = blockedLookups.map(({ node }) => node);
     return {
       about: first.name,
       what: text(
         'If “{0}” stops, DNS lookups of that host name will block {1}',
         first.name,
-        someNames(nodes),
+        joinFirstNames(nodes),
       ),
       why: text(
         'When a container stops, its host name no longer resolves, and each failed DNS lookup blocks the server. This can prevent a failover: a blocked sentinel enters TILT mode, and a blocked replica is not promoted.',
@@ -101,7 +110,7 @@ export const slowLookups = defineRule({
         first.node.intended === 'sentinel'
           ? evidenceLine(first.node, 'sentinel resolve-hostnames yes')
           : evidenceLine(first.node, `master_host:${first.name}`),
-        ...nodes.map((node) => observation(node, 'no DNS reply about an unknown name within 2 s')),
+        ...nodes.map((node) => observationLine(node, 'no DNS reply about an unknown name within 2 s')),
       ],
       remedy: text(
         'Give the nodes fixed IP addresses and use those, or give them a DNS server that answers at once.',

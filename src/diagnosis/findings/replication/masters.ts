@@ -1,34 +1,46 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
-import { turnsUsAway } from '../../../core/model/answers/refusals';
-import { isMasterElsewhere } from '../../../core/model/cluster-facts';
+import { deniesUsAccess } from '../../../core/model/answers/refusals';
+import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
-import { isBeingChecked, isBeingDemoted, isSilent } from '../../../core/model/health/node-health';
-import { namesOf, someNames } from '../../../core/model/node-names';
-import { isOutOfSight, placeOf } from '../../../core/model/rules/address-place';
-import { evidenceLine, idsOf, linkFields, observation, wakeNodes } from '../../../core/model/rules/rule';
+import { isBeingChecked, isBeingDemoted, isNotResponding } from '../../../core/model/health/node-health';
+import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import { classifyAddress, mayNodeRunOutsideEngine } from '../../../core/model/rules/address-place';
+import {
+  bringBackRemedy,
+  evidenceLine,
+  formatMasterLinkFields,
+  idsOf,
+  observationLine,
+} from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { dataNodes, keysOf, masterOf, observedRole, rightfulMaster } from '../../../core/model/topology';
+import {
+  authoritativeMaster,
+  dataNodes,
+  keyCountOf,
+  masterOf,
+  observedRole,
+} from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
-import { failingOver } from '../../../topologies/failover/plan-failover';
+import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
 import { boundAddresses, LINK_INPUTS } from '../../links/ends';
-import { isProtected } from '../../links/handshake';
-import { masterPlace } from '../../repair/plans/repair-plan';
-import { defineRule, type Found, quoteSome, unlessOutOfSight } from '../define-rule';
+import { isInProtectedMode } from '../../links/handshake';
+import { reachableMasterRef } from '../../repair/plans/repair-plan';
+import { defineRule, type MatchDraft, quoteFirstFew, withholdIfMasterUnseen } from '../define-rule';
 import { mastersIn, replicasIn } from '../roles';
-import { masterLine, opinionsIn } from '../sentinel/sentinel-views';
-import { failoverEvidence, stalledFailover } from '../sentinel/stalled-failover';
-import { brokenLinks, isInRing, onlyMaster } from './replication-links';
+import { masterLine, monitoringSentinelsIn } from '../sentinel/sentinel-views';
+import { adviseOnStalledFailover, failoverEvidence } from '../sentinel/stalled-failover';
+import { brokenLinks, isInRing, soleMasterOf } from './replication-links';
 
 /** Where other machines can reach a node that lets everyone in; undefined if there is no such place, or it is unknown. */
 function openAddressOf(node: NodeSnapshot): string | undefined {
   const { publishedPort, publishedOn = '0.0.0.0' } = node.container ?? {};
   if (publishedPort === undefined || isLoopback(publishedOn)) return undefined;
-  if (node.evidence?.config?.access.unnamed !== 'open' || isProtected(node)) return undefined;
-  const bound = boundAddresses(node);
-  if (bound.length > 0 && bound.every(isLoopback)) return undefined;
+  if (node.evidence?.config?.access.unnamed !== 'open' || isInProtectedMode(node)) return undefined;
+  const bindAddresses = boundAddresses(node);
+  if (bindAddresses.length > 0 && bindAddresses.every(isLoopback)) return undefined;
   return `${publishedOn.includes(':') ? `[${publishedOn}]` : publishedOn}:${publishedPort}`;
 }
 
@@ -42,37 +54,38 @@ export const demotedMaster = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     if (snapshot.shape !== 'replication' || mastersIn(snapshot).length > 0) return [];
-    return brokenLinks(snapshot).flatMap(({ node, master, address, facts }) => {
+    return brokenLinks(snapshot).flatMap(({ node, master, address, replication }) => {
       const isUnknown = !master?.container;
       // A replica that was set up by command has no master in its configuration either, but it was once connected.
-      if (!isUnknown || !node.evidence?.startsAsMaster || facts.linkDownSeconds !== -1) return [];
+      if (!isUnknown || !node.evidence?.startsAsMaster || replication.linkDownSeconds !== -1) return [];
       // An empty server that follows a machine of the same site is being set up as a replica.
       if (
-        keysOf(node) === 0 &&
-        isOutOfSight(master, snapshot) &&
-        placeOf(facts.masterHost, snapshot) === 'unknown'
+        keyCountOf(node) === 0 &&
+        mayNodeRunOutsideEngine(master, snapshot) &&
+        classifyAddress(replication.masterHost, snapshot) === 'unknown'
       )
         return [];
-      const open = openAddressOf(node);
+      const openAddress = openAddressOf(node);
       return {
         what: text(
           '{0} is configured as a master, but a client made it a replica of {1}',
           node.name,
           address,
         ),
-        why: open
+        why: openAddress
           ? text(
               'Writes fail with READONLY. Unless you sent REPLICAOF yourself, the likely cause is its open port: anyone who can reach {0} is let in without a password. Close the port to other machines or set a password, or this can happen again after the repair.',
-              open,
+              openAddress,
             )
           : text(
               'Writes fail with READONLY. If you did not send REPLICAOF yourself, someone else can reach this node’s port. In that case, block outside access to the port and set a password.',
             ),
         nodes: [node.id],
         evidence: [
-          evidenceLine(node, linkFields(facts)),
-          observation(node, 'no replicaof in its command or file'),
-          open !== undefined && observation(node, `reachable at ${open}; requirepass is not set`),
+          evidenceLine(node, formatMasterLinkFields(replication)),
+          observationLine(node, 'no replicaof in its command or file'),
+          openAddress !== undefined &&
+            observationLine(node, `reachable at ${openAddress}; requirepass is not set`),
         ],
         remedy: { kind: 'takeOver', replicas: [node.id] },
         explains: ['no-master', 'chained-replica', 'link-refused', 'link-unexplained'],
@@ -92,48 +105,54 @@ export const noMaster = defineRule({
   // start.
   afterMs: 15_000,
   find: (snapshot) => {
-    const data = dataNodes(snapshot);
+    const nodesWithData = dataNodes(snapshot);
     const replicas = replicasIn(snapshot);
     if (snapshot.shape === 'cluster' || replicas.length === 0 || isBeingChecked(snapshot)) return [];
-    if (data.some((n) => observedRole(n) === 'master' || isMasterElsewhere(n, snapshot))) return [];
+    if (nodesWithData.some((n) => observedRole(n) === 'master' || isMasterReportedByPeer(n, snapshot)))
+      return [];
     // A master that turns us away may well be serving others.
-    if (replicas.some(({ node }) => turnsUsAway(masterOf(node, snapshot)))) return [];
+    if (replicas.some(({ node }) => deniesUsAccess(masterOf(node, snapshot)))) return [];
     // Replicas in a ring have no master either, but that has its own finding.
     if (brokenLinks(snapshot).some(({ cause }) => cause === 'link-ring' || cause === 'link-to-itself'))
       return [];
     const masters = replicas.map(({ node }) => masterOf(node, snapshot));
-    const unseen = masters.find((master) => isOutOfSight(master, snapshot));
-    const cutOff = replicas.filter((_, i) => masters[i] === unseen).map(({ node }) => node);
+    const unseenMaster = masters.find((master) => mayNodeRunOutsideEngine(master, snapshot));
+    const cutOffReplicas = replicas.filter((_, i) => masters[i] === unseenMaster).map(({ node }) => node);
     return {
       about: 'master',
-      what: unseen
-        ? text('{0} cannot connect to the master {1}', someNames(cutOff), unseen.name)
+      what: unseenMaster
+        ? text('{0} cannot connect to the master {1}', joinFirstNames(cutOffReplicas), unseenMaster.name)
         : text('No master is responding'),
-      why: unseen
+      why: unseenMaster
         ? text('Whether the master still serves other clients cannot be seen from here.')
         : replicas.some(({ node }) => isInRing(node, snapshot))
           ? text('When replicas replicate each other in a loop, none of them accepts writes.')
           : text('Writes are not possible.'),
-      nodes: data.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
+      nodes: nodesWithData.filter((n) => n.answer.kind !== 'data').map((n) => n.id),
       evidence: [
-        ...replicas.map(({ node, facts }) => evidenceLine(node, `role:slave, ${linkFields(facts)}`)),
+        ...replicas.map(({ node, replication }) =>
+          evidenceLine(node, `role:slave, ${formatMasterLinkFields(replication)}`),
+        ),
         ...failoverEvidence(snapshot),
       ],
-      ...unlessOutOfSight(masters, remedyFor(snapshot, data), snapshot),
-      explains: replicas.some(({ facts }) => facts.priority !== 0) ? ['no-candidate'] : [],
+      ...withholdIfMasterUnseen(masters, remedyForNoMaster(snapshot, nodesWithData), snapshot),
+      explains: replicas.some(({ replication }) => replication.priority !== 0) ? ['no-candidate'] : [],
     };
   },
 });
 
-function remedyFor(snapshot: TopologySnapshot, data: readonly NodeSnapshot[]): Found['remedy'] {
-  const woken = wakeNodes(data);
-  if (woken) return woken;
+function remedyForNoMaster(
+  snapshot: TopologySnapshot,
+  nodesWithData: readonly NodeSnapshot[],
+): MatchDraft['remedy'] {
+  const startRemedy = bringBackRemedy(nodesWithData);
+  if (startRemedy) return startRemedy;
   return snapshot.shape === 'replication'
     ? { kind: 'takeOver', replicas: replicasIn(snapshot).map((r) => r.node.id) }
-    : stalledFailover(snapshot);
+    : adviseOnStalledFailover(snapshot);
 }
 
-export const upstreamAway = defineRule({
+export const upstreamDown = defineRule({
   id: 'upstream-away',
   uses: LINK_INPUTS,
   summary: 'A replica replicates a node that is down, although there is a master',
@@ -142,33 +161,40 @@ export const upstreamAway = defineRule({
   // After a failover, sentinels redirect the replicas one by one.
   afterMs: 15_000,
   find: (snapshot) => {
-    const master = onlyMaster(snapshot);
-    if (snapshot.shape === 'cluster' || !master || failingOver(snapshot) !== undefined) return [];
-    const cutOff = brokenLinks(snapshot).flatMap(({ cause, master: upstream, ...replica }) =>
-      cause === 'upstream-away' && upstream && isSilent(upstream) && !turnsUsAway(upstream)
+    const master = soleMasterOf(snapshot);
+    if (snapshot.shape === 'cluster' || !master || findFailingOverSentinel(snapshot) !== undefined) return [];
+    const cutOffReplicas = brokenLinks(snapshot).flatMap(({ cause, master: upstream, ...replica }) =>
+      cause === 'upstream-away' && upstream && isNotResponding(upstream) && !deniesUsAccess(upstream)
         ? { ...replica, upstream }
         : [],
     );
-    const history = mastersIn(snapshot).flatMap(({ facts }) => [facts.replicationId, facts.former?.id]);
+    const masterReplicationIds = mastersIn(snapshot).flatMap(({ replication }) => [
+      replication.replicationId,
+      replication.former?.id,
+    ]);
     // A master without the replicas' history may be a stranger. Then it is their own master that is down.
-    const related = cutOff.filter(({ facts }) => history.includes(facts.replicationId));
+    const related = cutOffReplicas.filter(({ replication }) =>
+      masterReplicationIds.includes(replication.replicationId),
+    );
     return groupBy(related, ({ upstream }) => upstream).map((links) => {
       const [{ upstream }] = links;
       const nodes = links.map(({ node }) => node);
       // A former master would come back as a second one.
-      const woken = upstream.evidence?.startsAsMaster ? undefined : wakeNodes([upstream]);
+      const startRemedy = upstream.evidence?.startsAsMaster ? undefined : bringBackRemedy([upstream]);
       return {
         about: upstream.id,
         what: text(
           '{0} is down, which cuts {1} off from the master {2}',
           upstream.name,
-          someNames(nodes),
+          joinFirstNames(nodes),
           master.name,
         ),
         why: text('A replica that is cut off returns outdated data, and cannot take over.'),
         nodes: [upstream.id, ...idsOf(nodes)],
-        evidence: quoteSome(links, ({ node, facts }) => evidenceLine(node, linkFields(facts))),
-        remedy: woken ?? { kind: 'repoint', replicas: idsOf(nodes), master: master.id },
+        evidence: quoteFirstFew(links, ({ node, replication }) =>
+          evidenceLine(node, formatMasterLinkFields(replication)),
+        ),
+        remedy: startRemedy ?? { kind: 'repoint', replicas: idsOf(nodes), master: master.id },
         explains: [
           ...nodes.flatMap((node) => symptomsOfLostReplica(node, snapshot)),
           'no-candidate',
@@ -180,14 +206,14 @@ export const upstreamAway = defineRule({
 });
 
 /** The master that all the others left with REPLICAOF NO ONE: they still remember its replication id. */
-function abandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+function findAbandonedMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
   const masters = mastersIn(snapshot);
   return masters.find((one) =>
-    masters.every((other) => other === one || other.facts.former?.id === one.facts.replicationId),
+    masters.every((other) => other === one || other.replication.former?.id === one.replication.replicationId),
   )?.node;
 }
 
-export const twoMasters = defineRule({
+export const twoMastersRule = defineRule({
   id: 'two-masters',
   uses: ['container', 'config'],
   summary: 'Several nodes claim to be master',
@@ -200,51 +226,53 @@ export const twoMasters = defineRule({
     const masters = mastersIn(snapshot).filter(({ node }) => !node.pod?.isTerminating);
     if (snapshot.shape === 'cluster' || masters.length < 2) return [];
     const nodes = masters.map((m) => m.node);
-    const chosen = rightfulMaster(snapshot) ?? abandonedMaster(snapshot);
-    const others = nodes.filter((node) => node !== chosen);
+    const chosenMaster = authoritativeMaster(snapshot) ?? findAbandonedMaster(snapshot);
+    const otherMasters = nodes.filter((node) => node !== chosenMaster);
     // The health reports an old master that has just restarted, until the sentinels have had their time.
     const hasJustReturned = (node: NodeSnapshot): boolean =>
       isBeingDemoted(node, snapshot) &&
       'server' in node.answer &&
       (node.answer.server.uptimeSeconds ?? Infinity) < 20;
-    if (others.every(hasJustReturned)) return [];
-    const keys = text(
+    if (otherMasters.every(hasJustReturned)) return [];
+    const keyCountsText = text(
       'Their keys: {0}.',
-      nodes.map((node) => `${node.name} ${formatCount(keysOf(node))}`).join(', '),
+      nodes.map((node) => `${node.name} ${formatCount(keyCountOf(node))}`).join(', '),
     );
-    const isClear = masters.every(({ node, facts }) => node === chosen || facts.replicas.length === 0);
+    const isChoiceClear = masters.every(
+      ({ node, replication }) => node === chosenMaster || replication.replicas.length === 0,
+    );
     return {
-      what: text('{0} nodes claim to be master: {1}', masters.length, namesOf(nodes)),
+      what: text('{0} nodes claim to be master: {1}', masters.length, joinNames(nodes)),
       why: text(
         '{0} {1}',
-        chosen && isClear
+        chosenMaster && isChoiceClear
           ? text(
               'Each accepts writes that the others do not have. Running “{0}” on {1} restores replication, but discards any writes that {2} does not have.',
-              replicaOfCommand(masterPlace(snapshot, chosen)).join(' '),
-              namesOf(others),
-              chosen.name,
+              replicaOfCommand(reachableMasterRef(snapshot, chosenMaster)).join(' '),
+              joinNames(otherMasters),
+              chosenMaster.name,
             )
           : text(
               'Each accepts writes that the others do not have. When one becomes a replica, its own writes are lost.',
             ),
-        keys,
+        keyCountsText,
       ),
       nodes: idsOf(nodes),
       evidence: [
-        ...masters.map(({ node, facts }) =>
+        ...masters.map(({ node, replication }) =>
           evidenceLine(
             node,
-            `role:master, connected_slaves:${facts.replicas.length}, master_repl_offset:${facts.offset}`,
+            `role:master, connected_slaves:${replication.replicas.length}, master_repl_offset:${replication.offset}`,
           ),
         ),
-        ...others
+        ...otherMasters
           .filter(({ evidence }) => evidence?.startsAsMaster)
-          .map((node) => observation(node, 'no replicaof in its command or file')),
-        ...opinionsIn(snapshot).map(masterLine),
+          .map((node) => observationLine(node, 'no replicaof in its command or file')),
+        ...monitoringSentinelsIn(snapshot).map(masterLine),
       ],
       remedy:
-        chosen && isClear
-          ? { kind: 'repoint', replicas: idsOf(others), master: chosen.id }
+        chosenMaster && isChoiceClear
+          ? { kind: 'repoint', replicas: idsOf(otherMasters), master: chosenMaster.id }
           : text('Compare their data, decide which one should be master, and make the others its replicas.'),
     };
   },
@@ -273,13 +301,16 @@ export const masterLacksPassword = defineRule({
       what: text(
         'The master {0} has no password, although a password is required and sent by {1}',
         master.name,
-        someNames(replicas),
+        joinFirstNames(replicas),
       ),
       why: text(
         'The master rejects the AUTH command of these replicas, so they get no data. A failover needs the same password on every node.',
       ),
       nodes: idsOf(replicas),
-      evidence: [...mismatch.evidence, ...replicas.map((node) => observation(node, 'requirepass is set'))],
+      evidence: [
+        ...mismatch.evidence,
+        ...replicas.map((node) => observationLine(node, 'requirepass is set')),
+      ],
       remedy: { kind: 'setMasterPassword', nodes: idsOf(replicas) },
       explains: [{ rules: ['sync-fails'], on: idsOf(replicas) }],
     };

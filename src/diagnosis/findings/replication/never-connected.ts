@@ -1,33 +1,41 @@
 // Nodes that were meant to form a topology, but have not connected.
 
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { hasLostEveryone } from '../../../core/model/answers/peer-reports';
-import { someNames } from '../../../core/model/node-names';
-import { placeOf } from '../../../core/model/rules/address-place';
-import { areApart, commonNetwork, networkWords } from '../../../core/model/rules/networks';
-import { evidenceLine, idsOf, linkFields, observation } from '../../../core/model/rules/rule';
+import { seesAllDataNodesDown } from '../../../core/model/answers/peer-reports';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { classifyAddress } from '../../../core/model/rules/address-place';
+import { describeNetworks, mostCommonNetwork, shareNoNetwork } from '../../../core/model/rules/networks';
+import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
-import { homeOf, isListed } from '../../../core/model/sources';
+import { containerOrPodId, hasContainerOrPod } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { addressOf, hostOf, isAt, keysOf, masterOf, nodeAt, onlyMaster } from '../../../core/model/topology';
+import {
+  findNodeAt,
+  hostOf,
+  isNodeAt,
+  keyCountOf,
+  masterOf,
+  nodeAddressOf,
+  onlyMaster,
+} from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { isOwnHost, LINK_INPUTS, type Mismatch } from '../../links/ends';
+import { isOwnHost, LINK_INPUTS, type LinkMismatch } from '../../links/ends';
 import { bindMismatch, portMismatch } from '../../links/route';
-import { clusteredIn } from '../../repair/plans/cluster';
+import { sortedClusterMembersIn } from '../../repair/plans/cluster';
 import { isNeverCreated } from '../../repair/plans/create-cluster';
-import { extentLine } from '../cluster/cluster-views';
-import { defineRule, type Found, onEach, quoteSome } from '../define-rule';
-import { commandOn } from '../next-step';
+import { clusterSizeLine } from '../cluster/cluster-views';
+import { defineRule, type MatchDraft, onEachOf, quoteFirstFew } from '../define-rule';
+import { shellCommandFor } from '../next-step';
 import { mastersIn, replicasIn, sentinelsIn } from '../roles';
 import {
-  addressIn,
   idsOfSentinels,
-  knownSentinels,
+  knownSentinelCount,
   linkToMaster,
   type MonitoringSentinel,
-  opinionsIn,
-  viewLine,
+  masterAddressOf,
+  masterFlagsLine,
+  monitoringSentinelsIn,
 } from '../sentinel/sentinel-views';
 
 export const clusterNeverCreated = defineRule({
@@ -39,9 +47,9 @@ export const clusterNeverCreated = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     if (snapshot.origin === 'created' || snapshot.nodes.length < 2) return [];
-    const nodes = clusteredIn(snapshot);
+    const nodes = sortedClusterMembersIn(snapshot);
     if (!isNeverCreated(nodes)) return [];
-    const hasKeys = nodes.some(({ node }) => keysOf(node) > 0);
+    const hasKeys = nodes.some(({ node }) => keyCountOf(node) > 0);
     return {
       about: 'cluster',
       what: hasKeys
@@ -58,7 +66,7 @@ export const clusterNeverCreated = defineRule({
             '“cluster-enabled yes” only prepares a node. Until “redis-cli --cluster create” has succeeded, reads and writes fail with CLUSTERDOWN. A node that starts without its nodes.conf is alone again.',
           ),
       nodes: nodes.map(({ node }) => node.id),
-      evidence: quoteSome(nodes, ({ node, view }) => extentLine(node, view)),
+      evidence: quoteFirstFew(nodes, ({ node, view }) => clusterSizeLine(node, view)),
       remedy: { kind: 'createCluster' },
       explains: ['not-in-cluster', 'unassigned-slots', 'refuses-all', 'bare-master', 'leftovers'],
     };
@@ -66,11 +74,11 @@ export const clusterNeverCreated = defineRule({
 });
 
 /** What follows when sentinels do not know each other. */
-const NO_MAJORITY: readonly RuleId[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
+const NO_MAJORITY_SYMPTOMS: readonly RuleId[] = ['quorum-too-large', 'no-quorum', 'sentinels-apart'];
 
 /** Sentinels find replicas and each other through the master. */
-const MASTER_NOT_REACHED: readonly RuleId[] = [
-  ...NO_MAJORITY,
+const MASTER_NOT_REACHED_SYMPTOMS: readonly RuleId[] = [
+  ...NO_MAJORITY_SYMPTOMS,
   'ghost-failover',
   'masters-differ',
   'two-addresses',
@@ -79,19 +87,19 @@ const MASTER_NOT_REACHED: readonly RuleId[] = [
 ];
 
 const unconnectedSentinels = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
-  opinionsIn(snapshot).filter(
+  monitoringSentinelsIn(snapshot).filter(
     ({ view }) => view.flags.includes('disconnected') || view.flags.includes('s_down'),
   );
 
 /** Whether a host leads a node to its own container, which is not the master's. */
-const isOwnContainer = (host: string, node: NodeSnapshot, master: NodeSnapshot | undefined): boolean =>
-  isListed(node) &&
+const leadsToOwnContainer = (host: string, node: NodeSnapshot, master: NodeSnapshot | undefined): boolean =>
+  hasContainerOrPod(node) &&
   isLocalhost(host) &&
   // The built-in engine gives every container a loopback address.
   host !== master?.container?.ip &&
   host !== node.container?.ip &&
   node.container?.networkName !== 'host' &&
-  homeOf(node) !== homeOf(master);
+  containerOrPodId(node) !== containerOrPodId(master);
 
 /**
  * Whether a sentinel waits for a stopped master that a replica has replaced. It cannot find that one by itself if it has
@@ -112,14 +120,14 @@ const hasMissedFailover = (
  * Whether the sentinels' master is at an address that the topology has left behind. Otherwise it may just be down, and
  * the master that responds a stranger: then they have replicas to promote.
  */
-const isAbandoned = (
-  there: NodeSnapshot | undefined,
+const isObsoleteAddress = (
+  monitored: NodeSnapshot | undefined,
   view: SentinelView,
   master: NodeSnapshot,
   snapshot: TopologySnapshot,
 ): boolean =>
-  !isListed(there) &&
-  !(there && 'server' in there.answer) &&
+  !hasContainerOrPod(monitored) &&
+  !(monitored && 'server' in monitored.answer) &&
   view.flags.includes('s_down') &&
   replicasIn(snapshot).every(({ node }) => masterOf(node, snapshot) === master);
 
@@ -132,45 +140,49 @@ export const sentinelWrongAddress = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
-    const lost = unconnectedSentinels(snapshot).filter(({ node, view, monitored }) => {
-      if (view.failoverState && !hasLostEveryone(view)) return false;
+    const misdirected = unconnectedSentinels(snapshot).filter(({ node, view, monitored }) => {
+      if (view.failoverState && !seesAllDataNodesDown(view)) return false;
       if (monitored?.container) return hasMissedFailover(view, monitored, master);
-      if (!node.container && !isOwnContainer(view.masterIp, node, master))
-        return master !== undefined && isAbandoned(monitored, view, master, snapshot);
-      return master !== undefined || (!view.masterRunId && isOwnContainer(view.masterIp, node, master));
+      if (!node.container && !leadsToOwnContainer(view.masterIp, node, master))
+        return master !== undefined && isObsoleteAddress(monitored, view, master, snapshot);
+      return master !== undefined || (!view.masterRunId && leadsToOwnContainer(view.masterIp, node, master));
     });
-    const [first] = lost;
+    const [first] = misdirected;
     if (!first) return [];
     // If other sentinels have the right address, `masters-differ` says as much and offers the same repair.
-    const areAllLost = lost.length === opinionsIn(snapshot).length;
-    if (!areAllLost && !isOwnContainer(first.view.masterIp, first.node, master)) return [];
-    const sentinels = idsOfSentinels(lost);
-    const forgotten = [
+    const areAllMisdirected = misdirected.length === monitoringSentinelsIn(snapshot).length;
+    if (!areAllMisdirected && !leadsToOwnContainer(first.view.masterIp, first.node, master)) return [];
+    const sentinelIds = idsOfSentinels(misdirected);
+    const obsoleteNodes = [
       { ip: first.view.masterIp, port: first.view.masterPort },
       ...first.view.replicas,
-    ].flatMap(({ ip, port }) => nodeAt(snapshot, ip, port) ?? []);
+    ].flatMap(({ ip, port }) => findNodeAt(snapshot, ip, port) ?? []);
     return {
-      what: wrongAddress(first, someNames(lost.map(({ node }) => node)), master),
+      what: describeWrongAddress(first, joinFirstNames(misdirected.map(({ node }) => node)), master),
       why: text(
         'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
       ),
-      nodes: sentinels,
-      evidence: [mismatchAtMaster(first, master)?.evidence, ...lost.map(viewLine)],
+      nodes: sentinelIds,
+      evidence: [mismatchAtMaster(first, master)?.evidence, ...misdirected.map(masterFlagsLine)],
       remedy: master
-        ? { kind: 'monitorMaster', sentinels, masterName: first.view.masterName }
+        ? { kind: 'monitorMaster', sentinels: sentinelIds, masterName: first.view.masterName }
         : text(
             'In “sentinel monitor”, use the master’s address on a network that it shares with the sentinels.',
           ),
       explains: [
-        ...MASTER_NOT_REACHED,
-        { rules: ['stale-replicas', 'stale-sentinels'], on: sentinels },
-        !first.node.container && ['no-candidate', { rules: ['server-down'], on: idsOf(forgotten) }],
+        ...MASTER_NOT_REACHED_SYMPTOMS,
+        { rules: ['stale-replicas', 'stale-sentinels'], on: sentinelIds },
+        !first.node.container && ['no-candidate', { rules: ['server-down'], on: idsOf(obsoleteNodes) }],
       ],
     };
   },
 });
 
-function wrongAddress(sentinel: MonitoringSentinel, names: string, master: NodeSnapshot | undefined): Text {
+function describeWrongAddress(
+  sentinel: MonitoringSentinel,
+  names: string,
+  master: NodeSnapshot | undefined,
+): Text {
   const { node, view, monitored } = sentinel;
   if (master && monitored?.container)
     return text(
@@ -179,8 +191,8 @@ function wrongAddress(sentinel: MonitoringSentinel, names: string, master: NodeS
       monitored.name,
       master.name,
     );
-  const address = addressIn(view);
-  if (!master || isOwnContainer(view.masterIp, node, master))
+  const address = masterAddressOf(view);
+  if (!master || leadsToOwnContainer(view.masterIp, node, master))
     return text(
       'On {1}, “sentinel monitor” has the loopback address {0}, which is the sentinel’s own container',
       address,
@@ -209,7 +221,7 @@ function wrongAddress(sentinel: MonitoringSentinel, names: string, master: NodeS
 function mismatchAtMaster(
   sentinel: MonitoringSentinel,
   master: NodeSnapshot | undefined,
-): Mismatch | undefined {
+): LinkMismatch | undefined {
   if (!master || !isOwnHost(master, sentinel.view.masterIp)) return undefined;
   const link = linkToMaster(sentinel, master);
   return portMismatch(link) ?? bindMismatch(link);
@@ -224,25 +236,32 @@ export const sentinelOtherNetwork = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const master = onlyMaster(snapshot);
-    const network = master && commonNetwork([master]);
+    const network = master && mostCommonNetwork([master]);
     if (!master || network === undefined) return [];
-    const apart = unconnectedSentinels(snapshot).flatMap(({ node, view }) =>
+    const isolatedSentinels = unconnectedSentinels(snapshot).flatMap(({ node, view }) =>
       // Through a published port, they need no common network.
-      areApart(node, master) &&
-      !(placeOf(view.masterIp, snapshot) === 'host' && isAt(master, view.masterIp, view.masterPort))
+      shareNoNetwork(node, master) &&
+      !(
+        classifyAddress(view.masterIp, snapshot) === 'host' &&
+        isNodeAt(master, view.masterIp, view.masterPort)
+      )
         ? node
         : [],
     );
-    if (apart.length === 0) return [];
+    if (isolatedSentinels.length === 0) return [];
     return {
-      what: text('These sentinels share no network with the master {0}: {1}', master.name, someNames(apart)),
+      what: text(
+        'These sentinels share no network with the master {0}: {1}',
+        master.name,
+        joinFirstNames(isolatedSentinels),
+      ),
       why: text(
         'Sentinels discover the replicas and each other only through the master, so there will be no failover.',
       ),
-      nodes: idsOf(apart),
-      evidence: [master, ...apart].map((node) => observation(node, networkWords(node))),
-      remedy: { kind: 'joinNetwork', nodes: idsOf(apart), network },
-      explains: [...MASTER_NOT_REACHED, 'sentinel-wrong-address'],
+      nodes: idsOf(isolatedSentinels),
+      evidence: [master, ...isolatedSentinels].map((node) => observationLine(node, describeNetworks(node))),
+      remedy: { kind: 'joinNetwork', nodes: idsOf(isolatedSentinels), network },
+      explains: [...MASTER_NOT_REACHED_SYMPTOMS, 'sentinel-wrong-address'],
     };
   },
 });
@@ -253,15 +272,15 @@ export const sameSentinelId = defineRule({
   severities: ['error'],
   repairs: ['renewSentinelIds'],
   find: (snapshot) =>
-    groupBy(sentinelsIn(snapshot), ({ answer }) => answer.myId).flatMap((same): Found | [] => {
-      const id = same[0].answer.myId;
-      const nodes = same.map(({ node }) => node);
+    groupBy(sentinelsIn(snapshot), ({ answer }) => answer.myId).flatMap((duplicates): MatchDraft | [] => {
+      const id = duplicates[0].answer.myId;
+      const nodes = duplicates.map(({ node }) => node);
       if (id === '' || nodes.length < 2) return [];
       return {
         about: id,
         what: text(
           '{0} have the same sentinel id: their configuration file was copied or is shared',
-          someNames(nodes),
+          joinFirstNames(nodes),
         ),
         why: text(
           'Each sentinel mistakes the others’ messages for its own, so together they have only one vote.',
@@ -269,7 +288,7 @@ export const sameSentinelId = defineRule({
         nodes: idsOf(nodes),
         evidence: nodes.map((node) => evidenceLine(node, id)),
         remedy: { kind: 'renewSentinelIds', sentinels: idsOf(nodes) },
-        explains: NO_MAJORITY,
+        explains: NO_MAJORITY_SYMPTOMS,
       };
     }),
 });
@@ -283,27 +302,29 @@ export const sentinelsApart = defineRule({
   afterMs: 10_000,
   settleMs: 4000,
   find: (snapshot) => {
-    const all = opinionsIn(snapshot);
-    const masterOf = ({ view }: MonitoringSentinel) => `${view.masterName} ${addressIn(view)}`;
-    const apart = all.filter(
-      (one) => knownSentinels(one.view) < all.filter((other) => masterOf(other) === masterOf(one)).length,
+    const sentinels = monitoringSentinelsIn(snapshot);
+    const masterKeyOf = ({ view }: MonitoringSentinel) => `${view.masterName} ${masterAddressOf(view)}`;
+    const isolatedSentinels = sentinels.filter(
+      (one) =>
+        knownSentinelCount(one.view) <
+        sentinels.filter((other) => masterKeyOf(other) === masterKeyOf(one)).length,
     );
-    const [first] = apart;
+    const [first] = isolatedSentinels;
     if (!first) return [];
     return {
       about: 'sentinels',
       what: text(
         'These sentinels have not discovered all the other sentinels: {0}',
-        someNames(apart.map(({ node }) => node)),
+        joinFirstNames(isolatedSentinels.map(({ node }) => node)),
       ),
       why: text('Only sentinels that know each other can agree on a failover.'),
-      nodes: idsOfSentinels(apart),
-      evidence: apart.map(({ node, view }) =>
+      nodes: idsOfSentinels(isolatedSentinels),
+      evidence: isolatedSentinels.map(({ node, view }) =>
         evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
       ),
       remedy: text(
         'Sentinels discover each other through a Pub/Sub channel on the master, where each must announce a unique address. This command shows what they announce: {0}',
-        commandOn(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
+        shellCommandFor(onlyMaster(snapshot) ?? first.node, 'SUBSCRIBE', '__sentinel__:hello'),
       ),
       explains: ['quorum-too-large', 'no-quorum'],
     };
@@ -319,15 +340,15 @@ export const linkToLoopback = defineRule({
   severities: ['error'],
   repairs: ['repoint'],
   afterMs: 5000,
-  find: onEach(replicasIn, ({ node, facts }, snapshot) => {
+  find: onEachOf(replicasIn, ({ node, replication }, snapshot) => {
     if (snapshot.shape === 'cluster') return undefined;
-    const { link, masterHost, masterPort } = facts;
+    const { link, masterHost, masterPort } = replication;
     const master =
       onlyMaster(snapshot) ??
       (snapshot.exercise && mastersIn(snapshot).find((one) => one.node.port === masterPort)?.node);
     // On the built-in engine such a link works, but a learner would take home an address that fails elsewhere.
     if (!master || (link === 'up' && !snapshot.exercise) || masterPort === node.port) return undefined;
-    if (!isOwnContainer(masterHost, node, master) || nodeAt(snapshot, masterHost, masterPort))
+    if (!leadsToOwnContainer(masterHost, node, master) || findNodeAt(snapshot, masterHost, masterPort))
       return undefined;
     const address = `${masterHost}:${masterPort}`;
     return {
@@ -346,9 +367,9 @@ export const linkToLoopback = defineRule({
       why: text(
         'Each container has its own loopback address. Other nodes reach {0} at {1}.',
         master.name,
-        addressOf(master) ?? '?',
+        nodeAddressOf(master) ?? '?',
       ),
-      evidence: [evidenceLine(node, linkFields(facts))],
+      evidence: [evidenceLine(node, formatMasterLinkFields(replication))],
       remedy: { kind: 'repoint', replicas: [node.id], master: master.id },
       explains: [
         {

@@ -1,63 +1,65 @@
 import { isLocalhost } from '../../../core/model/addresses/addresses';
-import { someNames } from '../../../core/model/node-names';
-import { placeOf } from '../../../core/model/rules/address-place';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { classifyAddress } from '../../../core/model/rules/address-place';
 import { networksOf } from '../../../core/model/rules/networks';
-import { adviseRestart, withRecreation } from '../../../core/model/rules/restart-advice';
-import { evidenceLine, idsOf, linkFields, observation } from '../../../core/model/rules/rule';
+import { adviseRestart, withRecreationWarning } from '../../../core/model/rules/restart-advice';
+import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isAt, masterOf, observedRole } from '../../../core/model/topology';
-import { announcementOf, isOwnHost, setting, settingLine } from '../../links/ends';
-import { defineRule, type Found, onEach } from '../define-rule';
+import { isNodeAt, masterOf, observedRole } from '../../../core/model/topology';
+import { announcementOf, isOwnHost, settingLine, settingValueOf } from '../../links/ends';
+import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
 import { type ReplicaNode, replicasIn, sentinelsIn } from '../roles';
 
 /**
  * A connection through a published port seems to come from the network's gateway. There, the port that a replica tells its
  * master leads to that replica only if it is published under the same number.
  */
-function isSeenAtGateway({ node, facts }: ReplicaNode, snapshot: TopologySnapshot): boolean {
+function isSeenAtGateway({ node, replication }: ReplicaNode, snapshot: TopologySnapshot): boolean {
   const master = masterOf(node, snapshot);
   if (!master || master === node || !node.container || !node.evidence?.settings) return false;
   const leavesItsNetwork = master.container
-    ? !isLocalhost(facts.masterHost) &&
-      !isOwnHost(master, facts.masterHost) &&
-      facts.masterPort === master.container.publishedPort &&
+    ? !isLocalhost(replication.masterHost) &&
+      !isOwnHost(master, replication.masterHost) &&
+      replication.masterPort === master.container.publishedPort &&
       networksOf(master)?.includes('host') === false
-    : placeOf(facts.masterHost, snapshot) === 'elsewhere';
+    : classifyAddress(replication.masterHost, snapshot) === 'elsewhere';
   const isThroughHost = leavesItsNetwork && networksOf(node)?.includes('host') === false;
-  const told = Number(setting(node, 'replica-announce-port') ?? node.port);
+  const announcedPort = Number(settingValueOf(node, 'replica-announce-port') ?? node.port);
   const runId = node.answer.kind === 'data' && node.answer.server.runId;
-  const isKnown = sentinelsIn(snapshot).some(({ view }) => view?.replicas.some((one) => one.runId === runId));
+  const isKnownToSentinels = sentinelsIn(snapshot).some(({ view }) =>
+    view?.replicas.some((one) => one.runId === runId),
+  );
   return (
     isThroughHost &&
-    !setting(node, 'replica-announce-ip') &&
-    told !== node.container.publishedPort &&
-    !isKnown
+    !settingValueOf(node, 'replica-announce-ip') &&
+    announcedPort !== node.container.publishedPort &&
+    !isKnownToSentinels
   );
 }
 
 /** Another machine sees the address of this one, which is right. Only the port is wrong. */
-function seenFromAfar(node: NodeSnapshot): Pick<Found, 'what' | 'why' | 'remedy'> {
-  const published = node.container?.publishedPort;
+function describeForRemoteMaster(node: NodeSnapshot): Pick<MatchDraft, 'what' | 'why' | 'remedy'> {
+  const publishedPort = node.container?.publishedPort;
   return {
     what: text(
       'The sentinels cannot find {0}: it tells its master the port {1}, which is not published under that number',
       node.name,
-      setting(node, 'replica-announce-port') ?? node.port,
+      settingValueOf(node, 'replica-announce-port') ?? node.port,
     ),
     why: text(
       'The sentinels look for it at that port of this machine, so it is never promoted. If another server is there, they make that one a replica of this master, which overwrites its data.',
     ),
     remedy:
-      published === undefined
-        ? withRecreation(
+      publishedPort === undefined
+        ? withRecreationWarning(
             text('Publish the port of {0} with “{1}”.', node.name, `-p ${node.port}:${node.port}`),
             [node],
           )
         : adviseRestart(
             text(
               'Set “{0}” on {1}, and send “SENTINEL RESET *” to one sentinel at a time after its restart.',
-              `replica-announce-port ${published}`,
+              `replica-announce-port ${publishedPort}`,
               node.name,
             ),
             [node],
@@ -77,36 +79,36 @@ export const seenAtGateway = defineRule({
     const master = first && masterOf(first.node, snapshot);
     if (snapshot.shape !== 'sentinel' || !first || !master) return [];
     const nodes = replicas.map(({ node }) => node);
-    const host = first.facts.masterHost;
-    const hidden = nodes.filter(({ container }) => container?.publishedPort === undefined);
+    const host = first.replication.masterHost;
+    const unpublishedNodes = nodes.filter(({ container }) => container?.publishedPort === undefined);
     return {
       about: master.id,
       what: text(
         'The sentinels cannot find {0}: replica-announce-ip and replica-announce-port are not set',
-        someNames(nodes),
+        joinFirstNames(nodes),
       ),
       why: text(
         'Through a published port, the master sees its replicas at the gateway of the network, with the port inside their containers. No failover can succeed. If that address leads to the master, the sentinels make it replicate itself, and writes fail.',
       ),
       nodes: idsOf(nodes),
       evidence: [
-        evidenceLine(first.node, linkFields(first.facts)),
+        evidenceLine(first.node, formatMasterLinkFields(first.replication)),
         settingLine(first.node, 'replica-announce-ip'),
-        observation(
+        observationLine(
           first.node,
           `port ${first.node.port} is published as ${first.node.container?.publishedPort ?? 'none'}`,
         ),
       ],
       remedy:
-        hidden.length === 0
+        unpublishedNodes.length === 0
           ? { kind: 'announcePublishedPorts', replicas: idsOf(nodes), master: master.id, host }
           : text(
               '{0} has no published port. Give the replicas and the sentinels the address of {1} in a network that they share, instead of {2}.',
-              someNames(hidden),
+              joinFirstNames(unpublishedNodes),
               master.name,
               host,
             ),
-      ...(!master.container && seenFromAfar(first.node)),
+      ...(!master.container && describeForRemoteMaster(first.node)),
       isLasting: true,
       explains: [
         'chained-replica',
@@ -137,24 +139,26 @@ export const announcesMaster = defineRule({
   summary: 'A replica announces its master’s address, so the sentinels make the master its own replica',
   severities: ['error'],
   repairs: ['stopAnnouncingMaster'],
-  find: onEach(replicasIn, ({ node }, snapshot) => {
+  find: onEachOf(replicasIn, ({ node }, snapshot) => {
     const master = masterOf(node, snapshot);
     if (snapshot.shape !== 'sentinel' || !master || master === node) return undefined;
     const { host, port } = announcementOf({ kind: 'monitoring', from: master, to: node });
-    const wrong = [host, port].flatMap((one) => one ?? []);
-    const isItsHost = !host || isAt(master, host.value, master.port);
-    if (wrong.length === 0 || !isItsHost || Number(port?.value ?? node.port) !== master.port)
+    const announcements = [host, port].flatMap((one) => one ?? []);
+    const isMasterHost = !host || isNodeAt(master, host.value, master.port);
+    if (announcements.length === 0 || !isMasterHost || Number(port?.value ?? node.port) !== master.port)
       return undefined;
-    const listed = sentinelsIn(snapshot).flatMap(({ node: by, view }) =>
+    const sentinelLines = sentinelsIn(snapshot).flatMap(({ node: sentinel, view }) =>
       (view?.replicas ?? [])
         .filter(
-          (one) =>
-            one.ip === view?.masterIp && one.port === view.masterPort && isAt(master, one.ip, one.port),
+          (replica) =>
+            replica.ip === view?.masterIp &&
+            replica.port === view.masterPort &&
+            isNodeAt(master, replica.ip, replica.port),
         )
-        .map((one) => evidenceLine(by, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
+        .map((one) => evidenceLine(sentinel, `${one.ip}:${one.port} ${one.flags.join(',')}`)),
     );
-    if (listed.length === 0) return undefined;
-    const directives = wrong.map(({ directive }) => directive);
+    if (sentinelLines.length === 0) return undefined;
+    const directives = announcements.map(({ directive }) => directive);
     const isOwnReplica = observedRole(master) === 'replica';
     return {
       about: node.id,
@@ -168,7 +172,7 @@ export const announcesMaster = defineRule({
         'The sentinels mistake the master for a replica, and make it replicate itself. Writes then fail.',
       ),
       nodes: [node.id, ...(isOwnReplica ? [master.id] : [])],
-      evidence: [...directives.map((directive) => settingLine(node, directive)), ...listed],
+      evidence: [...directives.map((directive) => settingLine(node, directive)), ...sentinelLines],
       remedy: { kind: 'stopAnnouncingMaster', replica: node.id, master: master.id, directives },
       explains: [
         'link-to-itself',

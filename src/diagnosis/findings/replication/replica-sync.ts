@@ -1,14 +1,14 @@
-import { bufferOverflows } from '../../../core/logs/log-causes';
+import { findBufferOverflows } from '../../../core/logs/log-causes';
 import { formatBytes } from '../../../core/model/format';
-import { lastingLag } from '../../../core/model/health/replica-progress';
-import type { LogEntry } from '../../../core/model/observed/evidence';
+import { sustainedLagBytes } from '../../../core/model/health/replica-progress';
+import type { ServerLogEntry } from '../../../core/model/observed/evidence';
 import { evidenceLine } from '../../../core/model/rules/rule';
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { defineRule, onEach } from '../define-rule';
-import { commandOn, logCommand, nextStep, tryCommand } from '../next-step';
+import { defineRule, onEachOf } from '../define-rule';
+import { adviseNextStep, adviseRunning, logCommand, shellCommandFor } from '../next-step';
 import { mastersIn, replicasIn } from '../roles';
 
 export const replicaBehind = defineRule({
@@ -17,8 +17,8 @@ export const replicaBehind = defineRule({
   summary: 'A connected replica stays behind its master',
   severities: ['warning'],
   afterMs: 2000,
-  find: onEach(replicasIn, ({ node, facts }, snapshot) => {
-    const lag = facts.link === 'up' ? lastingLag(node, snapshot) : undefined;
+  find: onEachOf(replicasIn, ({ node, replication }, snapshot) => {
+    const lag = replication.link === 'up' ? sustainedLagBytes(node, snapshot) : undefined;
     if (lag === undefined) return undefined;
     return {
       what: text('{0} keeps lagging behind its master, currently by {1}', node.name, formatBytes(lag)),
@@ -28,12 +28,12 @@ export const replicaBehind = defineRule({
       evidence: [
         evidenceLine(
           node,
-          `slave_repl_offset:${facts.offset}, master_last_io_seconds_ago:${facts.lastIoSeconds}`,
+          `slave_repl_offset:${replication.offset}, master_last_io_seconds_ago:${replication.lastIoSeconds}`,
         ),
       ],
       remedy: text(
         'Its replication link is up, so the lag comes from its CPU limit, slow commands, the network or CLIENT PAUSE. Next, run: {0}',
-        commandOn(node, 'SLOWLOG', 'GET'),
+        shellCommandFor(node, 'SLOWLOG', 'GET'),
       ),
       explains: symptomsOfLostReplica(node, snapshot),
     };
@@ -41,20 +41,23 @@ export const replicaBehind = defineRule({
 });
 
 /** Full syncs per replica within a minute that restarts and a change of master cannot explain. */
-const TOO_MANY = 4;
+const SYNC_LOOP_THRESHOLD = 4;
 
 /** A replica in a loop is connected for a moment after each copy. */
-const JUST_NOW_MS = 15_000;
+const MAX_OVERFLOW_AGE_MS = 15_000;
 
 /** The times that a master's log shows it dropping a replica, and that its current limit would not have prevented. */
-function overflowsOf({ evidence }: NodeSnapshot): readonly LogEntry[] {
+function overflowsOf({ evidence }: NodeSnapshot): readonly ServerLogEntry[] {
   const limits = (evidence?.config?.replicaBufferLimit ?? '1').split(' ', 2).map(Number);
-  return bufferOverflows(evidence?.log ?? [], Math.min(...limits.filter((limit) => limit > 0)));
+  return findBufferOverflows(evidence?.log ?? [], Math.min(...limits.filter((limit) => limit > 0)));
 }
 
-const SYNC_REQUEST = /asks for synchronization/;
+const SYNC_REQUEST_PATTERN = /asks for synchronization/;
 
-function whySyncsRepeat(log: readonly LogEntry[] | undefined, overflow: LogEntry | undefined): Text {
+function whySyncsRepeat(
+  log: readonly ServerLogEntry[] | undefined,
+  overflow: ServerLogEntry | undefined,
+): Text {
   if (overflow)
     return text(
       'Writes that arrive during a full synchronization exceed the output buffer limit, so the replication link is closed and the synchronization starts over.',
@@ -75,47 +78,49 @@ export const syncLoop = defineRule({
   summary: 'Full synchronizations are repeated again and again',
   severities: ['error'],
   repairs: ['enlargeReplicaBuffer'],
-  find: onEach(mastersIn, ({ node, facts }, snapshot) => {
+  find: onEachOf(mastersIn, ({ node, replication }, snapshot) => {
     const { counters, earlier = counters, config, log } = node.evidence ?? {};
     if (!counters || !earlier) return undefined;
-    const copies =
+    const fullSyncCount =
       counters.replicationId === earlier.replicationId ? counters.fullSyncs - earlier.fullSyncs : 0;
-    const isCounted = copies >= TOO_MANY * Math.max(1, facts.replicas.length);
-    const unlinked = replicasIn(snapshot).filter(
-      (r) => r.facts.link === 'down' && masterOf(r.node, snapshot) === node,
+    const exceedsThreshold = fullSyncCount >= SYNC_LOOP_THRESHOLD * Math.max(1, replication.replicas.length);
+    const disconnectedReplicas = replicasIn(snapshot).filter(
+      (r) => r.replication.link === 'down' && masterOf(r.node, snapshot) === node,
     );
     const overflows = overflowsOf(node);
-    const last = overflows.at(-1);
-    const isRepeated = (last?.at ?? 0) - (overflows[0]?.at ?? 0) > 100;
-    const isCurrent = unlinked.length > 0 || Math.abs(counters.at - (last?.at ?? 0)) < JUST_NOW_MS;
-    if (!isCounted && !(isRepeated && isCurrent)) return undefined;
-    const hasOtherCause = log !== undefined && last === undefined;
+    const lastOverflow = overflows.at(-1);
+    const isRepeated = (lastOverflow?.at ?? 0) - (overflows[0]?.at ?? 0) > 100;
+    const isCurrent =
+      disconnectedReplicas.length > 0 ||
+      Math.abs(counters.at - (lastOverflow?.at ?? 0)) < MAX_OVERFLOW_AGE_MS;
+    if (!exceedsThreshold && !(isRepeated && isCurrent)) return undefined;
+    const hasOtherCause = log !== undefined && lastOverflow === undefined;
     // An overflow would be logged between two attempts, so the end of the log must reach that far back.
     const isRuledOut =
-      (log ?? []).filter(({ message }) => SYNC_REQUEST.test(message)).length >
-      Math.max(1, facts.replicas.length, unlinked.length);
+      (log ?? []).filter(({ message }) => SYNC_REQUEST_PATTERN.test(message)).length >
+      Math.max(1, replication.replicas.length, disconnectedReplicas.length);
     return {
-      what: isCounted
+      what: exceedsThreshold
         ? text(
             '{0} performed {1} full synchronizations within {2} s',
             node.name,
-            copies,
+            fullSyncCount,
             Math.round((counters.at - earlier.at) / 1000),
           )
         : text('{0} keeps disconnecting replicas because their output buffer overflows', node.name),
-      why: whySyncsRepeat(log, last),
+      why: whySyncsRepeat(log, lastOverflow),
       evidence: [
         evidenceLine(node, `sync_full:${counters.fullSyncs}`),
         config && evidenceLine(node, `client-output-buffer-limit … slave ${config.replicaBufferLimit}`),
-        last && evidenceLine(node, last.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
+        lastOverflow && evidenceLine(node, lastOverflow.message.replace(/ (?!addr=|omem=)[\w-]+=\S*/g, '')),
       ],
       remedy: hasOtherCause
-        ? nextStep(
+        ? adviseNextStep(
             [isRuledOut && text('the output buffer limit')],
-            tryCommand(logCommand(unlinked[0]?.node ?? node)),
+            adviseRunning(logCommand(disconnectedReplicas[0]?.node ?? node)),
           )
         : { kind: 'enlargeReplicaBuffer', node: node.id },
-      explains: [{ rules: ['link-unexplained'], on: unlinked.map((r) => r.node.id) }],
+      explains: [{ rules: ['link-unexplained'], on: disconnectedReplicas.map((r) => r.node.id) }],
     };
   }),
 });

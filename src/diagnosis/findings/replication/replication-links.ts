@@ -1,64 +1,71 @@
-import { type KnownMessage, meaningOf, SYNC_MESSAGES } from '../../../core/logs/known-messages';
-import { latestEntries, unresolvedNames } from '../../../core/logs/log-causes';
-import { isMasterElsewhere } from '../../../core/model/cluster-facts';
-import { fullSyncOf } from '../../../core/model/health/replica-progress';
-import { isOutOfSight } from '../../../core/model/rules/address-place';
-import { areApart, commonNetwork } from '../../../core/model/rules/networks';
+import { findKnownMessage, type KnownMessage, SYNC_MESSAGES } from '../../../core/logs/known-messages';
+import { findUnresolvedNames, latestEntries } from '../../../core/logs/log-causes';
+import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { fullSyncState } from '../../../core/model/health/replica-progress';
+import { mayNodeRunOutsideEngine } from '../../../core/model/rules/address-place';
+import { mostCommonNetwork, shareNoNetwork } from '../../../core/model/rules/networks';
 import {
   type EvidenceLine,
   evidenceLine,
+  type FindingRule,
+  formatMasterLinkFields,
   idsOf,
-  linkFields,
-  observation,
-  type Rule,
+  observationLine,
 } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
-import { recordLines } from '../../../core/model/rules/server-records';
+import { recentRefusalLines } from '../../../core/model/rules/server-records';
 import {
-  replicasOf,
-  SENTINELS_WITHOUT_MASTER,
+  replicasOfMasters,
+  SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER,
   symptomsOfLostReplica,
 } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import { dataNodes, keysOf, masterOf, mastersOf, nodeAt, observedRole } from '../../../core/model/topology';
-import { only } from '../../../core/model/util/collections';
-import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
-import { checkLink, isRunning } from '../../links/check-link';
+import {
+  dataNodes,
+  findNodeAt,
+  keyCountOf,
+  masterOf,
+  mastersOf,
+  observedRole,
+} from '../../../core/model/topology';
+import { onlyItem } from '../../../core/model/util/collections';
+import { mayLookupPredatePod, whyNameIsNotInDns, whyUnresolved } from '../../kubernetes/pod-names';
+import { checkLink, isServerUp } from '../../links/check-link';
 import {
   boundAddresses,
   isOwnHost,
   isOwnLoopback,
   LINK_INPUTS,
-  type Link,
-  type Mismatch,
+  type LinkMismatch,
+  type NodeLink,
 } from '../../links/ends';
 import { joinRemedy } from '../../links/route';
 import {
-  type Conditional,
-  type Cure,
-  checkItsMachine,
+  adviseCheckingMachine,
+  type ConditionalList,
   defineRule,
-  type Explained,
-  type Found,
-  onEach,
+  type MatchDraft,
+  type MatchRemedy,
+  onEachOf,
   type RuleDefinition,
+  type SymptomList,
 } from '../define-rule';
-import { commandOn, unexplainedLink } from '../next-step';
+import { adviseOnUnexplainedLink, shellCommandFor } from '../next-step';
 import { type ReplicaNode, replicasIn } from '../roles';
-import { breakLoop } from './replica-loop';
+import { breakLoopRemedy } from './replica-loop';
 
 /** The rule that reports a broken link. */
 type LinkCause = Extract<RuleId, `link-${string}` | 'sync-fails' | 'upstream-away'>;
 
 /** A replica without a link to its master, and the likely cause. */
 interface BrokenLink extends ReplicaNode {
-  readonly dialed: Link['dialed'];
+  readonly dialed: NodeLink['dialed'];
   readonly address: string;
   /** The node at that address; undefined if it is none of this topology's nodes. */
   readonly master: NodeSnapshot | undefined;
   readonly cause: LinkCause;
-  readonly mismatch: Mismatch | undefined;
+  readonly mismatch: LinkMismatch | undefined;
 }
 
 /**
@@ -66,34 +73,39 @@ interface BrokenLink extends ReplicaNode {
  * wrong address, which is a finding about the master.
  */
 export function brokenLinks(snapshot: TopologySnapshot): BrokenLink[] {
-  return replicasIn(snapshot).flatMap(({ node, facts }) => {
-    if (facts.link === 'up' || masterOf(node, snapshot)?.evidence?.misannounced) return [];
-    const sync = fullSyncOf(node, snapshot);
-    const hasFailed = meaningOf(node.evidence?.linkError, SYNC_MESSAGES) !== undefined;
+  return replicasIn(snapshot).flatMap(({ node, replication }) => {
+    if (replication.link === 'up' || masterOf(node, snapshot)?.evidence?.misannounced) return [];
+    const sync = fullSyncState(node, snapshot);
+    const hasFailed = findKnownMessage(node.evidence?.linkError, SYNC_MESSAGES) !== undefined;
     if (sync === 'accepted' && !hasFailed) return [];
-    const dialed = { host: facts.masterHost, port: facts.masterPort };
-    const master = nodeAt(snapshot, dialed.host, dialed.port);
-    const to = master?.container ? master : (meantMaster({ node, facts }, snapshot) ?? master);
+    const dialed = { host: replication.masterHost, port: replication.masterPort };
+    const master = findNodeAt(snapshot, dialed.host, dialed.port);
+    const target = master?.container
+      ? master
+      : (findDataNodeOnDialedHost({ node, replication }, snapshot) ?? master);
     const mismatch =
-      to && to !== node && (isRunning(to) || areApart(node, to))
-        ? checkLink({ kind: 'replication', from: node, to, dialed }, snapshot)
+      target && target !== node && (isServerUp(target) || shareNoNetwork(node, target))
+        ? checkLink({ kind: 'replication', from: node, to: target, dialed }, snapshot)
         : undefined;
-    const link = { node, facts, master, mismatch, dialed, address: `${dialed.host}:${dialed.port}` };
+    const link = { node, replication, master, mismatch, dialed, address: `${dialed.host}:${dialed.port}` };
     const cause = causeOf(link, snapshot);
     return sync === 'asked' && !mismatch && !node.evidence?.linkError ? [] : { ...link, cause };
   });
 }
 
 /** The data node on the host that a replica dials, whatever its port. */
-function meantMaster({ node, facts }: ReplicaNode, { nodes }: TopologySnapshot): NodeSnapshot | undefined {
-  const there = nodes.filter(
-    (n) => n !== node && n.container && n.intended !== 'sentinel' && isOwnHost(n, facts.masterHost),
+function findDataNodeOnDialedHost(
+  { node, replication }: ReplicaNode,
+  { nodes }: TopologySnapshot,
+): NodeSnapshot | undefined {
+  const nodesOnHost = nodes.filter(
+    (n) => n !== node && n.container && n.intended !== 'sentinel' && isOwnHost(n, replication.masterHost),
   );
-  return there.length === 1 ? there[0] : there.find((n) => observedRole(n) === 'master');
+  return nodesOnHost.length === 1 ? nodesOnHost[0] : nodesOnHost.find((n) => observedRole(n) === 'master');
 }
 
 /** The mismatches that have a rule of their own. */
-const CAUSES: Partial<Record<Mismatch['aspect'], LinkCause>> = {
+const CAUSES_BY_ASPECT: Partial<Record<LinkMismatch['aspect'], LinkCause>> = {
   network: 'link-other-network',
   port: 'link-wrong-port',
   protectedMode: 'link-protected-mode',
@@ -104,65 +116,80 @@ const CAUSES: Partial<Record<Mismatch['aspect'], LinkCause>> = {
 };
 
 function causeOf(link: Omit<BrokenLink, 'cause'>, snapshot: TopologySnapshot): LinkCause {
-  const { node, facts, master, mismatch } = link;
+  const { node, replication, master, mismatch } = link;
   if (master === node || masterOf(node, snapshot) === node) return 'link-to-itself';
-  if (facts.masterPort === node.port && isOwnLoopback(node, facts.masterHost)) return 'link-to-itself';
+  if (replication.masterPort === node.port && isOwnLoopback(node, replication.masterHost))
+    return 'link-to-itself';
   if (master && isInRing(node, snapshot)) return 'link-ring';
   if (master?.answer.kind === 'sentinel') return 'link-wrong-port';
-  if (mismatch) return CAUSES[mismatch.aspect] ?? 'sync-fails';
+  if (mismatch) return CAUSES_BY_ASPECT[mismatch.aspect] ?? 'sync-fails';
   // An address without a container that has never answered is more likely a mistake than a master that is away.
   const isUnknown =
     !master ||
     (node.container &&
       !master.container &&
-      facts.linkDownSeconds === -1 &&
-      !isMasterElsewhere(master, snapshot));
+      replication.linkDownSeconds === -1 &&
+      !isMasterReportedByPeer(master, snapshot));
   const { linkError = '' } = node.evidence ?? {};
   const isRejected = /WRONGPASS|invalid password|invalid username-password/i.test(linkError);
   // A master that rejects our login too is not away.
   if (isRejected && master?.answer.kind === 'notAsked') return 'link-wrong-password';
   if (!isUnknown && master.answer.kind !== 'data') return 'upstream-away';
-  const meant = master ? undefined : meantMaster(link, snapshot);
-  if (meant && meant.port !== facts.masterPort) return 'link-wrong-port';
+  const nodeOnHost = master ? undefined : findDataNodeOnDialedHost(link, snapshot);
+  if (nodeOnHost && nodeOnHost.port !== replication.masterPort) return 'link-wrong-port';
   // The settings agree, or could not be read.
   if (isRejected) return 'link-wrong-password';
   if (/NOAUTH/.test(linkError)) return 'link-without-password';
   if (/-DENIED|protected mode/.test(linkError)) return 'link-protected-mode';
-  if (loggedObstacle(node)) return 'sync-fails';
+  if (findLoggedSyncError(node)) return 'sync-fails';
   if (cannotResolve(link)) return 'link-refused';
   return isUnknown ? 'link-refused' : 'link-unexplained';
 }
 
 /** A name can mean a pod that the cluster's DNS does not know by it. The replica's latest attempt decides. */
-function cannotResolve({ node, facts, master }: Omit<BrokenLink, 'cause'>): boolean {
+function cannotResolve({ node, replication, master }: Omit<BrokenLink, 'cause'>): boolean {
   const { log = [], linkError = '' } = node.evidence ?? {};
-  if (!master?.pod || mayBeOver(facts.masterHost, master)) return false;
-  if (missingName(facts.masterHost, master.pod)) return true;
-  return linkError.startsWith('Unable to connect') && unresolvedNames(log).has(facts.masterHost);
+  if (!master?.pod || mayLookupPredatePod(replication.masterHost, master)) return false;
+  if (whyNameIsNotInDns(replication.masterHost, master.pod)) return true;
+  return linkError.startsWith('Unable to connect') && findUnresolvedNames(log).has(replication.masterHost);
 }
 
-function loggedObstacle({ evidence }: NodeSnapshot): KnownMessage | undefined {
+function findLoggedSyncError({ evidence }: NodeSnapshot): KnownMessage | undefined {
   // An error that the master sends about its own disk is a finding about the master.
-  return evidence?.linkError?.includes('MISCONF') ? undefined : meaningOf(evidence?.linkError, SYNC_MESSAGES);
+  return evidence?.linkError?.includes('MISCONF')
+    ? undefined
+    : findKnownMessage(evidence?.linkError, SYNC_MESSAGES);
 }
 
 /** Whether following the chain of masters from a replica leads back to it. */
 export function isInRing(start: NodeSnapshot, snapshot: TopologySnapshot): boolean {
-  let at: NodeSnapshot | undefined = start;
-  for (let hops = 0; hops < snapshot.nodes.length && at; hops++) {
-    if (at.answer.kind !== 'data' || at.answer.replication.role !== 'replica') return false;
-    at = nodeAt(snapshot, at.answer.replication.masterHost, at.answer.replication.masterPort);
-    if (at === start) return true;
+  let current: NodeSnapshot | undefined = start;
+  for (let hops = 0; hops < snapshot.nodes.length && current; hops++) {
+    if (current.answer.kind !== 'data' || current.answer.replication.role !== 'replica') return false;
+    current = findNodeAt(
+      snapshot,
+      current.answer.replication.masterHost,
+      current.answer.replication.masterPort,
+    );
+    if (current === start) return true;
   }
   return false;
 }
 
 /** What a replica reports about its broken link. */
-function linkEvidence({ node, facts, master, cause, mismatch }: BrokenLink): Conditional<EvidenceLine> {
-  const seconds =
-    facts.linkDownSeconds === undefined ? '' : `, master_link_down_since_seconds:${facts.linkDownSeconds}`;
-  const state = evidenceLine(node, `${linkFields(facts)}${seconds}`);
-  const log = node.evidence?.linkError;
+function linkEvidence({
+  node,
+  replication,
+  master,
+  cause,
+  mismatch,
+}: BrokenLink): ConditionalList<EvidenceLine> {
+  const downSinceField =
+    replication.linkDownSeconds === undefined
+      ? ''
+      : `, master_link_down_since_seconds:${replication.linkDownSeconds}`;
+  const stateLine = evidenceLine(node, `${formatMasterLinkFields(replication)}${downSinceField}`);
+  const linkError = node.evidence?.linkError;
   const rejectsReads = node.evidence?.settings?.['replica-serve-stale-data'] === 'no';
   const peerLog = cause === 'link-unexplained' ? latestEntries(master?.evidence?.log ?? [], 10_000) : [];
   const peerError = peerLog.findLast(
@@ -170,46 +197,46 @@ function linkEvidence({ node, facts, master, cause, mismatch }: BrokenLink): Con
       level === 'warning' && /error|fail[e ]|timedout/i.test(message) && !message.startsWith('WARNING'),
   );
   return [
-    state,
+    stateLine,
     mismatch?.evidence,
-    log !== undefined && evidenceLine(node, log),
+    linkError !== undefined && evidenceLine(node, linkError),
     master && peerError && evidenceLine(master, peerError.message),
-    master && cause === 'link-unexplained' && recordLines(master),
+    master && cause === 'link-unexplained' && recentRefusalLines(master),
     rejectsReads && evidenceLine(node, 'replica-serve-stale-data no'),
-    rejectsReads && observation(node, 'reads fail with MASTERDOWN'),
+    rejectsReads && observationLine(node, 'reads fail with MASTERDOWN'),
   ];
 }
 
 /** The only node that answers as master; undefined if there is none or several. */
-export function onlyMaster(snapshot: TopologySnapshot): NodeSnapshot | undefined {
-  if (snapshot.nodes.some((node) => isMasterElsewhere(node, snapshot))) return undefined;
-  return only(mastersOf(snapshot));
+export function soleMasterOf(snapshot: TopologySnapshot): NodeSnapshot | undefined {
+  if (snapshot.nodes.some((node) => isMasterReportedByPeer(node, snapshot))) return undefined;
+  return onlyItem(mastersOf(snapshot));
 }
 
-interface LinkRule extends Pick<RuleDefinition, 'needs' | 'summary' | 'repairs' | 'settleMs'> {
+interface LinkRuleDefinition extends Pick<RuleDefinition, 'needs' | 'summary' | 'repairs' | 'settleMs'> {
   readonly id: LinkCause;
   readonly what: (link: BrokenLink, snapshot: TopologySnapshot) => Text;
   readonly why: Text;
-  readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => Found['remedy'];
+  readonly remedy: (link: BrokenLink, master: NodeSnapshot | undefined) => MatchDraft['remedy'];
   /** Follows `why`. */
   readonly hint?: (link: BrokenLink) => Text | undefined;
   /** Takes the place of `remedy`. */
-  readonly byHand?: (link: BrokenLink, snapshot: TopologySnapshot) => Cure | undefined;
+  readonly manualRemedy?: (link: BrokenLink, snapshot: TopologySnapshot) => MatchRemedy | undefined;
 }
 
-function symptomsOf(link: BrokenLink, snapshot: TopologySnapshot): Explained {
-  const { node, facts, master, cause, mismatch } = link;
-  const keepsUsOut = mismatch && master && isRunning(master) && !observedRole(master);
+function symptomsOf(link: BrokenLink, snapshot: TopologySnapshot): SymptomList {
+  const { node, replication, master, cause, mismatch } = link;
+  const rejectsUsToo = mismatch && master && isServerUp(master) && !observedRole(master);
   return [
     ...symptomsOfLostReplica(node, snapshot),
     // A replica without a link refuses its own replicas (NOMASTERLINK).
-    { rules: ['link-unexplained'], on: idsOf(replicasOf([node], snapshot)) },
+    { rules: ['link-unexplained'], on: idsOf(replicasOfMasters([node], snapshot)) },
     // It keeps us out as well, or we cannot see it, so nothing shows that it is down.
-    (keepsUsOut || farMasterOf(link, snapshot)) && 'no-master',
+    (rejectsUsToo || remoteMasterOf(link, snapshot)) && 'no-master',
     // The commands for pods cure the whole loop.
     cause === 'link-ring' &&
-      node.pod && ['link-ring', 'link-unexplained', 'chained-replica', SENTINELS_WITHOUT_MASTER],
-    facts.priority !== 0 && 'no-candidate',
+      node.pod && ['link-ring', 'link-unexplained', 'chained-replica', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
+    replication.priority !== 0 && 'no-candidate',
     cause === 'sync-fails' && master && { rules: ['sync-loop'], on: [master.id] },
   ];
 }
@@ -217,19 +244,19 @@ function symptomsOf(link: BrokenLink, snapshot: TopologySnapshot): Explained {
 const withHint = (why: Text, hint: Text | undefined): Text => (hint && joinTexts([why, hint], ' ')) ?? why;
 
 /** Creates the rule for one cause of a broken link. */
-function linkRule({ what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule {
+function defineLinkRule({ what, why, hint, remedy, manualRemedy, ...rule }: LinkRuleDefinition): FindingRule {
   return defineRule({
     ...rule,
     uses: LINK_INPUTS,
     severities: ['error'],
     afterMs: 8000,
-    find: onEach(brokenLinks, (link, snapshot) => {
+    find: onEachOf(brokenLinks, (link, snapshot) => {
       if (link.cause !== rule.id) return undefined;
       return {
         what: what(link, snapshot),
         why: withHint(why, hint?.(link)),
         evidence: linkEvidence(link),
-        ...(byHand?.(link, snapshot) ?? { remedy: remedy(link, onlyMaster(snapshot)) }),
+        ...(manualRemedy?.(link, snapshot) ?? { remedy: remedy(link, soleMasterOf(snapshot)) }),
         explains: symptomsOf(link, snapshot),
       };
     }),
@@ -237,12 +264,12 @@ function linkRule({ what, why, hint, remedy, byHand, ...rule }: LinkRule): Rule 
 }
 
 /** Points the replica to the only master. If there is none or several, that must be repaired first. */
-const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefined): Found['remedy'] =>
+const followMasterRemedy = ({ node }: BrokenLink, master: NodeSnapshot | undefined): MatchDraft['remedy'] =>
   master && master !== node
     ? { kind: 'repoint', replicas: [node.id], master: master.id }
     : text('First decide which node should be the master.');
 
-export const linkOtherNetwork = linkRule({
+export const linkOtherNetwork = defineLinkRule({
   id: 'link-other-network',
   needs: ['container'],
   summary: 'A replica shares no network with its master',
@@ -251,10 +278,10 @@ export const linkOtherNetwork = linkRule({
   why: text(
     'Containers can reach each other only on a shared network, so this replica is becoming outdated.',
   ),
-  remedy: ({ node, master }) => joinRemedy([node], master && commonNetwork([master])),
+  remedy: ({ node, master }) => joinRemedy([node], master && mostCommonNetwork([master])),
 });
 
-export const linkProtectedMode = linkRule({
+export const linkProtectedMode = defineLinkRule({
   id: 'link-protected-mode',
   needs: ['log'],
   summary: 'A master in protected mode rejects its replica',
@@ -265,33 +292,34 @@ export const linkProtectedMode = linkRule({
 });
 
 /** A replica's master if that may be on another machine, and there is none here that could be meant instead. */
-const farMasterOf = ({ master }: BrokenLink, snapshot: TopologySnapshot): NodeSnapshot | undefined =>
-  isOutOfSight(master, snapshot) && !snapshot.nodes.some((node) => observedRole(node) === 'master')
+const remoteMasterOf = ({ master }: BrokenLink, snapshot: TopologySnapshot): NodeSnapshot | undefined =>
+  mayNodeRunOutsideEngine(master, snapshot) && !snapshot.nodes.some((node) => observedRole(node) === 'master')
     ? master
     : undefined;
 
-export const linkRefused = linkRule({
+export const linkRefused = defineLinkRule({
   id: 'link-refused',
   summary: 'A replica replicates a server that is not one of these nodes',
   repairs: ['repoint'],
   what: (link, snapshot) => {
     const { node, address } = link;
-    const { masterHost } = link.facts;
-    if (cannotResolve(link) || unresolvedNames(node.evidence?.log ?? []).has(masterHost))
+    const { masterHost } = link.replication;
+    if (cannotResolve(link) || findUnresolvedNames(node.evidence?.log ?? []).has(masterHost))
       return text('{0} cannot resolve the host name “{1}”', node.name, masterHost);
-    if (farMasterOf(link, snapshot)) return text('{0} cannot connect to its master {1}', node.name, address);
+    if (remoteMasterOf(link, snapshot))
+      return text('{0} cannot connect to its master {1}', node.name, address);
     return text('{0} replicates {1}, which is not a node of this topology', node.name, address);
   },
   why: text('This replica receives no updates, so its data is becoming outdated.'),
   remedy: followMasterRemedy,
-  hint: ({ master, facts }) => master?.pod && whyUnresolved(facts.masterHost, master.pod),
-  byHand: (link, snapshot) => {
-    const master = farMasterOf(link, snapshot);
-    return master && { remedy: checkItsMachine(master, snapshot) };
+  hint: ({ master, replication }) => master?.pod && whyUnresolved(replication.masterHost, master.pod),
+  manualRemedy: (link, snapshot) => {
+    const master = remoteMasterOf(link, snapshot);
+    return master && { remedy: adviseCheckingMachine(master, snapshot) };
   },
 });
 
-export const linkRing = linkRule({
+export const linkRing = defineLinkRule({
   id: 'link-ring',
   summary: 'Replicas replicate each other',
   repairs: ['repoint', 'takeOver'],
@@ -301,33 +329,33 @@ export const linkRing = linkRule({
   // Without a master, as after a failover that was interrupted halfway, promote the replica with the most data.
   remedy: (link, master) =>
     master ? followMasterRemedy(link, master) : { kind: 'takeOver', replicas: [link.node.id] },
-  byHand: ({ node }, snapshot) => (node.pod ? breakLoop(snapshot) : undefined),
+  manualRemedy: ({ node }, snapshot) => (node.pod ? breakLoopRemedy(snapshot) : undefined),
 });
 
-export const linkToItself = linkRule({
+export const linkToItself = defineLinkRule({
   id: 'link-to-itself',
   summary: 'A replica is configured to replicate itself',
   repairs: ['repoint'],
   what: ({ node, address }) => text('{0} is configured to replicate itself ({1})', node.name, address),
   why: text('It accepts no writes from clients, and receives none from a master.'),
   remedy: followMasterRemedy,
-  byHand: ({ node }, snapshot) => {
-    const others = dataNodes(snapshot).filter((other) => other !== node);
-    const isMeant = others.every(
-      (other) => masterOf(other, snapshot) === node && keysOf(other) <= keysOf(node),
+  manualRemedy: ({ node }, snapshot) => {
+    const otherNodes = dataNodes(snapshot).filter((other) => other !== node);
+    const isIntendedMaster = otherNodes.every(
+      (other) => masterOf(other, snapshot) === node && keyCountOf(other) <= keyCountOf(node),
     );
-    if (!isMeant || others.length === 0) return undefined;
+    if (!isIntendedMaster || otherNodes.length === 0) return undefined;
     return {
       remedy: text(
         'There is no master. The other nodes follow {0} and have no more keys than it, so make it the master. They then take over its data.',
         node.name,
       ),
-      commands: [commandOn(node, 'REPLICAOF', 'NO', 'ONE')],
+      commands: [shellCommandFor(node, 'REPLICAOF', 'NO', 'ONE')],
     };
   },
 });
 
-export const linkUnexplained = linkRule({
+export const linkUnexplained = defineLinkRule({
   id: 'link-unexplained',
   summary: 'A replica is not connected to its master, although the master responds',
   // By default, a master waits five seconds for more replicas before it sends its snapshot.
@@ -335,9 +363,9 @@ export const linkUnexplained = linkRule({
   what: ({ node, address }) =>
     text('{0} is not connected to its master {1}, although the master responds', node.name, address),
   why: text('This replica receives no updates, so its data is becoming outdated.'),
-  hint: ({ node, master, facts }) => {
+  hint: ({ node, master, replication }) => {
     const uptime = master?.answer.kind === 'data' ? master.answer.server.uptimeSeconds : undefined;
-    const isNewPod = master?.pod && uptime !== undefined && uptime <= (facts.linkDownSeconds ?? 0);
+    const isNewPod = master?.pod && uptime !== undefined && uptime <= (replication.linkDownSeconds ?? 0);
     const isDialing = /sync started$/.test(node.evidence?.log?.at(-1)?.message ?? '');
     return isNewPod && isDialing
       ? text(
@@ -346,10 +374,10 @@ export const linkUnexplained = linkRule({
       : undefined;
   },
   remedy: ({ node, master = node, dialed }) =>
-    unexplainedLink({ kind: 'replication', from: node, to: master, dialed }),
+    adviseOnUnexplainedLink({ kind: 'replication', from: node, to: master, dialed }),
 });
 
-export const syncFails = linkRule({
+export const syncFails = defineLinkRule({
   id: 'sync-fails',
   needs: ['config', 'log'],
   summary: 'A replica cannot synchronize, for a reason that its log or the settings show',
@@ -358,31 +386,33 @@ export const syncFails = linkRule({
     text(
       '{0} cannot synchronize with its master: {1}',
       link.node.name,
-      (link.mismatch ?? loggedObstacle(link.node))?.cause ?? '',
+      (link.mismatch ?? findLoggedSyncError(link.node))?.cause ?? '',
     ),
   why: text('This replica receives no updates, so its data is becoming outdated.'),
   remedy: (link, master) => {
-    const { node, facts, mismatch } = link;
+    const { node, replication, mismatch } = link;
     // The master's usual address needs no restart.
-    const hasOtherWay =
-      master?.container && facts.masterHost.includes(':') && boundAddresses(master).includes('0.0.0.0');
-    if (mismatch?.aspect === 'bind' && hasOtherWay && !link.master?.container)
+    const hasIpv4Alternative =
+      master?.container && replication.masterHost.includes(':') && boundAddresses(master).includes('0.0.0.0');
+    if (mismatch?.aspect === 'bind' && hasIpv4Alternative && !link.master?.container)
       return followMasterRemedy(link, master);
-    return mismatch?.remedy ?? text('{0}', loggedObstacle(node)?.advice ?? '');
+    return mismatch?.remedy ?? text('{0}', findLoggedSyncError(node)?.advice ?? '');
   },
-  byHand: ({ node, mismatch }, snapshot) => {
-    const refused = /NOPERM.* run the '([\w|-]+)' command/.exec(node.evidence?.linkError ?? '')?.[1];
-    if (mismatch || refused === undefined) return undefined;
+  manualRemedy: ({ node, mismatch }, snapshot) => {
+    const refusedCommand = /NOPERM.* run the '([\w|-]+)' command/.exec(node.evidence?.linkError ?? '')?.[1];
+    if (mismatch || refusedCommand === undefined) return undefined;
     const user = node.evidence?.config?.masterLogin?.user || 'default';
-    const answering = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
+    const respondingNodes = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
     return {
-      remedy: text('Give the user {0} the permission {1} on every node.', user, `+${refused}`),
-      commands: answering.map((one) => commandOn(one, 'ACL', 'SETUSER', user, `+${refused}`)),
+      remedy: text('Give the user {0} the permission {1} on every node.', user, `+${refusedCommand}`),
+      commands: respondingNodes.map((one) =>
+        shellCommandFor(one, 'ACL', 'SETUSER', user, `+${refusedCommand}`),
+      ),
     };
   },
 });
 
-export const linkWithoutPassword = linkRule({
+export const linkWithoutPassword = defineLinkRule({
   id: 'link-without-password',
   needs: ['config'],
   summary: 'A replica sends no password, but its master requires one',
@@ -393,7 +423,7 @@ export const linkWithoutPassword = linkRule({
   remedy: ({ node }) => ({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
-export const linkWrongPassword = linkRule({
+export const linkWrongPassword = defineLinkRule({
   id: 'link-wrong-password',
   needs: ['config'],
   summary: 'A master rejects the user or password of its replica',
@@ -411,7 +441,7 @@ export const linkWrongPassword = linkRule({
   remedy: ({ node }) => ({ kind: 'setMasterPassword', nodes: [node.id] }),
 });
 
-export const linkWrongPort = linkRule({
+export const linkWrongPort = defineLinkRule({
   id: 'link-wrong-port',
   summary: 'A replica looks for its master at the wrong port',
   repairs: ['repoint'],

@@ -1,17 +1,24 @@
 import { formatBytes } from '../../../core/model/format';
-import { namesOf, someNames } from '../../../core/model/node-names';
-import { isWritten } from '../../../core/model/rules/owners-choice';
-import { withRecreation } from '../../../core/model/rules/restart-advice';
-import { evidenceLine, idsOf, linkFields, observation } from '../../../core/model/rules/rule';
+import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import { isConfiguredAtStart } from '../../../core/model/rules/owners-choice';
+import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
+import { evidenceLine, formatMasterLinkFields, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, ServerFacts } from '../../../core/model/snapshot';
-import { processOf } from '../../../core/model/sources';
+import { processFactsOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
 import { masterOf, observedRole } from '../../../core/model/topology';
 import { offsetRate } from '../../../core/monitor/history/replication-history';
 import { LINK_INPUTS } from '../../links/ends';
-import { defineRule, type Found, foundOnce, onEach, quoteSome, splitByChoice } from '../define-rule';
+import {
+  combineMatches,
+  defineRule,
+  type MatchDraft,
+  onEachOf,
+  quoteFirstFew,
+  splitByChoice,
+} from '../define-rule';
 import { mastersIn, type ReplicaNode, replicasIn } from '../roles';
-import { brokenLinks, onlyMaster } from './replication-links';
+import { brokenLinks, soleMasterOf } from './replication-links';
 
 export const chainedReplica = defineRule({
   id: 'chained-replica',
@@ -21,36 +28,38 @@ export const chainedReplica = defineRule({
   repairs: ['repoint'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const broken = new Set(brokenLinks(snapshot).map((b) => b.node));
-    const only = onlyMaster(snapshot);
-    const chained = replicasIn(snapshot).flatMap(({ node, facts }) => {
-      const above = masterOf(node, snapshot);
-      return above && observedRole(above) === 'replica' && !broken.has(node) ? { node, facts, above } : [];
+    const nodesWithBrokenLink = new Set(brokenLinks(snapshot).map((b) => b.node));
+    const soleMaster = soleMasterOf(snapshot);
+    const chained = replicasIn(snapshot).flatMap(({ node, replication }) => {
+      const upstream = masterOf(node, snapshot);
+      return upstream && observedRole(upstream) === 'replica' && !nodesWithBrokenLink.has(node)
+        ? { node, replication, above: upstream }
+        : [];
     });
     // Sentinels change roles without asking the owner, and lose sight of such a replica.
-    const isChosen = ({ node, facts }: ReplicaNode): boolean =>
+    const isChosen = ({ node, replication }: ReplicaNode): boolean =>
       snapshot.shape === 'replication' &&
-      isWritten(node, snapshot, 'replicaof', `${facts.masterHost} ${facts.masterPort}`);
-    return splitByChoice(chained, isChosen, (some) =>
-      foundOnce(some, (all) => {
-        const nodes = all.map(({ node }) => node);
+      isConfiguredAtStart(node, snapshot, 'replicaof', `${replication.masterHost} ${replication.masterPort}`);
+    return splitByChoice(chained, isChosen, (group) =>
+      combineMatches(group, (items) => {
+        const nodes = items.map(({ node }) => node);
         return {
           what:
-            all.length === 1
-              ? text('{0} replicates {1}, which is itself a replica', namesOf(nodes), all[0].above.name)
-              : text('{0} replicate other replicas', someNames(nodes)),
+            items.length === 1
+              ? text('{0} replicates {1}, which is itself a replica', joinNames(nodes), items[0].above.name)
+              : text('{0} replicate other replicas', joinFirstNames(nodes)),
           why: text(
             'A replica of a replica lags further behind, stops receiving updates when the replica in between fails, and is unknown to the sentinels.',
           ),
           nodes: idsOf(nodes),
-          evidence: all
+          evidence: items
             .slice(0, 3)
-            .flatMap(({ node, facts, above }) => [
-              evidenceLine(node, linkFields(facts)),
-              evidenceLine(above, 'role:slave'),
+            .flatMap(({ node, replication, above: upstream }) => [
+              evidenceLine(node, formatMasterLinkFields(replication)),
+              evidenceLine(upstream, 'role:slave'),
             ]),
-          remedy: only
-            ? { kind: 'repoint', replicas: idsOf(nodes), master: only.id }
+          remedy: soleMaster
+            ? { kind: 'repoint', replicas: idsOf(nodes), master: soleMaster.id }
             : text('First decide which node should be the master.'),
         };
       }),
@@ -66,20 +75,20 @@ export const differingImages = defineRule({
   severities: ['info'],
   find: ({ nodes }) => {
     const byName = Map.groupBy(nodes, (n) => n.evidence?.container?.image);
-    return [...byName].flatMap(([image, same]) => {
-      const ids = new Set(same.map((n) => n.evidence?.container?.imageId));
-      if (image === undefined || ids.size < 2) return [];
+    return [...byName].flatMap(([image, nodesWithImage]) => {
+      const imageIds = new Set(nodesWithImage.map((n) => n.evidence?.container?.imageId));
+      if (image === undefined || imageIds.size < 2) return [];
       return {
         about: image,
         what: text('Containers with the image name {0} were created from different images', image),
         why: text('The image name now refers to a different image, so the nodes run different versions.'),
-        nodes: same.map((n) => n.id),
-        evidence: same.map((n) =>
-          observation(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
+        nodes: nodesWithImage.map((n) => n.id),
+        evidence: nodesWithImage.map((n) =>
+          observationLine(n, `image ${n.evidence?.container?.imageId.slice(0, 19) ?? '?'}`),
         ),
-        remedy: withRecreation(
+        remedy: withRecreationWarning(
           text('Use a tag with a specific version, and recreate the older containers.'),
-          same,
+          nodesWithImage,
         ),
       };
     });
@@ -87,19 +96,19 @@ export const differingImages = defineRule({
 });
 
 /** A master without persistence that the engine restarts automatically: it comes back empty. */
-export const forgetfulMaster = defineRule({
+export const masterWithoutPersistence = defineRule({
   id: 'no-persistence',
   needs: ['process', 'config'],
   uses: ['container'],
   summary: 'A master does not persist its data but restarts automatically',
   severities: ['error'],
   repairs: ['enablePersistence'],
-  find: onEach(mastersIn, ({ node, facts }) => {
+  find: onEachOf(mastersIn, ({ node, replication }) => {
     const config = node.evidence?.config;
-    const process = processOf(node);
+    const process = processFactsOf(node);
     if (!config || config.persistent || !process || process.restartPolicy === 'no') return undefined;
     // A master that starts with `appendonly yes` loads its old append-only file, so it comes back outdated, not empty.
-    if (facts.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return undefined;
+    if (replication.replicas.length === 0 || node.evidence?.persistenceAtStart === 'aof') return undefined;
     return {
       what: text('{0} does not persist its data and restarts automatically', node.name),
       why: text(
@@ -107,7 +116,7 @@ export const forgetfulMaster = defineRule({
       ),
       evidence: [
         evidenceLine(node, 'save "", appendonly no'),
-        observation(node, `restart policy: ${process.restartPolicy}`),
+        observationLine(node, `restart policy: ${process.restartPolicy}`),
       ],
       remedy: { kind: 'enablePersistence', nodes: [node.id] },
     };
@@ -121,14 +130,14 @@ export const outdatedAtStart = defineRule({
   summary: 'A master will load outdated data when it restarts',
   severities: ['error', 'warning'],
   repairs: ['enablePersistence'],
-  find: onEach(mastersIn, ({ node }) => {
-    const atStart = node.evidence?.persistenceAtStart;
-    const isOn = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
-    if (atStart === undefined || isOn === (atStart === 'aof')) return undefined;
+  find: onEachOf(mastersIn, ({ node }) => {
+    const persistenceAtStart = node.evidence?.persistenceAtStart;
+    const isAofEnabled = node.answer.kind === 'data' && node.answer.server.appendOnlyFile;
+    if (persistenceAtStart === undefined || isAofEnabled === (persistenceAtStart === 'aof')) return undefined;
     return {
-      severity: isOn ? 'warning' : 'error',
+      severity: isAofEnabled ? 'warning' : 'error',
       what: text('{0} will load outdated data when it restarts', node.name),
-      why: isOn
+      why: isAofEnabled
         ? text(
             'Its append-only file is on now, but not in its command or configuration file, so the node will not load that file after a restart.',
           )
@@ -136,10 +145,10 @@ export const outdatedAtStart = defineRule({
             'Its append-only file is off now, but on in its command or configuration file, so the node will load the old file after a restart, and its replicas will replicate the old data.',
           ),
       evidence: [
-        evidenceLine(node, `aof_enabled:${isOn ? 1 : 0}`),
-        observation(node, `starts with appendonly ${isOn ? 'no' : 'yes'}`),
+        evidenceLine(node, `aof_enabled:${isAofEnabled ? 1 : 0}`),
+        observationLine(node, `starts with appendonly ${isAofEnabled ? 'no' : 'yes'}`),
       ],
-      remedy: isOn
+      remedy: isAofEnabled
         ? text('Save the setting in the node’s configuration file with CONFIG REWRITE.')
         : { kind: 'enablePersistence', nodes: [node.id] },
     };
@@ -151,17 +160,17 @@ export const mixedVersions = defineRule({
   summary: 'Nodes run different versions',
   severities: ['info'],
   find: ({ nodes }) => {
-    const told = nodes.flatMap((node) =>
+    const nodeVersions = nodes.flatMap((node) =>
       node.answer.kind === 'data' ? [{ node, version: versionOf(node.answer.server) }] : [],
     );
-    const versions = [...new Set(told.map((v) => v.version))].sort();
+    const versions = [...new Set(nodeVersions.map((v) => v.version))].sort();
     if (versions.length < 2) return [];
     return {
       about: versions.join(' '),
       what: text('Nodes run different versions: {0}', versions.join(', ')),
       why: text('A replica that is older than its master may not understand the replication stream.'),
-      nodes: told.map((v) => v.node.id),
-      evidence: told.map(({ node, version }) => observation(node, version)),
+      nodes: nodeVersions.map((v) => v.node.id),
+      evidence: nodeVersions.map(({ node, version }) => observationLine(node, version)),
       remedy: text('Upgrade all nodes to the same version, replicas first.'),
     };
   },
@@ -170,10 +179,10 @@ export const mixedVersions = defineRule({
 const versionOf = ({ product, version }: ServerFacts): string => `${product} ${version}`;
 
 /** Seconds a link should be able to be down without causing a full sync. */
-const SHOULD_LAST = 10;
+const MIN_BACKLOG_SECONDS = 10;
 
 /** Minimum time between two samples, so that a short burst is not taken for the write rate. ms */
-const MIN_MS = 10_000;
+const MIN_SAMPLE_INTERVAL_MS = 10_000;
 
 const MB = 1024 * 1024;
 
@@ -184,28 +193,32 @@ export const smallBacklog = defineRule({
   summary: 'The replication backlog holds only a few seconds of writes',
   severities: ['info'],
   repairs: ['enlargeBacklog'],
-  afterMs: MIN_MS,
-  find: onEach(mastersIn, ({ node, facts }, snapshot) => {
-    const rate = rateOf(node);
-    if (facts.replicas.length === 0 || facts.backlogSize <= 0 || !(rate * SHOULD_LAST > facts.backlogSize))
+  afterMs: MIN_SAMPLE_INTERVAL_MS,
+  find: onEachOf(mastersIn, ({ node, replication }, snapshot) => {
+    const rate = writeRateOf(node);
+    if (
+      replication.replicas.length === 0 ||
+      replication.backlogSize <= 0 ||
+      !(rate * MIN_BACKLOG_SECONDS > replication.backlogSize)
+    )
       return undefined;
-    const seconds = Math.max(1, Math.floor(facts.backlogSize / rate));
+    const seconds = Math.max(1, Math.floor(replication.backlogSize / rate));
     return {
       what: text(
         'The backlog of {0} ({1}) holds {2} s of writes',
         node.name,
-        formatBytes(facts.backlogSize),
+        formatBytes(replication.backlogSize),
         seconds,
       ),
       why: text(
         'The backlog keeps recent writes for replicas that lose their connection. A replica that is disconnected for longer than the backlog covers needs a full synchronization.',
       ),
       evidence: [
-        evidenceLine(node, `repl_backlog_size:${facts.backlogSize}`),
-        observation(node, `${Math.round(rate)} bytes of writes a second`),
+        evidenceLine(node, `repl_backlog_size:${replication.backlogSize}`),
+        observationLine(node, `${Math.round(rate)} bytes of writes a second`),
       ],
-      remedy: largerBacklog(node, rate),
-      isChoice: isWritten(node, snapshot, 'repl-backlog-size'),
+      remedy: enlargeBacklogRemedy(node, rate),
+      isChoice: isConfiguredAtStart(node, snapshot, 'repl-backlog-size'),
     };
   }),
 });
@@ -214,28 +227,28 @@ export const smallBacklog = defineRule({
  * The backlog is part of the memory that a server may use: a large one evicts keys, or stops all writes. This is how
  * much of that memory it may take.
  */
-const BACKLOG_SHARE = 0.1;
+const MAX_BACKLOG_MEMORY_SHARE = 0.1;
 
 /** A backlog for a minute of writes, or for less if memory is limited. @param rate bytes written per second */
-function largerBacklog({ id, answer, evidence }: NodeSnapshot, rate: number): Found['remedy'] {
+function enlargeBacklogRemedy({ id, answer, evidence }: NodeSnapshot, rate: number): MatchDraft['remedy'] {
   const limits = [
     answer.kind === 'data' ? answer.server.maxMemory : 0,
     evidence?.container?.memoryLimit ?? 0,
   ].filter((limit) => limit > 0);
-  const most = Math.floor((Math.min(...limits) * BACKLOG_SHARE) / MB);
-  const bytes = Math.min(Math.ceil((rate * 60) / MB), most) * MB;
-  return bytes >= rate * SHOULD_LAST
+  const maxMb = Math.floor((Math.min(...limits) * MAX_BACKLOG_MEMORY_SHARE) / MB);
+  const bytes = Math.min(Math.ceil((rate * 60) / MB), maxMb) * MB;
+  return bytes >= rate * MIN_BACKLOG_SECONDS
     ? { kind: 'enlargeBacklog', node: id, bytes }
     : text(
         'Give the server more memory first, because a backlog for {0} s of writes would take more than a tenth of its memory.',
-        SHOULD_LAST,
+        MIN_BACKLOG_SECONDS,
       );
 }
 
 /** Bytes per second over the last minute, or since the first sample, or else right now; NaN if unknown. */
-function rateOf({ evidence }: NodeSnapshot): number {
+function writeRateOf({ evidence }: NodeSnapshot): number {
   const { counters, earlier } = evidence ?? {};
-  return counters && earlier && counters.at - earlier.at >= MIN_MS
+  return counters && earlier && counters.at - earlier.at >= MIN_SAMPLE_INTERVAL_MS
     ? offsetRate(earlier, counters)
     : (counters?.currentRate ?? Number.NaN);
 }
@@ -246,18 +259,18 @@ export const tooFewGoodReplicas = defineRule({
   summary: 'A master rejects writes because too few replicas are up to date',
   severities: ['error'],
   afterMs: 5000,
-  find: onEach(mastersIn, ({ node, facts }) => {
+  find: onEachOf(mastersIn, ({ node, replication }) => {
     const { minReplicasToWrite = 0, minReplicasMaxLag = 0 } = node.evidence?.config ?? {};
     if (minReplicasToWrite === 0 || minReplicasMaxLag === 0) return undefined;
-    const good = facts.replicas.filter(
+    const goodReplicaCount = replication.replicas.filter(
       (r) => r.state === 'online' && r.lagSeconds <= minReplicasMaxLag,
     ).length;
-    if (good >= minReplicasToWrite) return undefined;
+    if (goodReplicaCount >= minReplicasToWrite) return undefined;
     return {
       what: text(
         '{0} rejects writes: {1} replicas are up to date, but {2} are required',
         node.name,
-        good,
+        goodReplicaCount,
         minReplicasToWrite,
       ),
       why: text('With min-replicas-to-write, a master rejects writes rather than risk losing them.'),
@@ -266,7 +279,7 @@ export const tooFewGoodReplicas = defineRule({
           node,
           `min-replicas-to-write ${minReplicasToWrite}, min-replicas-max-lag ${minReplicasMaxLag}`,
         ),
-        observation(node, `replicas that are online and within the lag: ${good}`),
+        observationLine(node, `replicas that are online and within the lag: ${goodReplicaCount}`),
       ],
       remedy: text('Restore the missing replicas, or lower min-replicas-to-write.'),
     };
@@ -274,7 +287,7 @@ export const tooFewGoodReplicas = defineRule({
 });
 
 /** Nodes without a memory limit matter from this share of the machine's memory on. */
-const LARGE = 0.1;
+const LARGE_MEMORY_SHARE = 0.1;
 
 /** Nodes without a memory limit that together could exhaust the machine's memory. */
 export const unlimitedMemory = defineRule({
@@ -283,27 +296,30 @@ export const unlimitedMemory = defineRule({
   summary: 'Large nodes share a host without a memory limit',
   severities: ['info'],
   find: ({ nodes }) => {
-    const free = nodes.flatMap((node) => {
+    const unlimited = nodes.flatMap((node) => {
       const { counters, container } = node.evidence ?? {};
       if (node.answer.kind !== 'data' || !counters || !container) return [];
       const { maxMemory, usedMemory } = node.answer.server;
-      const limited = maxMemory > 0 || container.memoryLimit > 0;
-      if (limited || usedMemory === undefined) return [];
-      return usedMemory < counters.machineMemory * LARGE || counters.machineMemory === 0
+      const hasLimit = maxMemory > 0 || container.memoryLimit > 0;
+      if (hasLimit || usedMemory === undefined) return [];
+      return usedMemory < counters.machineMemory * LARGE_MEMORY_SHARE || counters.machineMemory === 0
         ? []
         : [{ node, usedMemory, machine: counters.machineMemory }];
     });
-    if (free.length === 0) return [];
-    const large = free.map(({ node }) => node);
+    if (unlimited.length === 0) return [];
+    const largeNodes = unlimited.map(({ node }) => node);
     return {
       about: 'memory',
-      what: text('Large nodes have no memory limit and share a host: {0}', namesOf(large)),
+      what: text('Large nodes have no memory limit and share a host: {0}', joinNames(largeNodes)),
       why: text(
         'If one grows too large, the host runs out of memory, and its kernel kills one of the processes.',
       ),
-      nodes: idsOf(large),
-      evidence: free.map(({ node, usedMemory, machine }) =>
-        observation(node, `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`),
+      nodes: idsOf(largeNodes),
+      evidence: unlimited.map(({ node, usedMemory, machine }) =>
+        observationLine(
+          node,
+          `maxmemory 0, used_memory ${formatBytes(usedMemory)} of ${formatBytes(machine)}`,
+        ),
       ),
       remedy: text('Set maxmemory and an eviction policy.'),
     };
@@ -318,19 +334,19 @@ export const writableReplica = defineRule({
   repairs: ['makeReadOnly'],
   find: (snapshot) =>
     splitByChoice(
-      replicasIn(snapshot).flatMap(({ node, facts }) => (facts.readOnly ? [] : node)),
-      (node) => isWritten(node, snapshot, 'replica-read-only', 'no'),
-      (some) =>
-        foundOnce(some, (nodes) => ({
+      replicasIn(snapshot).flatMap(({ node, replication }) => (replication.readOnly ? [] : node)),
+      (node) => isConfiguredAtStart(node, snapshot, 'replica-read-only', 'no'),
+      (group) =>
+        combineMatches(group, (nodes) => ({
           what:
             nodes.length === 1
-              ? text('{0} is a replica but accepts writes', namesOf(nodes))
-              : text('{0} are replicas but accept writes', someNames(nodes)),
+              ? text('{0} is a replica but accepts writes', joinNames(nodes))
+              : text('{0} are replicas but accept writes', joinFirstNames(nodes)),
           why: text(
             'Data written to a replica exists on no other node and is lost at the next full synchronization.',
           ),
           nodes: idsOf(nodes),
-          evidence: quoteSome(nodes, (node) => evidenceLine(node, 'slave_read_only:0')),
+          evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, 'slave_read_only:0')),
           remedy: { kind: 'makeReadOnly', nodes: idsOf(nodes) },
         })),
     ),

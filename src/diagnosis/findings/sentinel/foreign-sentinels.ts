@@ -1,53 +1,73 @@
-import { isDown } from '../../../core/model/answers/peer-reports';
-import { someNames } from '../../../core/model/node-names';
+import { hasDownFlag } from '../../../core/model/answers/peer-reports';
+import { joinFirstNames } from '../../../core/model/node-names';
 import type { ForeignSentinel } from '../../../core/model/observed/evidence';
-import { evidenceLine, observation } from '../../../core/model/rules/rule';
+import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { viewsOf } from '../../../core/model/topology';
+import { sentinelViewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { resetCommand } from '../../../topologies/failover/sentinel-reset';
+import { sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import { defineRule } from '../define-rule';
 import { mastersIn } from '../roles';
-import { addressIn, idsOfSentinels, type MonitoringSentinel, opinionsIn } from './sentinel-views';
+import {
+  idsOfSentinels,
+  type MonitoringSentinel,
+  masterAddressOf,
+  monitoringSentinelsIn,
+} from './sentinel-views';
 
 const hasLiveMaster = ({ masterRunId, flags }: SentinelView): boolean =>
-  Boolean(masterRunId) && !isDown(flags);
+  Boolean(masterRunId) && !hasDownFlag(flags);
 
 const liveReplicas = ({ replicas }: SentinelView) =>
-  replicas.filter(({ runId, flags }) => runId !== '' && !isDown(flags));
+  replicas.filter(({ runId, flags }) => runId !== '' && !hasDownFlag(flags));
 
 /** The sentinels among `others` that have another master than this one, but share its votes or one of its replicas. */
-export function foreignSentinels(node: NodeSnapshot, others: readonly NodeSnapshot[]): ForeignSentinel[] {
-  const [own] = viewsOf(node);
-  if (!own || !hasLiveMaster(own)) return [];
-  return others.flatMap(({ name, answer: theirs }) => {
-    if (theirs.kind !== 'sentinel' || theirs.views.some(({ masterRunId }) => masterRunId === own.masterRunId))
+export function findForeignSentinels(
+  node: NodeSnapshot,
+  otherNodes: readonly NodeSnapshot[],
+): ForeignSentinel[] {
+  const [ownView] = sentinelViewsOf(node);
+  if (!ownView || !hasLiveMaster(ownView)) return [];
+  return otherNodes.flatMap(({ name, answer: otherAnswer }) => {
+    if (
+      otherAnswer.kind !== 'sentinel' ||
+      otherAnswer.views.some(({ masterRunId }) => masterRunId === ownView.masterRunId)
+    )
       return [];
-    const isPeer = own.otherSentinels.some(({ runId, flags }) => runId === theirs.myId && !isDown(flags));
-    return theirs.views.filter(hasLiveMaster).flatMap((view): ForeignSentinel[] => {
+    const isPeer = ownView.otherSentinels.some(
+      ({ runId, flags }) => runId === otherAnswer.myId && !hasDownFlag(flags),
+    );
+    return otherAnswer.views.filter(hasLiveMaster).flatMap((view): ForeignSentinel[] => {
       // Around a failover, each side lists the other's master as a replica.
-      const isSameGroup = [own, view].some(({ replicas }) =>
-        replicas.some(({ runId }) => runId === own.masterRunId || runId === view.masterRunId),
+      const isSameGroup = [ownView, view].some(({ replicas }) =>
+        replicas.some(({ runId }) => runId === ownView.masterRunId || runId === view.masterRunId),
       );
-      const shared = liveReplicas(own).find(({ runId }) => liveReplicas(view).some((r) => r.runId === runId));
-      if (isSameGroup || !(shared || (isPeer && view.masterName === own.masterName))) return [];
-      const sharedReplica = shared && `${shared.ip}:${shared.port}`;
-      return [{ name, master: addressIn(view), sharedReplica }];
+      const commonReplica = liveReplicas(ownView).find(({ runId }) =>
+        liveReplicas(view).some((r) => r.runId === runId),
+      );
+      if (isSameGroup || !(commonReplica || (isPeer && view.masterName === ownView.masterName))) return [];
+      const sharedReplica = commonReplica && `${commonReplica.ip}:${commonReplica.port}`;
+      return [{ name, master: masterAddressOf(view), sharedReplica }];
     });
   });
 }
 
 /** Two groups may have been taken for one topology. A single sentinel that has gone astray is `masters-differ`. */
-function rivalsWithin(sentinel: MonitoringSentinel, snapshot: TopologySnapshot): ForeignSentinel[] {
-  const groups = groupBy(opinionsIn(snapshot), ({ view }) => view.masterRunId).filter((g) => g.length > 1);
+function foreignSentinelsInTopology(
+  sentinel: MonitoringSentinel,
+  snapshot: TopologySnapshot,
+): ForeignSentinel[] {
+  const groups = groupBy(monitoringSentinelsIn(snapshot), ({ view }) => view.masterRunId).filter(
+    (g) => g.length > 1,
+  );
   if (groups.length < 2) return [];
-  const histories = mastersIn(snapshot).flatMap(({ facts }) =>
-    [facts.replicationId, facts.former?.id ?? []].flat(),
+  const replicationIds = mastersIn(snapshot).flatMap(({ replication }) =>
+    [replication.replicationId, replication.former?.id ?? []].flat(),
   );
   // Masters that share a history were one group until a failover.
-  if (new Set(histories).size < histories.length) return [];
-  return foreignSentinels(
+  if (new Set(replicationIds).size < replicationIds.length) return [];
+  return findForeignSentinels(
     sentinel.node,
     groups.flat().map(({ node }) => node),
   );
@@ -60,34 +80,37 @@ export const mixedGroups = defineRule({
   afterMs: 10_000,
   settleMs: 3000,
   find: (snapshot) => {
-    const mixed = opinionsIn(snapshot)
-      .map((one) => ({
-        ...one,
-        foreign: [...(one.node.evidence?.foreignSentinels ?? []), ...rivalsWithin(one, snapshot)],
+    const mixedSentinels = monitoringSentinelsIn(snapshot)
+      .map((sentinel) => ({
+        ...sentinel,
+        foreign: [
+          ...(sentinel.node.evidence?.foreignSentinels ?? []),
+          ...foreignSentinelsInTopology(sentinel, snapshot),
+        ],
       }))
       .filter(({ foreign }) => foreign.length > 0);
-    const [first] = mixed;
+    const [first] = mixedSentinels;
     if (!first) return [];
     const { node, view, foreign } = first;
     const replica = foreign.find(({ sharedReplica }) => sharedReplica)?.sharedReplica;
     return {
       about: 'sentinels',
-      what: text('Two groups of sentinels are mixed: {0} monitor another master', someNames(foreign)),
+      what: text('Two groups of sentinels are mixed: {0} monitor another master', joinFirstNames(foreign)),
       why: text(
         'Each group of sentinels treats the other group’s replicas as its own, which overwrites the data on those replicas. If both groups use the same master name, they also count each other’s votes, and one failover redirects both groups.',
       ),
-      nodes: idsOfSentinels(mixed),
+      nodes: idsOfSentinels(mixedSentinels),
       evidence: [
         evidenceLine(
           node,
-          `${view.masterName} ${addressIn(view)}, num-other-sentinels ${view.otherSentinels.length}`,
+          `${view.masterName} ${masterAddressOf(view)}, num-other-sentinels ${view.otherSentinels.length}`,
         ),
-        ...foreign.slice(0, 1).map(({ name, master }) => observation(node, `${name} monitors ${master}`)),
-        replica !== undefined && observation(node, `both groups list the replica ${replica}`),
+        ...foreign.slice(0, 1).map(({ name, master }) => observationLine(node, `${name} monitors ${master}`)),
+        replica !== undefined && observationLine(node, `both groups list the replica ${replica}`),
       ],
       remedy: text(
         'Back up the master of each group. Move each master, with its replicas and sentinels, to a separate network. Make every replica replicate the master of its own group. Then send “{0}” to one sentinel at a time, waiting 30 s in between.',
-        resetCommand(view.masterName).join(' '),
+        sentinelResetCommand(view.masterName).join(' '),
       ),
       // Their repairs would decide for one master, and overwrite the other's data.
       explains: [

@@ -1,12 +1,12 @@
-import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
-import { configSaveErrorLine } from '../../../core/logs/log-causes';
-import { blockingMount } from '../../../core/model/config/data-files';
-import { namesOf } from '../../../core/model/node-names';
-import { evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
-import { exitsOf } from '../../../core/model/rules/symptoms';
+import { DISK_MESSAGES, findKnownMessage } from '../../../core/logs/known-messages';
+import { findConfigSaveErrorLine } from '../../../core/logs/log-causes';
+import { mountBlockingRewrite } from '../../../core/model/config/data-files';
+import { joinNames } from '../../../core/model/node-names';
+import { evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { defineRule, type Found } from '../define-rule';
+import { defineRule, type MatchDraft } from '../define-rule';
 
 /** A sentinel whose configuration file is itself a mount. Sentinels save by replacing the file, which then fails. */
 export const unwritableFile = defineRule({
@@ -17,49 +17,55 @@ export const unwritableFile = defineRule({
   severities: ['error', 'info'],
   repairs: ['moveSentinelFile'],
   find: ({ nodes }) => {
-    const stuck = nodes.flatMap((node) => {
+    const blockedSentinels = nodes.flatMap((node) => {
       const path = node.evidence?.file?.path;
-      const mount = path === undefined ? undefined : blockingMount(node, path);
+      const mount = path === undefined ? undefined : mountBlockingRewrite(node, path);
       return path !== undefined && mount ? [{ node, path, mount }] : [];
     });
-    const [first] = stuck;
-    if (!first) return failedSaves(nodes);
-    const sentinels = stuck.map((s) => s.node);
+    const [first] = blockedSentinels;
+    if (!first) return matchFailedSaves(nodes);
+    const sentinels = blockedSentinels.map((s) => s.node);
     return {
       // Sentinels that run fail over all the same. If one has exited for this reason, it becomes an error.
       severity: 'info',
-      what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
+      what: text('Sentinels cannot save their configuration: {0}', joinNames(sentinels)),
       why: text(
         'A sentinel saves its state by replacing its configuration file, which fails if the file is mounted instead of its folder, or is not writable. After a restart, the sentinel no longer knows about the failover or the other sentinels.',
       ),
       nodes: idsOf(sentinels),
-      evidence: stuck.map(({ node, path, mount }) =>
-        observation(node, `${mount.type} ${mount.source} → ${path}${mount.writable ? '' : ', read-only'}`),
+      evidence: blockedSentinels.map(({ node, path, mount }) =>
+        observationLine(
+          node,
+          `${mount.type} ${mount.source} → ${path}${mount.writable ? '' : ', read-only'}`,
+        ),
       ),
       remedy: { kind: 'moveSentinelFile', sentinels: idsOf(sentinels), path: first.path },
-      explains: exitsOf(sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable'))),
+      explains: symptomsOfExit(
+        sentinels.filter(({ evidence }) => evidence?.fatalLine?.includes('is not writable')),
+      ),
     };
   },
 });
 
 /** Sentinels whose log says that they cannot save, although their mounts would allow it. */
-function failedSaves(nodes: readonly NodeSnapshot[]): Found | [] {
-  const failed = nodes.flatMap((node) => {
-    const line = node.answer.kind === 'sentinel' ? configSaveErrorLine(node.evidence?.log ?? []) : undefined;
+function matchFailedSaves(nodes: readonly NodeSnapshot[]): MatchDraft | [] {
+  const failures = nodes.flatMap((node) => {
+    const line =
+      node.answer.kind === 'sentinel' ? findConfigSaveErrorLine(node.evidence?.log ?? []) : undefined;
     return line === undefined ? [] : { node, line };
   });
-  if (failed.length === 0) return [];
-  const sentinels = failed.map(({ node }) => node);
+  if (failures.length === 0) return [];
+  const sentinels = failures.map(({ node }) => node);
   return {
     severity: 'info',
-    what: text('Sentinels cannot save their configuration: {0}', namesOf(sentinels)),
+    what: text('Sentinels cannot save their configuration: {0}', joinNames(sentinels)),
     why: text(
       'A sentinel must be able to create a file in the folder that contains its configuration file. Otherwise it forgets every failover when it restarts.',
     ),
     nodes: idsOf(sentinels),
-    evidence: failed.map(({ node, line }) => evidenceLine(node, line)),
+    evidence: failures.map(({ node, line }) => evidenceLine(node, line)),
     remedy:
-      meaningOf(failed[0]?.line, DISK_MESSAGES)?.advice ??
+      findKnownMessage(failures[0]?.line, DISK_MESSAGES)?.advice ??
       text('Move the sentinel’s configuration to a writable folder.'),
   };
 }

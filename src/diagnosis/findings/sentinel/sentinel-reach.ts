@@ -1,20 +1,20 @@
-import { UNRESOLVED_NAME } from '../../../core/logs/known-messages';
-import { unresolvedNames } from '../../../core/logs/log-causes';
-import { isDown } from '../../../core/model/answers/peer-reports';
-import { isMasterElsewhere } from '../../../core/model/cluster-facts';
-import { someNames } from '../../../core/model/node-names';
-import { placeOf } from '../../../core/model/rules/address-place';
-import { areApart } from '../../../core/model/rules/networks';
+import { UNRESOLVED_NAME_MESSAGE } from '../../../core/logs/known-messages';
+import { findUnresolvedNames } from '../../../core/logs/log-causes';
+import { hasDownFlag } from '../../../core/model/answers/peer-reports';
+import { isMasterReportedByPeer } from '../../../core/model/cluster-facts';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { classifyAddress } from '../../../core/model/rules/address-place';
+import { shareNoNetwork } from '../../../core/model/rules/networks';
 import {
+  bringBackRemedy,
   evidenceLine,
   idsOf,
-  observation,
+  observationLine,
   oncePerSnapshot,
   type Symptoms,
-  wakeNodes,
 } from '../../../core/model/rules/rule';
 import type { RuleId } from '../../../core/model/rules/rule-id';
-import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
+import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type {
   NodeSnapshot,
   SentinelEntry,
@@ -22,38 +22,38 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { isAt, masterOf, nodeAt, observedRole, viewsOf } from '../../../core/model/topology';
+import { findNodeAt, isNodeAt, masterOf, observedRole, sentinelViewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { mayBeOver, whyUnresolved } from '../../kubernetes/pod-names';
+import { mayLookupPredatePod, whyUnresolved } from '../../kubernetes/pod-names';
 import {
-  alsoUnreached,
   cannotComeUp,
   checkLink,
   type DownLink,
   describeUnreached,
-  isRunning,
-  type Unreached,
+  idsUnreachedAlike,
+  isServerUp,
+  type UnreachedNode,
   unreachedNodes,
 } from '../../links/check-link';
-import { announcementOf, hasName, LINK_INPUTS, type Link } from '../../links/ends';
-import { defineRule, type Found, quoteSome } from '../define-rule';
-import { unexplainedLink } from '../next-step';
-import { onlyMaster } from '../replication/replication-links';
-import { idsOfSentinels, type MonitoringSentinel, masterLine, opinionsIn } from './sentinel-views';
-import { type Peers, runningButUnreached } from './silent-peers';
+import { announcementOf, isNodeHostname, LINK_INPUTS, type NodeLink } from '../../links/ends';
+import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
+import { adviseOnUnexplainedLink } from '../next-step';
+import { soleMasterOf } from '../replication/replication-links';
+import { idsOfSentinels, type MonitoringSentinel, masterLine, monitoringSentinelsIn } from './sentinel-views';
+import { matchRunningButUnreached, type SentinelPeerList } from './silent-peers';
 
 // A failover needs the sentinels to reach the master, each other and a replica (sentinelSelectSlave in sentinel.c).
 
 /** A log keeps its old entries, so a failed lookup counts only while the node still misses someone. */
-export function missesPeer(node: NodeSnapshot): boolean {
+export function hasUnreachablePeer(node: NodeSnapshot): boolean {
   if (node.answer.kind === 'unreachable') return node.answer.reason === 'timeout';
   return unreachedHosts(node).length > 0;
 }
 
 const unreachedHosts = (node: NodeSnapshot): string[] =>
-  viewsOf(node)
+  sentinelViewsOf(node)
     .flatMap((view) => [{ ip: view.masterIp, flags: view.flags }, ...view.replicas, ...view.otherSentinels])
-    .flatMap(({ ip, flags }) => (isDown(flags) ? ip : []));
+    .flatMap(({ ip, flags }) => (hasDownFlag(flags) ? ip : []));
 
 export const unresolvedName = defineRule({
   id: 'unresolved-name',
@@ -65,33 +65,34 @@ export const unresolvedName = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     const failures = snapshot.nodes
-      .filter(missesPeer)
+      .filter(hasUnreachablePeer)
       .flatMap((node) =>
-        [...unresolvedNames(node.evidence?.log ?? [])].map(([name, line]) => ({ node, name, line })),
+        [...findUnresolvedNames(node.evidence?.log ?? [])].map(([name, line]) => ({ node, name, line })),
       );
-    return groupBy(failures, ({ name }) => name).flatMap((same) => {
-      const [{ name }] = same;
-      const nodes = same.map(({ node }) => node);
-      const named = snapshot.nodes.filter((node) => hasName(node, name));
-      const isBack = named.some(
-        (node) => 'server' in node.answer && nodes.every((by) => !areApart(by, node)),
+    return groupBy(failures, ({ name }) => name).flatMap((nameFailures) => {
+      const [{ name }] = nameFailures;
+      const nodes = nameFailures.map(({ node }) => node);
+      const nodesWithName = snapshot.nodes.filter((node) => isNodeHostname(node, name));
+      const isResolvableAgain = nodesWithName.some(
+        (node) => 'server' in node.answer && nodes.every((reporter) => !shareNoNetwork(reporter, node)),
       );
-      const stillMisses = (node: NodeSnapshot): boolean => unreachedHosts(node).includes(name);
+      const stillCannotReach = (node: NodeSnapshot): boolean => unreachedHosts(node).includes(name);
       // A pod that answers us need not have this name in the cluster's DNS.
-      const pod = named[0]?.pod;
-      const isLasting = pod && !named.some((node) => mayBeOver(name, node)) && nodes.some(stillMisses);
-      if (isBack && !isLasting) return [];
+      const pod = nodesWithName[0]?.pod;
+      const isLasting =
+        pod && !nodesWithName.some((node) => mayLookupPredatePod(name, node)) && nodes.some(stillCannotReach);
+      if (isResolvableAgain && !isLasting) return [];
       const hint = pod && whyUnresolved(name, pod);
-      const inPods = nodes.some(({ pod }) => pod);
+      const isInPods = nodes.some(({ pod }) => pod);
       // `stale-sentinels` and `stale-replicas` report a pod that was scaled away.
-      const isMaster = opinionsIn(snapshot).some(({ view }) => view.masterIp === name);
-      if (inPods && named.length === 0 && !isMaster && nodes.every(stillMisses)) return [];
+      const isMaster = monitoringSentinelsIn(snapshot).some(({ view }) => view.masterIp === name);
+      if (isInPods && nodesWithName.length === 0 && !isMaster && nodes.every(stillCannotReach)) return [];
       const isStuck = nodes.some(({ answer }) => answer.kind !== 'sentinel' || answer.tilt);
       return {
         about: name,
         severity: isStuck ? 'error' : 'warning',
-        what: text('{0} cannot resolve the host name “{1}”', someNames(nodes), name),
-        why: inPods
+        what: text('{0} cannot resolve the host name “{1}”', joinFirstNames(nodes), name),
+        why: isInPods
           ? text(
               'The name of a pod resolves only while the pod exists and its Service publishes it. Each failed DNS lookup blocks the server, which can keep sentinels in TILT mode, where they never start a failover.',
             )
@@ -99,37 +100,47 @@ export const unresolvedName = defineRule({
               'When a container stops, Docker no longer resolves its host name. Each failed DNS lookup blocks the server, which can keep sentinels in TILT mode, where they never start a failover. Fixed IP addresses avoid this.',
             ),
         nodes: idsOf(nodes),
-        evidence: quoteSome(same, ({ node, line }) => evidenceLine(node, line)),
+        evidence: quoteFirstFew(nameFailures, ({ node, line }) => evidenceLine(node, line)),
         remedy:
-          wakeNodes(named) ??
-          (inPods
+          bringBackRemedy(nodesWithName) ??
+          (isInPods
             ? (hint ??
               text('Check the spelling, and that the headless Service has “publishNotReadyAddresses: true”.'))
-            : UNRESOLVED_NAME.advice),
-        explains: [{ rules: ['tilt'], on: idsOf(nodes) }, isStuck && ['no-master', SENTINELS_WITHOUT_MASTER]],
+            : UNRESOLVED_NAME_MESSAGE.advice),
+        explains: [
+          { rules: ['tilt'], on: idsOf(nodes) },
+          isStuck && ['no-master', SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
+        ],
       };
     });
   },
 });
 
 /** A sentinel's link to a node, unless it lists that node as reached. */
-function linkIfDown(link: Link, listed: readonly SentinelEntry[], snapshot: TopologySnapshot): DownLink[] {
+function linkIfDown(
+  link: NodeLink,
+  entries: readonly SentinelEntry[],
+  snapshot: TopologySnapshot,
+): DownLink[] {
   const { from, to } = link;
   const id = to.answer.kind === 'sentinel' ? to.answer.myId : runIdOf(to);
-  const isTarget = ({ ip, port, runId }: SentinelEntry): boolean => (id ? runId === id : isAt(to, ip, port));
-  if (listed.some((one) => isTarget(one) && !isDown(one.flags))) return [];
+  const isTarget = ({ ip, port, runId }: SentinelEntry): boolean =>
+    id ? runId === id : isNodeAt(to, ip, port);
+  if (entries.some((one) => isTarget(one) && !hasDownFlag(one.flags))) return [];
   const { host, port: announcedPort } = announcementOf(link);
-  const announced = host?.value;
+  const announcedHost = host?.value;
   // A master on another machine sees a replica at the address of this one, with the port that the replica tells it.
   const isSeenAtHost = ({ ip, port, flags }: SentinelEntry): boolean =>
-    isDown(flags) && port === Number(announcedPort?.value ?? to.port) && placeOf(ip, snapshot) === 'host';
+    hasDownFlag(flags) &&
+    port === Number(announcedPort?.value ?? to.port) &&
+    classifyAddress(ip, snapshot) === 'host';
   const entry =
-    listed.find(isTarget) ??
-    listed.find(({ ip, port }) => ip === announced || isAt(to, ip, port)) ??
-    listed.find(isSeenAtHost);
+    entries.find(isTarget) ??
+    entries.find(({ ip, port }) => ip === announcedHost || isNodeAt(to, ip, port)) ??
+    entries.find(isSeenAtHost);
   const line = entry
     ? evidenceLine(from, `${entry.ip}:${entry.port} ${entry.flags.join(',')}`)
-    : observation(from, `does not list ${to.name}`);
+    : observationLine(from, `does not list ${to.name}`);
   return [{ ...link, dialed: entry && { host: entry.ip, port: entry.port }, line }];
 }
 
@@ -150,9 +161,9 @@ function downLinksOf(
       : linkIfDown(link, [{ ip, port, flags, runId: runIdOf(to) ?? '' }], snapshot);
   });
   // In TILT mode, a sentinel does not update its flags. One that has not heard of another is `sentinels-apart`.
-  const isEvident = ({ kind, dialed }: Link): boolean =>
+  const isEvident = ({ kind, dialed }: NodeLink): boolean =>
     !answer.tilt && (kind !== 'voting' || dialed !== undefined);
-  return links.filter((link) => isRunning(link.to) && (isEvident(link) || checkLink(link, snapshot)));
+  return links.filter((link) => isServerUp(link.to) && (isEvident(link) || checkLink(link, snapshot)));
 }
 
 /** Whether a sentinel that knows this master should be able to promote the node. */
@@ -166,56 +177,60 @@ function isCandidate(
   const facts = node.answer.replication;
   const master = masterOf(node, snapshot);
   // A master on another machine cannot tell us its id.
-  const isTheirs = isMasterElsewhere(master, snapshot)
-    ? master === nodeAt(snapshot, masterIp, masterPort)
+  const followsMonitoredMaster = isMasterReportedByPeer(master, snapshot)
+    ? master === findNodeAt(snapshot, masterIp, masterPort)
     : runIdOf(master) === masterRunId;
-  return facts.role === 'replica' && facts.link === 'up' && facts.priority !== 0 && isTheirs;
+  return facts.role === 'replica' && facts.link === 'up' && facts.priority !== 0 && followsMonitoredMaster;
 }
 
-const unreachedBySentinels = oncePerSnapshot((snapshot): readonly Unreached[] =>
+const unreachedBySentinels = oncePerSnapshot((snapshot): readonly UnreachedNode[] =>
   unreachedNodes(
-    opinionsIn(snapshot).flatMap((sentinel) => downLinksOf(sentinel, snapshot)),
+    monitoringSentinelsIn(snapshot).flatMap((sentinel) => downLinksOf(sentinel, snapshot)),
     snapshot,
   ),
 );
 
 /** The part that a node has for the sentinels that do not reach it. */
-function roleOf({ to }: Unreached, snapshot: TopologySnapshot): 'sentinel' | 'master' | 'replica' {
+function roleOf({ to }: UnreachedNode, snapshot: TopologySnapshot): 'sentinel' | 'master' | 'replica' {
   if (to.intended === 'sentinel') return 'sentinel';
-  const isMonitored = opinionsIn(snapshot).some(({ view }) => isAt(to, view.masterIp, view.masterPort));
+  const isMonitored = monitoringSentinelsIn(snapshot).some(({ view }) =>
+    isNodeAt(to, view.masterIp, view.masterPort),
+  );
   return isMonitored ? 'master' : 'replica';
 }
 
 /** What follows if it is known why a node is not reached. */
-const SYMPTOMS: Readonly<Record<ReturnType<typeof roleOf>, readonly (Symptoms | RuleId)[]>> = {
+const SYMPTOMS_BY_ROLE: Readonly<Record<ReturnType<typeof roleOf>, readonly (Symptoms | RuleId)[]>> = {
   sentinel: ['unresolved-name', 'stale-sentinels'],
-  master: [SENTINELS_WITHOUT_MASTER, 'no-master', 'masters-differ'],
+  master: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER, 'no-master', 'masters-differ'],
   replica: ['stale-replicas', 'unresolved-name'],
 };
 
-/** @param peers `otherSentinels` includes the master */
-function findUnreached(snapshot: TopologySnapshot, peers: Peers, why: Text): Found[] {
-  const all = unreachedBySentinels(snapshot);
-  const here = all.flatMap((one): Omit<Found, 'why'> | [] => {
-    const { mismatch, links } = one;
-    const role = roleOf(one, snapshot);
-    if ((role === 'replica') !== (peers === 'replicas')) return [];
+/** @param peerList `otherSentinels` includes the master */
+function matchUnreached(snapshot: TopologySnapshot, peerList: SentinelPeerList, why: Text): MatchDraft[] {
+  const unreached = unreachedBySentinels(snapshot);
+  const localMatches = unreached.flatMap((unreachedNode): Omit<MatchDraft, 'why'> | [] => {
+    const { mismatch, links } = unreachedNode;
+    const role = roleOf(unreachedNode, snapshot);
+    if ((role === 'replica') !== (peerList === 'replicas')) return [];
     return {
-      ...describeUnreached(one),
-      remedy: mismatch?.remedy ?? unexplainedLink(links[0]),
+      ...describeUnreached(unreachedNode),
+      remedy: mismatch?.remedy ?? adviseOnUnexplainedLink(links[0]),
       isLasting: cannotComeUp(links[0], snapshot),
       // Not a quorum above the number of running sentinels: that stays too large when they all reach each other.
       explains: [
         role !== 'replica' && ['no-quorum', 'sentinels-apart'],
-        mismatch && SYMPTOMS[role],
+        mismatch && SYMPTOMS_BY_ROLE[role],
         mismatch && {
           rules: ['sentinel-cannot-reach', 'unreachable-replica'],
-          on: alsoUnreached(mismatch, all),
+          on: idsUnreachedAlike(mismatch, unreached),
         },
       ],
     };
   });
-  return [...here, runningButUnreached(snapshot, peers, all)].flat().map((found) => ({ ...found, why }));
+  return [...localMatches, matchRunningButUnreached(snapshot, peerList, unreached)]
+    .flat()
+    .map((match) => ({ ...match, why }));
 }
 
 export const sentinelCannotReach = defineRule({
@@ -227,7 +242,7 @@ export const sentinelCannotReach = defineRule({
   afterMs: 15_000,
   settleMs: 3000,
   find: (snapshot) =>
-    findUnreached(
+    matchUnreached(
       snapshot,
       'otherSentinels',
       text('The node is responding, but these sentinels consider it down, so a failover may not work.'),
@@ -244,7 +259,11 @@ export const unreachableReplica = defineRule({
   afterMs: 20_000,
   settleMs: 12_000,
   find: (snapshot) =>
-    findUnreached(snapshot, 'replicas', text('Sentinels promote only a replica that they are connected to.')),
+    matchUnreached(
+      snapshot,
+      'replicas',
+      text('Sentinels promote only a replica that they are connected to.'),
+    ),
 });
 
 const runIdOf = (node: NodeSnapshot | undefined): string | undefined =>
@@ -258,23 +277,28 @@ export const monitorsReplica = defineRule({
   afterMs: 15_000,
   settleMs: 3000,
   find: (snapshot) => {
-    const opinions = opinionsIn(snapshot);
-    const [named, ...others] = new Set(opinions.map(({ monitored }) => monitored));
-    const master = onlyMaster(snapshot);
-    if (!master || !named || others.length > 0 || observedRole(named) !== 'replica') return [];
-    const sentinels = idsOfSentinels(opinions);
+    const monitoringSentinels = monitoringSentinelsIn(snapshot);
+    const [monitoredNode, ...otherMonitored] = new Set(monitoringSentinels.map(({ monitored }) => monitored));
+    const master = soleMasterOf(snapshot);
+    if (!master || !monitoredNode || otherMonitored.length > 0 || observedRole(monitoredNode) !== 'replica')
+      return [];
+    const sentinelIds = idsOfSentinels(monitoringSentinels);
     return {
-      about: named.id,
+      about: monitoredNode.id,
       what: text(
         'The sentinels send clients to the replica {0}, but the master is {1}',
-        named.name,
+        monitoredNode.name,
         master.name,
       ),
       why: text('Writes fail with READONLY, and nothing monitors the real master.'),
-      nodes: sentinels,
-      evidence: [evidenceLine(named, 'role:slave'), ...opinions.map(masterLine)],
-      remedy: { kind: 'monitorMaster', sentinels, masterName: opinions[0]?.view.masterName ?? '' },
-      explains: [SENTINELS_WITHOUT_MASTER, 'two-addresses'],
+      nodes: sentinelIds,
+      evidence: [evidenceLine(monitoredNode, 'role:slave'), ...monitoringSentinels.map(masterLine)],
+      remedy: {
+        kind: 'monitorMaster',
+        sentinels: sentinelIds,
+        masterName: monitoringSentinels[0]?.view.masterName ?? '',
+      },
+      explains: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER, 'two-addresses'],
     };
   },
 });

@@ -1,32 +1,32 @@
 import { changedSecretOf } from '../../../core/model/answers/refusals';
 import { formatDuration } from '../../../core/model/format';
-import { namesOf } from '../../../core/model/node-names';
-import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
+import { joinNames } from '../../../core/model/node-names';
+import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence';
 import type { Repair } from '../../../core/model/rules/remedy';
-import { evidenceLine, idsOf, wakeNodes } from '../../../core/model/rules/rule';
-import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
+import { bringBackRemedy, evidenceLine, idsOf } from '../../../core/model/rules/rule';
+import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import { majorityOf } from '../../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import type { SentinelSpec } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf, observedRole, sentinelNodes } from '../../../core/model/topology';
-import type { Mismatch } from '../../links/ends';
-import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';
-import { defineRule, type Found, onEach } from '../define-rule';
-import { commandOn } from '../next-step';
+import type { LinkMismatch } from '../../links/ends';
+import { loginMismatch, SAME_PASSWORD_ADVICE } from '../../links/handshake';
+import { defineRule, type MatchDraft, onEachOf } from '../define-rule';
+import { shellCommandFor } from '../next-step';
 import { replicasIn, sentinelsIn } from '../roles';
 import {
   idsOfSentinels,
-  knownSentinels,
+  knownSentinelCount,
   type MonitoringSentinel,
-  monitoredIn,
-  opinionsIn,
+  monitoredMastersOf,
+  monitoringSentinelsIn,
 } from './sentinel-views';
 
 /** A sentinel whose login, according to its configuration file, is rejected by a server it monitors. */
-interface Refused extends Mismatch {
+interface RefusedLogin extends LinkMismatch {
   readonly sentinel: MonitoringSentinel;
-  readonly by: NodeSnapshot;
+  readonly server: NodeSnapshot;
 }
 
 /** Sentinels that lack the master's password or log in as a user the master rejects. */
@@ -39,40 +39,57 @@ export const noAuthPass = defineRule({
   repairs: ['setSentinelPassword'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const refused = opinionsIn(snapshot).flatMap((sentinel) => refusal(sentinel, snapshot) ?? []);
-    const lacking = refused.filter((r) => r.aspect === 'noPassword');
-    const strange = refused.filter((r) => r.aspect === 'noName' || r.aspect === 'unknownName');
-    const wrong = refused.filter((r) => r.aspect === 'wrongPassword');
+    const refused = monitoringSentinelsIn(snapshot).flatMap(
+      (sentinel) => findRefusedLogin(sentinel, snapshot) ?? [],
+    );
+    const withoutPassword = refused.filter((r) => r.aspect === 'noPassword');
+    const withWrongUser = refused.filter((r) => r.aspect === 'noName' || r.aspect === 'unknownName');
+    const withWrongPassword = refused.filter((r) => r.aspect === 'wrongPassword');
     return [
-      found(lacking, (names) => text('Sentinels do not know the master’s password: {0}', names)),
-      found(strange, (names) => text('The master rejects the user these sentinels log in as: {0}', names)),
-      found(wrong, (names) =>
-        text('{0} rejects the password of these sentinels: {1}', wrong[0]?.by.name ?? '', names),
+      matchRefusedLogins(withoutPassword, (names) =>
+        text('Sentinels do not know the master’s password: {0}', names),
+      ),
+      matchRefusedLogins(withWrongUser, (names) =>
+        text('The master rejects the user these sentinels log in as: {0}', names),
+      ),
+      matchRefusedLogins(withWrongPassword, (names) =>
+        text(
+          '{0} rejects the password of these sentinels: {1}',
+          withWrongPassword[0]?.server.name ?? '',
+          names,
+        ),
       ),
     ].flat();
   },
 });
 
-function refusal(sentinel: MonitoringSentinel, { nodes }: TopologySnapshot): Refused | undefined {
+function findRefusedLogin(
+  sentinel: MonitoringSentinel,
+  { nodes }: TopologySnapshot,
+): RefusedLogin | undefined {
   const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
-  for (const by of [...nodes.filter(isMaster), ...nodes.filter((node) => !isMaster(node))]) {
+  for (const server of [...nodes.filter(isMaster), ...nodes.filter((node) => !isMaster(node))]) {
     const mismatch =
-      by.intended !== 'sentinel' && loginMismatch({ kind: 'monitoring', from: sentinel.node, to: by });
-    if (mismatch) return { ...mismatch, sentinel, by };
+      server.intended !== 'sentinel' &&
+      loginMismatch({ kind: 'monitoring', from: sentinel.node, to: server });
+    if (mismatch) return { ...mismatch, sentinel, server };
   }
   return undefined;
 }
 
-function found(refused: readonly Refused[], what: (names: string) => Text): Found | [] {
+function matchRefusedLogins(
+  refused: readonly RefusedLogin[],
+  describe: (names: string) => Text,
+): MatchDraft | [] {
   const [first] = refused;
   if (!first) return [];
   const sentinels = refused.map((r) => r.sentinel.node);
-  const isByMaster = observedRole(first.by) === 'master';
+  const isByMaster = observedRole(first.server) === 'master';
   return {
     what:
       isByMaster || first.aspect === 'wrongPassword'
-        ? what(namesOf(sentinels))
-        : text('These sentinels cannot log in to {0}: {1}', first.by.name, namesOf(sentinels)),
+        ? describe(joinNames(sentinels))
+        : text('These sentinels cannot log in to {0}: {1}', first.server.name, joinNames(sentinels)),
     why: isByMaster
       ? text(
           'The master rejects their commands, so they consider it down and cannot promote a replica either.',
@@ -89,8 +106,8 @@ function found(refused: readonly Refused[], what: (names: string) => Text): Foun
           sentinels: idsOf(sentinels),
           masterName: first.sentinel.view.masterName,
         }
-      : USE_ONE_PASSWORD,
-    explains: [SENTINELS_WITHOUT_MASTER],
+      : SAME_PASSWORD_ADVICE,
+    explains: [SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER],
   };
 }
 
@@ -103,23 +120,24 @@ export const noCandidate = defineRule({
   repairs: ['allowPromotion', 'repoint'],
   afterMs: 10_000,
   find: (snapshot) => {
-    const sentinels = opinionsIn(snapshot);
+    const sentinels = monitoringSentinelsIn(snapshot);
     // Sentinels do not know the replicas of replicas.
     const replicas = replicasIn(snapshot).filter(({ node }) => {
-      const above = masterOf(node, snapshot);
-      return !above || observedRole(above) !== 'replica';
+      const upstream = masterOf(node, snapshot);
+      return !upstream || observedRole(upstream) !== 'replica';
     });
     if (sentinels.length === 0 || replicas.length === 0) return [];
     // Ten times down-after-milliseconds before the master went down, as in sentinelSelectSlave (sentinel.c).
     const limitsMs = sentinels.map(({ view }) => view.downAfterMs * 10 + (view.downForMs ?? 0));
-    const tooLong = Math.max(...limitsMs) / 1000;
-    const never = replicas.filter(({ facts }) => facts.priority === 0);
-    const late = replicas.filter(
-      ({ facts }) => facts.priority !== 0 && (facts.linkDownSeconds ?? 0) > tooLong,
+    const maxLinkDownSeconds = Math.max(...limitsMs) / 1000;
+    const withZeroPriority = replicas.filter(({ replication }) => replication.priority === 0);
+    const disconnectedTooLong = replicas.filter(
+      ({ replication }) =>
+        replication.priority !== 0 && (replication.linkDownSeconds ?? 0) > maxLinkDownSeconds,
     );
-    if (never.length + late.length < replicas.length) return [];
-    const nodes = [...never, ...late].map((r) => r.node);
-    const masters = new Set(late.flatMap(({ node }) => masterOf(node, snapshot) ?? []));
+    if (withZeroPriority.length + disconnectedTooLong.length < replicas.length) return [];
+    const nodes = [...withZeroPriority, ...disconnectedTooLong].map((r) => r.node);
+    const masters = new Set(disconnectedTooLong.flatMap(({ node }) => masterOf(node, snapshot) ?? []));
     const [master] = masters;
     return {
       about: 'replicas',
@@ -127,15 +145,15 @@ export const noCandidate = defineRule({
       why: text('If the master fails, the sentinels have no replica to promote.'),
       nodes: idsOf(nodes),
       evidence: [
-        ...never.map(({ node }) => evidenceLine(node, 'slave_priority:0')),
-        ...late.map(({ node, facts }) =>
-          evidenceLine(node, `master_link_down_since_seconds:${facts.linkDownSeconds}`),
+        ...withZeroPriority.map(({ node }) => evidenceLine(node, 'slave_priority:0')),
+        ...disconnectedTooLong.map(({ node, replication }) =>
+          evidenceLine(node, `master_link_down_since_seconds:${replication.linkDownSeconds}`),
         ),
       ],
       remedy:
-        never.length === 0 && master
-          ? { kind: 'repoint', replicas: late.map((r) => r.node.id), master: master.id }
-          : { kind: 'allowPromotion', nodes: never.map((r) => r.node.id) },
+        withZeroPriority.length === 0 && master
+          ? { kind: 'repoint', replicas: disconnectedTooLong.map((r) => r.node.id), master: master.id }
+          : { kind: 'allowPromotion', nodes: withZeroPriority.map((r) => r.node.id) },
     };
   },
 });
@@ -149,22 +167,22 @@ export const noQuorum = defineRule({
   repairs: ['startNodes', 'unpauseNodes', 'joinNetwork'],
   afterMs: 5000,
   find: (snapshot) => {
-    const without = opinionsIn(snapshot).filter(
-      ({ view }) => view.quorumVerdict.startsWith('NOQUORUM') && !asksTooMuch(view),
+    const withoutQuorum = monitoringSentinelsIn(snapshot).filter(
+      ({ view }) => view.quorumVerdict.startsWith('NOQUORUM') && !isQuorumTooLarge(view),
     );
-    const [first] = without;
+    const [first] = withoutQuorum;
     if (!first || snapshot.nodes.some(changedSecretOf)) return [];
     return {
       about: 'sentinels',
       what: text('Too few sentinels are available to agree on a failover'),
       why: text('If the master fails now, no replica takes over.'),
-      nodes: idsOfSentinels(without),
-      evidence: without.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
+      nodes: idsOfSentinels(withoutQuorum),
+      evidence: withoutQuorum.map(({ node, view }) => evidenceLine(node, view.quorumVerdict)),
       remedy:
-        wakeNodes(sentinelNodes(snapshot)) ??
+        bringBackRemedy(sentinelNodes(snapshot)) ??
         text(
           'This command lists the missing sentinels as s_down. Start them if they are stopped: {0}',
-          commandOn(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
+          shellCommandFor(first.node, 'SENTINEL', 'SENTINELS', first.view.masterName),
         ),
     };
   },
@@ -173,11 +191,11 @@ export const noQuorum = defineRule({
 /**
  * Below `least`, a short pause on a busy machine looks like a failure. Above `most`, an outage lasts for minutes. ms
  */
-const DOWN_AFTER = { least: 500, most: 120_000 };
+const DOWN_AFTER_RANGE_MS = { min: 500, max: 120_000 };
 
-const MAX_FAILOVER_MS = 3_600_000;
+const MAX_FAILOVER_TIMEOUT_MS = 3_600_000;
 
-export const oddTimes = defineRule({
+export const sentinelTimeouts = defineRule({
   id: 'sentinel-timeouts',
   uses: ['container'],
   summary: 'The sentinels’ timeouts are far too short or too long',
@@ -185,24 +203,24 @@ export const oddTimes = defineRule({
   repairs: ['setSentinelTimes'],
   afterMs: 5000,
   find: (snapshot) => {
-    const odd = sentinelsIn(snapshot).flatMap(({ node }) =>
-      (monitoredIn(node) ?? []).flatMap((m) => {
-        const what = wordsFor(m);
-        return what ? [{ node, m, what }] : [];
+    const unusual = sentinelsIn(snapshot).flatMap(({ node }) =>
+      (monitoredMastersOf(node) ?? []).flatMap((masterConfig) => {
+        const what = describeUnusualTimeouts(masterConfig);
+        return what ? [{ node, m: masterConfig, what }] : [];
       }),
     );
-    const [first] = odd;
+    const [first] = unusual;
     if (!first) return [];
     const spec = sentinelSpecOf(snapshot);
-    const isChosen = odd.every(
+    const isChosen = unusual.every(
       ({ m }) => m.downAfterMs === spec?.downAfterMs && m.failoverTimeoutMs === spec.failoverTimeoutMs,
     );
-    const isExtreme = odd.some(
-      ({ m }) => m.downAfterMs < DOWN_AFTER.least || m.downAfterMs > DOWN_AFTER.most,
+    const isExtreme = unusual.some(
+      ({ m }) => m.downAfterMs < DOWN_AFTER_RANGE_MS.min || m.downAfterMs > DOWN_AFTER_RANGE_MS.max,
     );
     const repair: Repair = {
       kind: 'setSentinelTimes',
-      sentinels: odd.map((o) => o.node.id),
+      sentinels: unusual.map((o) => o.node.id),
       masterName: first.m.name,
       downAfterMs: 5000,
       failoverTimeoutMs: 60_000,
@@ -213,8 +231,8 @@ export const oddTimes = defineRule({
       why: text(
         'down-after-milliseconds determines how long an outage lasts. failover-timeout determines how long the sentinels wait before they retry a failed failover.',
       ),
-      nodes: odd.map((o) => o.node.id),
-      evidence: odd.map(({ node, m }) =>
+      nodes: unusual.map((o) => o.node.id),
+      evidence: unusual.map(({ node, m }) =>
         evidenceLine(
           node,
           `down-after-milliseconds ${m.downAfterMs}, failover-timeout ${m.failoverTimeoutMs}`,
@@ -225,34 +243,37 @@ export const oddTimes = defineRule({
       ...(isChosen && { withheld: repair }),
       // A sentinel saves every SENTINEL SET in its file, so its timeouts are always written.
       isChoice:
-        isChosen || (snapshot.origin === 'discovered' && !odd.some(({ node }) => node.evidence?.hold)),
-      explains: [{ rules: ['settings-differ'], on: odd.map((o) => o.node.id) }],
+        isChosen || (snapshot.origin === 'discovered' && !unusual.some(({ node }) => node.evidence?.hold)),
+      explains: [{ rules: ['settings-differ'], on: unusual.map((o) => o.node.id) }],
     };
   },
 });
 
-function wordsFor({ downAfterMs, failoverTimeoutMs }: MonitoredEvidence): Text | undefined {
-  const down = formatDuration(downAfterMs);
-  const failover = formatDuration(failoverTimeoutMs);
-  if (downAfterMs < DOWN_AFTER.least)
-    return text('Sentinels consider the master down after only {0} without a reply', down);
-  if (downAfterMs > DOWN_AFTER.most)
-    return text('Sentinels wait {0} before they consider the master down', down);
+function describeUnusualTimeouts({
+  downAfterMs,
+  failoverTimeoutMs,
+}: MonitoredMasterEvidence): Text | undefined {
+  const downAfter = formatDuration(downAfterMs);
+  const failoverTimeout = formatDuration(failoverTimeoutMs);
+  if (downAfterMs < DOWN_AFTER_RANGE_MS.min)
+    return text('Sentinels consider the master down after only {0} without a reply', downAfter);
+  if (downAfterMs > DOWN_AFTER_RANGE_MS.max)
+    return text('Sentinels wait {0} before they consider the master down', downAfter);
   if (failoverTimeoutMs < downAfterMs)
     return text(
       'The failover timeout is {0}, shorter than the {1} it takes to detect a failure',
-      failover,
-      down,
+      failoverTimeout,
+      downAfter,
     );
-  if (failoverTimeoutMs > MAX_FAILOVER_MS)
-    return text('A failed failover is not retried for at least {0}', failover);
+  if (failoverTimeoutMs > MAX_FAILOVER_TIMEOUT_MS)
+    return text('A failed failover is not retried for at least {0}', failoverTimeout);
   return undefined;
 }
 
 const sentinelSpecOf = ({ spec }: TopologySnapshot): SentinelSpec | undefined =>
   spec?.shape === 'sentinel' ? spec : undefined;
 
-const asksTooMuch = (view: SentinelView): boolean => view.quorum > knownSentinels(view);
+const isQuorumTooLarge = (view: SentinelView): boolean => view.quorum > knownSentinelCount(view);
 
 export const quorumTooLarge = defineRule({
   id: 'quorum-too-large',
@@ -263,48 +284,50 @@ export const quorumTooLarge = defineRule({
   afterMs: 5000,
   find: (snapshot) => {
     // Sentinels that are running but have not found each other are a different problem.
-    const running = sentinelsIn(snapshot).length;
-    const wrong = opinionsIn(snapshot).filter(({ view }) => asksTooMuch(view) && view.quorum > running);
-    const [first] = wrong;
+    const runningCount = sentinelsIn(snapshot).length;
+    const affected = monitoringSentinelsIn(snapshot).filter(
+      ({ view }) => isQuorumTooLarge(view) && view.quorum > runningCount,
+    );
+    const [first] = affected;
     if (!first) return [];
-    const count = knownSentinels(first.view);
-    const present = sentinelNodes(snapshot);
-    const chosen = sentinelSpecOf(snapshot)?.quorum;
+    const knownCount = knownSentinelCount(first.view);
+    const allSentinels = sentinelNodes(snapshot);
+    const specQuorum = sentinelSpecOf(snapshot)?.quorum;
     return {
       about: 'sentinels',
       what:
-        present.length > count
+        allSentinels.length > knownCount
           ? text(
               'The quorum is {0}, but {1} knows only {2} of the sentinels',
               first.view.quorum,
               first.node.name,
-              count,
+              knownCount,
             )
-          : count === 1
+          : knownCount === 1
             ? text('The quorum is {0}, but there is only one sentinel', first.view.quorum)
-            : text('The quorum is {0}, but there are {1} sentinels', first.view.quorum, count),
+            : text('The quorum is {0}, but there are {1} sentinels', first.view.quorum, knownCount),
       why: text('They can never agree that the master is down, so there will be no failover.'),
-      nodes: idsOfSentinels(wrong),
-      evidence: wrong.map(({ node, view }) =>
+      nodes: idsOfSentinels(affected),
+      evidence: affected.map(({ node, view }) =>
         evidenceLine(node, `quorum ${view.quorum}, num-other-sentinels ${view.otherSentinels.length}`),
       ),
-      remedy: wakeNodes(present) ?? {
+      remedy: bringBackRemedy(allSentinels) ?? {
         kind: 'setQuorum',
-        sentinels: idsOfSentinels(wrong),
+        sentinels: idsOfSentinels(affected),
         masterName: first.view.masterName,
-        quorum: chosen !== undefined && chosen <= count ? chosen : majorityOf(count),
+        quorum: specQuorum !== undefined && specQuorum <= knownCount ? specQuorum : majorityOf(knownCount),
       },
     };
   },
 });
 
 /** A sentinel that noticed a jump of its clock or was not scheduled for a while. */
-export const tilt = defineRule({
+export const sentinelInTilt = defineRule({
   id: 'tilt',
   uses: ['log'],
   summary: 'A sentinel is in TILT mode, in which it only observes',
   severities: ['warning'],
-  find: onEach(sentinelsIn, ({ node, answer }) => {
+  find: onEachOf(sentinelsIn, ({ node, answer }) => {
     if (!answer.tilt) return undefined;
     return {
       what: text('{0} is in TILT mode', node.name),
@@ -329,19 +352,22 @@ export const tooFewSentinels = defineRule({
   severities: ['info'],
   afterMs: 5000,
   find: (snapshot) => {
-    const opinions = opinionsIn(snapshot);
-    const made = sentinelNodes(snapshot).length;
-    const most = Math.max(made, ...opinions.map(({ view }) => knownSentinels(view)));
-    if (opinions.length === 0 || most >= 3) return [];
+    const monitoringSentinels = monitoringSentinelsIn(snapshot);
+    const nodeCount = sentinelNodes(snapshot).length;
+    const sentinelCount = Math.max(
+      nodeCount,
+      ...monitoringSentinels.map(({ view }) => knownSentinelCount(view)),
+    );
+    if (monitoringSentinels.length === 0 || sentinelCount >= 3) return [];
     return {
       about: 'sentinels',
       what:
-        most === 1
+        sentinelCount === 1
           ? text('There is only one sentinel; at least 3 are needed')
-          : text('There are {0} sentinels; at least 3 are needed', most),
+          : text('There are {0} sentinels; at least 3 are needed', sentinelCount),
       why: text('A failover needs a majority: with fewer than 3 sentinels, losing one prevents failover.'),
-      nodes: idsOfSentinels(opinions),
-      evidence: opinions.map(({ node, view }) =>
+      nodes: idsOfSentinels(monitoringSentinels),
+      evidence: monitoringSentinels.map(({ node, view }) =>
         evidenceLine(node, `num-other-sentinels ${view.otherSentinels.length}`),
       ),
       remedy: text('Add sentinels until there are 3, on machines that do not fail at the same time.'),

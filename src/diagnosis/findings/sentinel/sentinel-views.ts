@@ -1,18 +1,23 @@
-import { isAddress } from '../../../core/model/addresses/addresses';
-import { MASTER_NAME } from '../../../core/model/exercise-steps';
-import { namesOf } from '../../../core/model/node-names';
-import type { MonitoredEvidence } from '../../../core/model/observed/evidence';
-import { type EvidenceLine, evidenceLine, linkFields, observation } from '../../../core/model/rules/rule';
-import { exitsOf, MISSING_SENTINELS } from '../../../core/model/rules/symptoms';
+import { isIpAddress } from '../../../core/model/addresses/addresses';
+import { EXERCISE_MASTER_NAME } from '../../../core/model/exercise-steps';
+import { joinNames } from '../../../core/model/node-names';
+import type { MonitoredMasterEvidence } from '../../../core/model/observed/evidence';
+import {
+  type EvidenceLine,
+  evidenceLine,
+  formatMasterLinkFields,
+  observationLine,
+} from '../../../core/model/rules/rule';
+import { SYMPTOMS_OF_MISSING_SENTINELS, symptomsOfExit } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { hostOf, nodeAt, observedRole, onlyMaster } from '../../../core/model/topology';
+import { findNodeAt, hostOf, observedRole, onlyMaster } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { isBeforePromotion, resetCommand } from '../../../topologies/failover/sentinel-reset';
+import { isBeforePromotion, sentinelResetCommand } from '../../../topologies/failover/sentinel-reset';
 import { checkLink } from '../../links/check-link';
-import { LINK_INPUTS, type Link } from '../../links/ends';
-import { defineRule, type Found, onEach, onEachNode } from '../define-rule';
-import { unexplainedLink } from '../next-step';
+import { LINK_INPUTS, type NodeLink } from '../../links/ends';
+import { defineRule, type MatchDraft, onEachNode, onEachOf } from '../define-rule';
+import { adviseOnUnexplainedLink } from '../next-step';
 import { mastersIn, replicasIn, type SentinelNode, sentinelsIn } from '../roles';
 
 /** A responding sentinel that monitors a master. */
@@ -22,15 +27,19 @@ export interface MonitoringSentinel extends SentinelNode {
   readonly monitored: NodeSnapshot | undefined;
 }
 
-export const opinionsIn = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
+export const monitoringSentinelsIn = (snapshot: TopologySnapshot): MonitoringSentinel[] =>
   sentinelsIn(snapshot).flatMap(({ node, answer, view }) =>
-    view ? { node, answer, view, monitored: nodeAt(snapshot, view.masterIp, view.masterPort) } : [],
+    view ? { node, answer, view, monitored: findNodeAt(snapshot, view.masterIp, view.masterPort) } : [],
   );
 
-export const addressIn = ({ masterIp, masterPort }: SentinelView): string => `${masterIp}:${masterPort}`;
+export const masterAddressOf = ({ masterIp, masterPort }: SentinelView): string =>
+  `${masterIp}:${masterPort}`;
 
 /** What a sentinel's configuration says about this topology's master. It may monitor others as well. */
-export const monitoredIn = ({ evidence, monitors }: NodeSnapshot): readonly MonitoredEvidence[] | undefined =>
+export const monitoredMastersOf = ({
+  evidence,
+  monitors,
+}: NodeSnapshot): readonly MonitoredMasterEvidence[] | undefined =>
   evidence?.monitored?.filter(({ name }) => monitors?.includes(name) ?? true);
 
 export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly string[] =>
@@ -38,13 +47,13 @@ export const idsOfSentinels = (sentinels: readonly SentinelNode[]): readonly str
 
 /** Which master a sentinel names, as evidence. */
 export const masterLine = ({ node, view }: Pick<MonitoringSentinel, 'node' | 'view'>): EvidenceLine =>
-  evidenceLine(node, `${view.masterName} ${addressIn(view)}`);
+  evidenceLine(node, `${view.masterName} ${masterAddressOf(view)}`);
 
 /** The same with the flags that it has for that master. */
-export const viewLine = ({ node, view }: MonitoringSentinel): EvidenceLine =>
-  evidenceLine(node, `${view.masterName} ${addressIn(view)} ${view.flags.join(',')}`);
+export const masterFlagsLine = ({ node, view }: MonitoringSentinel): EvidenceLine =>
+  evidenceLine(node, `${view.masterName} ${masterAddressOf(view)} ${view.flags.join(',')}`);
 
-export const linkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapshot): Link => ({
+export const linkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapshot): NodeLink => ({
   kind: 'monitoring',
   from: node,
   to,
@@ -52,61 +61,64 @@ export const linkToMaster = ({ node, view }: MonitoringSentinel, to: NodeSnapsho
 });
 
 /** Number of sentinels that this one knows, itself included. */
-export const knownSentinels = (view: SentinelView): number => 1 + view.otherSentinels.length;
+export const knownSentinelCount = (view: SentinelView): number => 1 + view.otherSentinels.length;
 
 /** Once a replica may have been promoted, a reset would leave two masters. */
-const adviceOnSuspended = ({ node, view }: MonitoringSentinel): Text =>
+const adviseOnSuspendedFailover = ({ node, view }: MonitoringSentinel): Text =>
   isBeforePromotion(view.failoverState)
     ? text(
         '{0} goes on with its failover when TILT mode ends. To cancel it, send it “{1}” before then.',
         node.name,
-        resetCommand(view.masterName).join(' '),
+        sentinelResetCommand(view.masterName).join(' '),
       )
     : text(
         '{0} goes on with its failover when TILT mode ends. It is too late to cancel it safely, so keep your programs from writing until it has ended and there is only one master.',
         node.name,
       );
 
-export const ghostFailover = defineRule({
+export const failoverOfLiveMaster = defineRule({
   id: 'ghost-failover',
   uses: LINK_INPUTS,
   summary: 'Sentinels keep trying to replace a master that is responding',
   severities: ['error'],
   afterMs: 20_000,
   find: (snapshot) => {
-    const failing = opinionsIn(snapshot).filter(({ view, monitored }) => {
-      const wants = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
+    const failingOverSentinels = monitoringSentinelsIn(snapshot).filter(({ view, monitored }) => {
+      const wantsFailover = view.flags.includes('failover_in_progress') || view.flags.includes('o_down');
       // By then, a replica has been promoted, and the failover ends by itself.
       const isPromoted = view.failoverState === 'reconf_slaves';
-      return wants && !isPromoted && monitored !== undefined && observedRole(monitored) === 'master';
+      return wantsFailover && !isPromoted && monitored !== undefined && observedRole(monitored) === 'master';
     });
-    const [first] = failing;
-    const to = first?.monitored;
-    if (!first || !to) return [];
-    const link = linkToMaster(first, to);
+    const [first] = failingOverSentinels;
+    const master = first?.monitored;
+    if (!first || !master) return [];
+    const link = linkToMaster(first, master);
     const mismatch = checkLink(link, snapshot);
-    const suspended = failing.find(
+    const suspendedSentinel = failingOverSentinels.find(
       ({ answer, view }) =>
         answer.tilt &&
         view.failoverState !== undefined &&
-        to.answer.kind === 'data' &&
-        view.masterRunId === to.answer.server.runId,
+        master.answer.kind === 'data' &&
+        view.masterRunId === master.answer.server.runId,
     );
     return {
-      about: addressIn(first.view),
-      what: text('Sentinels keep trying to replace a master that is responding: {0}', addressIn(first.view)),
+      about: masterAddressOf(first.view),
+      what: text(
+        'Sentinels keep trying to replace a master that is responding: {0}',
+        masterAddressOf(first.view),
+      ),
       why: text(
         'If this failover succeeds, the writes that the master accepts after the promotion are lost. No other failover can start in the meantime.',
       ),
-      nodes: idsOfSentinels(failing),
-      evidence: failing.map(({ node, view }) =>
+      nodes: idsOfSentinels(failingOverSentinels),
+      evidence: failingOverSentinels.map(({ node, view }) =>
         evidenceLine(node, `${view.flags.join(',')} ${view.failoverState ?? ''}`.trim()),
       ),
       remedy: mismatch
-        ? text('The sentinels cannot reach {0}: {1}.', to.name, mismatch.cause)
-        : suspended
-          ? adviceOnSuspended(suspended)
-          : unexplainedLink(link),
+        ? text('The sentinels cannot reach {0}: {1}.', master.name, mismatch.cause)
+        : suspendedSentinel
+          ? adviseOnSuspendedFailover(suspendedSentinel)
+          : adviseOnUnexplainedLink(link),
       explains: ['sentinel-cannot-reach', 'unreachable-replica'],
     };
   },
@@ -119,15 +131,15 @@ export const idleSentinel = defineRule({
   severities: ['error'],
   repairs: ['monitorMaster'],
   afterMs: 10_000,
-  find: onEach(sentinelsIn, ({ node, answer }, snapshot) => {
+  find: onEachOf(sentinelsIn, ({ node, answer }, snapshot) => {
     if ((node.evidence?.monitored ?? answer.views).length > 0) return undefined;
-    const [model] = opinionsIn(snapshot);
+    const [referenceSentinel] = monitoringSentinelsIn(snapshot);
     return {
       what: text('{0} does not monitor any master', node.name),
       why: text('It does not vote. If one more sentinel fails, there may be no majority for a failover.'),
-      evidence: [observation(node, 'lists no master')],
-      remedy: model
-        ? { kind: 'monitorMaster', sentinels: [node.id], masterName: model.view.masterName }
+      evidence: [observationLine(node, 'lists no master')],
+      remedy: referenceSentinel
+        ? { kind: 'monitorMaster', sentinels: [node.id], masterName: referenceSentinel.view.masterName }
         : text('First decide which node should be master, and which master name the sentinels should use.'),
     };
   }),
@@ -144,37 +156,48 @@ export const mastersDiffer = defineRule({
   settleMs: 3000,
   find: (snapshot) => {
     // The leader of a failover lists the old master until all replicas follow, but gives clients the new one.
-    const opinions = opinionsIn(snapshot).filter(({ view }) => view.failoverState !== 'reconf_slaves');
+    const monitoringSentinels = monitoringSentinelsIn(snapshot).filter(
+      ({ view }) => view.failoverState !== 'reconf_slaves',
+    );
     // One sentinel may know a master by its name, and another by its address.
-    const alike = groupBy(opinions, ({ view, monitored }) => monitored ?? addressIn(view));
-    const groups = new Map(alike.map((same) => [addressIn(same[0].view), same]));
+    const groupsByMaster = groupBy(
+      monitoringSentinels,
+      ({ view, monitored }) => monitored ?? masterAddressOf(view),
+    );
+    const groups = new Map(groupsByMaster.map((same) => [masterAddressOf(same[0].view), same]));
     if (groups.size < 2) return [];
-    const wrong = astray(snapshot, [...groups.values()]);
-    const nodes = wrong.map((o) => o.node);
-    const masterName = opinions[0]?.view.masterName ?? '';
+    const dissenting = findDissentingSentinels(snapshot, [...groups.values()]);
+    const nodes = dissenting.map((o) => o.node);
+    const masterName = monitoringSentinels[0]?.view.masterName ?? '';
     return {
       about: [...groups.keys()].sort().join(' '),
       what: text('Sentinels disagree about the master: {0}', [...groups.keys()].join(', ')),
       why: text(
         'Clients are sent to different masters, and each group of sentinels may fail over independently.',
       ),
-      nodes: idsOfSentinels(wrong),
-      evidence: opinions.map(masterLine),
+      nodes: idsOfSentinels(dissenting),
+      evidence: monitoringSentinels.map(masterLine),
       remedy:
         mastersIn(snapshot).length === 1 && nodes.length > 0
-          ? { kind: 'monitorMaster', sentinels: idsOfSentinels(wrong), masterName }
-          : text('First decide which node should be master. Sentinels that disagree: {0}', namesOf(nodes)),
-      explains: [MISSING_SENTINELS, { rules: ['settings-differ'], on: idsOfSentinels(wrong) }],
+          ? { kind: 'monitorMaster', sentinels: idsOfSentinels(dissenting), masterName }
+          : text('First decide which node should be master. Sentinels that disagree: {0}', joinNames(nodes)),
+      explains: [
+        SYMPTOMS_OF_MISSING_SENTINELS,
+        { rules: ['settings-differ'], on: idsOfSentinels(dissenting) },
+      ],
     };
   },
 });
 
 /** The sentinels that do not report the only responding master. Without one, those outside the largest group. */
-function astray(snapshot: TopologySnapshot, groups: readonly MonitoringSentinel[][]): MonitoringSentinel[] {
+function findDissentingSentinels(
+  snapshot: TopologySnapshot,
+  groups: readonly MonitoringSentinel[][],
+): MonitoringSentinel[] {
   const master = onlyMaster(snapshot);
   if (master) return groups.flat().filter(({ monitored }) => monitored !== master);
-  const [, ...rest] = groups.toSorted((a, b) => b.length - a.length);
-  return rest.flat();
+  const [, ...minorities] = groups.toSorted((a, b) => b.length - a.length);
+  return minorities.flat();
 }
 
 /** Sentinels that monitor under different names never vote together. */
@@ -184,50 +207,55 @@ export const namesDiffer = defineRule({
   severities: ['error'],
   afterMs: 5000,
   find: (snapshot) => {
-    const told = sentinelsIn(snapshot).map(({ node, answer }) => ({
+    const namesBySentinel = sentinelsIn(snapshot).map(({ node, answer }) => ({
       node,
-      names: (monitoredIn(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)).sort(),
+      names: (monitoredMastersOf(node)?.map((m) => m.name) ?? answer.views.map((v) => v.masterName)).sort(),
     }));
-    if (snapshot.exercise) return told.flatMap(({ node, names }) => mistypedNames(node, names));
-    const sets = new Set(told.filter((s) => s.names.length > 0).map((s) => s.names.join(', ')));
-    if (sets.size < 2) return [];
+    if (snapshot.exercise)
+      return namesBySentinel.flatMap(({ node, names }) => matchMistypedNames(node, names));
+    const nameLists = new Set(
+      namesBySentinel.filter((s) => s.names.length > 0).map((s) => s.names.join(', ')),
+    );
+    if (nameLists.size < 2) return [];
     return {
-      about: [...sets].sort().join(' | '),
-      what: text('Sentinels use different master names: {0}', [...sets].join(' | ')),
+      about: [...nameLists].sort().join(' | '),
+      what: text('Sentinels use different master names: {0}', [...nameLists].join(' | ')),
       why: text(
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
       ),
-      nodes: told.map((s) => s.node.id),
-      evidence: told.map(({ node, names }) => observation(node, `monitors ${names.join(', ') || '-'}`)),
+      nodes: namesBySentinel.map((s) => s.node.id),
+      evidence: namesBySentinel.map(({ node, names }) =>
+        observationLine(node, `monitors ${names.join(', ') || '-'}`),
+      ),
       remedy: text('Choose one name, and use it on every sentinel.'),
-      explains: [MISSING_SENTINELS],
+      explains: [SYMPTOMS_OF_MISSING_SENTINELS],
     };
   },
 });
 
 /** In an exercise the right name is known, so even the first sentinel can be wrong. */
-const mistypedNames = (node: NodeSnapshot, names: readonly string[]): Found[] =>
+const matchMistypedNames = (node: NodeSnapshot, names: readonly string[]): MatchDraft[] =>
   names
-    .filter((name) => name !== MASTER_NAME)
+    .filter((name) => name !== EXERCISE_MASTER_NAME)
     .map((name) => ({
       about: `${node.id}/${name}`,
       what: text(
         '{0} monitors the master under the name “{1}” instead of “{2}”',
         node.name,
         name,
-        MASTER_NAME,
+        EXERCISE_MASTER_NAME,
       ),
       why: text(
         'Only sentinels that use the same name count each other’s votes, and clients look up the master by that name.',
       ),
       nodes: [node.id],
-      evidence: [observation(node, `monitors ${names.join(', ')}`)],
+      evidence: [observationLine(node, `monitors ${names.join(', ')}`)],
       remedy: text(
         'Run “SENTINEL REMOVE {0}” on this sentinel, then make it monitor the master under the name “{1}”.',
         name,
-        MASTER_NAME,
+        EXERCISE_MASTER_NAME,
       ),
-      explains: [MISSING_SENTINELS],
+      explains: [SYMPTOMS_OF_MISSING_SENTINELS],
     }));
 
 /**
@@ -240,34 +268,45 @@ export const twoAddresses = defineRule({
   severities: ['warning'],
   afterMs: 15_000,
   find: (snapshot) => {
-    const opinions = opinionsIn(snapshot);
-    const named = new Set(opinions.map(({ view }) => addressIn(view)));
-    const [address] = named;
-    const linked = replicasIn(snapshot).filter(({ facts }) => facts.link === 'up');
+    const monitoringSentinels = monitoringSentinelsIn(snapshot);
+    const sentinelAddresses = new Set(monitoringSentinels.map(({ view }) => masterAddressOf(view)));
+    const [address] = sentinelAddresses;
+    const linkedReplicas = replicasIn(snapshot).filter(({ replication }) => replication.link === 'up');
     // A name may well stand for the address that the others use.
-    const hosts = [...opinions.map((o) => o.view.masterIp), ...linked.map((r) => r.facts.masterHost)];
-    if (!hosts.every(isAddress)) return [];
+    const hosts = [
+      ...monitoringSentinels.map((o) => o.view.masterIp),
+      ...linkedReplicas.map((r) => r.replication.masterHost),
+    ];
+    if (!hosts.every(isIpAddress)) return [];
     const [master, ...others] = mastersIn(snapshot);
-    if (named.size !== 1 || address === undefined || !master || others.length > 0) return [];
+    if (sentinelAddresses.size !== 1 || address === undefined || !master || others.length > 0) return [];
     // Only if the address belongs to no other node. Otherwise the sentinels mean another master, which is another
     // problem.
-    const other = linked.filter(({ facts }) => `${facts.masterHost}:${facts.masterPort}` !== address);
-    const isElsewhere = snapshot.nodes.some(
+    const replicasUsingOtherAddress = linkedReplicas.filter(
+      ({ replication }) => `${replication.masterHost}:${replication.masterPort}` !== address,
+    );
+    const isAddressOfOtherNode = snapshot.nodes.some(
       (n) => n !== master.node && hostOf(n) !== undefined && `${hostOf(n)}:${n.port}` === address,
     );
-    const [first] = other;
-    if (!first || other.length < linked.length || isElsewhere) return [];
-    const replicaSays = `${first.facts.masterHost}:${first.facts.masterPort}`;
+    const [first] = replicasUsingOtherAddress;
+    if (!first || replicasUsingOtherAddress.length < linkedReplicas.length || isAddressOfOtherNode) return [];
+    const addressOfReplicas = `${first.replication.masterHost}:${first.replication.masterPort}`;
     return {
-      about: `${address} ${replicaSays}`,
-      what: text('Sentinels reach the master at {0}, but the replicas reach it at {1}', address, replicaSays),
+      about: `${address} ${addressOfReplicas}`,
+      what: text(
+        'Sentinels reach the master at {0}, but the replicas reach it at {1}',
+        address,
+        addressOfReplicas,
+      ),
       why: text(
         'After a failover, either the sentinels or the replicas get addresses that only the other group can reach.',
       ),
-      nodes: [master.node.id, ...idsOfSentinels(opinions)],
+      nodes: [master.node.id, ...idsOfSentinels(monitoringSentinels)],
       evidence: [
-        ...opinions.map(masterLine),
-        ...other.map(({ node, facts }) => evidenceLine(node, linkFields(facts))),
+        ...monitoringSentinels.map(masterLine),
+        ...replicasUsingOtherAddress.map(({ node, replication }) =>
+          evidenceLine(node, formatMasterLinkFields(replication)),
+        ),
       ],
       remedy: text(
         'Put sentinels, master and replicas on one network, and use only addresses of that network.',
@@ -288,8 +327,8 @@ export const unmonitoredName = defineRule({
   repairs: ['moveSentinelFile'],
   find: onEachNode((node, { nodes }) => {
     const file = node.evidence?.file;
-    const stray = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
-    const [first] = stray;
+    const straySettings = file?.settings.filter(({ name }) => !file.monitors.includes(name)) ?? [];
+    const [first] = straySettings;
     if (!file || !first) return undefined;
     return {
       severity: node.answer.kind === 'sentinel' ? 'warning' : 'error',
@@ -300,13 +339,13 @@ export const unmonitoredName = defineRule({
         file.monitors.join(', ') || '–',
       ),
       why: text('The setting has no effect, and most versions refuse to start with such a file.'),
-      evidence: stray.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
+      evidence: straySettings.map(({ setting, name }) => evidenceLine(node, `sentinel ${setting} ${name} …`)),
       remedy:
         file.monitors.length === 1
           ? { kind: 'moveSentinelFile', sentinels: [node.id], path: file.path }
           : text('Correct the master name in {0}, then start the sentinel again.', file.path),
       explains: /No such \w+ with specified name/.test(node.evidence?.fatalLine ?? '')
-        ? exitsOf(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
+        ? symptomsOfExit(nodes.filter((n) => n.evidence?.fatalLine?.includes('with specified name')))
         : [],
     };
   }),

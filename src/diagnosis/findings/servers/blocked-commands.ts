@@ -1,38 +1,42 @@
-import { someNames } from '../../../core/model/node-names';
-import { PEER_COMMANDS, REPLICA_COMMANDS, SENTINEL_COMMANDS } from '../../../core/model/observed/evidence';
+import { joinFirstNames } from '../../../core/model/node-names';
+import {
+  REPLICA_COMMANDS,
+  SENTINEL_COMMANDS,
+  SENTINEL_PEER_COMMANDS,
+} from '../../../core/model/observed/evidence';
 import { adviseRestart } from '../../../core/model/rules/restart-advice';
-import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
-import { recentRefusals, refusalLine } from '../../../core/model/rules/server-records';
-import { SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
+import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { aclRefusalLine, recentAclRefusals } from '../../../core/model/rules/server-records';
+import { SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { dataNodes } from '../../../core/model/topology';
-import { defineRule, type Found, onNodesThat, quoteSome } from '../define-rule';
-import { possibleLinks } from '../outlook/failover-readiness';
-import { type MonitoringSentinel, opinionsIn } from '../sentinel/sentinel-views';
+import { defineRule, type MatchDraft, onNodesWhere, quoteFirstFew } from '../define-rule';
+import { possibleReplicationLinks } from '../outlook/failover-readiness';
+import { type MonitoringSentinel, monitoringSentinelsIn } from '../sentinel/sentinel-views';
 
 /** A command that a node does not accept from a replica or sentinel. */
-interface Blocked {
+interface BlockedCommand {
   readonly node: NodeSnapshot;
   readonly command: string;
   /** The user who lacks the permission; undefined if the command is renamed. */
   readonly user?: string;
 }
 
-function deniedOn(node: NodeSnapshot, commands: readonly string[], user = 'default'): Blocked[] {
+function deniedOn(node: NodeSnapshot, commands: readonly string[], user = 'default'): BlockedCommand[] {
   const denied = node.evidence?.deniedCommands?.find((entry) => entry.user === user)?.commands ?? [];
   return commands.filter((command) => denied.includes(command)).map((command) => ({ node, command, user }));
 }
 
-const missingOn = (node: NodeSnapshot, commands: readonly string[]): Blocked[] =>
+const missingOn = (node: NodeSnapshot, commands: readonly string[]): BlockedCommand[] =>
   commands
     .filter((command) => node.evidence?.missingCommands?.includes(command))
     .map((command) => ({ node, command }));
 
-const isVote = (command: string): boolean => command === PEER_COMMANDS[1];
+const isVote = (command: string): boolean => command === SENTINEL_PEER_COMMANDS[1];
 
 /** The users as which a sentinel may be logged in to a node; empty if that is unknown. */
-export function usersOn(target: NodeSnapshot, { node, view }: MonitoringSentinel): readonly string[] {
+export function sentinelUsersOn(target: NodeSnapshot, { node, view }: MonitoringSentinel): readonly string[] {
   const file = node.evidence?.file;
   if (file) {
     const login =
@@ -41,44 +45,47 @@ export function usersOn(target: NodeSnapshot, { node, view }: MonitoringSentinel
         : file.logins.find(({ name }) => name === view.masterName);
     return [login?.user ?? 'default'];
   }
-  const connected = target.evidence?.sentinelUsers ?? [];
-  if (connected.length > 0) return connected;
+  const connectedUsers = target.evidence?.sentinelUsers ?? [];
+  if (connectedUsers.length > 0) return connectedUsers;
   // Nobody else has a reason to send these.
-  const refused = recentRefusals(target).filter(
+  const refused = recentAclRefusals(target).filter(
     ({ object }) => isVote(object) || object === '__sentinel__:hello',
   );
   return refused.flatMap(({ user }) => user ?? []);
 }
 
 /** What a sentinel sends to a node under its usual name. */
-export function commandsFor(target: NodeSnapshot, { node, answer }: MonitoringSentinel): readonly string[] {
-  if (target.intended === 'sentinel') return PEER_COMMANDS;
+export function commandsSentTo(
+  target: NodeSnapshot,
+  { node, answer }: MonitoringSentinel,
+): readonly string[] {
+  if (target.intended === 'sentinel') return SENTINEL_PEER_COMMANDS;
   const renamed = node.evidence?.file?.renamed ?? [];
   // This release starts every change of role with FAILOVER ABORT (valkey-io/valkey#2779).
-  const aborts = answer.server.product === 'valkey' && answer.server.version === '9.0.0';
-  return [...SENTINEL_COMMANDS, ...(aborts ? ['failover'] : [])].filter(
+  const sendsFailoverAbort = answer.server.product === 'valkey' && answer.server.version === '9.0.0';
+  return [...SENTINEL_COMMANDS, ...(sendsFailoverAbort ? ['failover'] : [])].filter(
     (command) => !renamed.includes(command.split('|')[0] ?? ''),
   );
 }
 
-function blockedForSentinels(snapshot: TopologySnapshot): Blocked[] {
-  return opinionsIn(snapshot).flatMap((sentinel) =>
+function blockedForSentinels(snapshot: TopologySnapshot): BlockedCommand[] {
+  return monitoringSentinelsIn(snapshot).flatMap((sentinel) =>
     snapshot.nodes
       .filter((target) => target !== sentinel.node)
       .flatMap((target) => {
-        const commands = commandsFor(target, sentinel);
+        const commands = commandsSentTo(target, sentinel);
         return [
           // Only its file shows whether a sentinel has been told the new names.
           ...(sentinel.node.evidence?.file ? missingOn(target, commands) : []),
-          ...usersOn(target, sentinel).flatMap((user) => deniedOn(target, commands, user)),
+          ...sentinelUsersOn(target, sentinel).flatMap((user) => deniedOn(target, commands, user)),
         ];
       }),
   );
 }
 
-function blockedForReplicas(snapshot: TopologySnapshot): Blocked[] {
+function blockedForReplicas(snapshot: TopologySnapshot): BlockedCommand[] {
   if (snapshot.shape === 'replication') return [];
-  return possibleLinks(snapshot).flatMap(({ replica: { evidence }, master }) =>
+  return possibleReplicationLinks(snapshot).flatMap(({ replica: { evidence }, master }) =>
     evidence?.config
       ? [
           ...missingOn(master, REPLICA_COMMANDS),
@@ -98,18 +105,18 @@ export const blockedCommands = defineRule({
   find: (snapshot) => {
     const blocked = [...blockedForSentinels(snapshot), ...blockedForReplicas(snapshot)];
     // If the master can be started, the repair of `no-master` is the fastest way out.
-    const keepsMasterDown = wakeNodes(dataNodes(snapshot)) === undefined;
+    const keepsMasterDown = bringBackRemedy(dataNodes(snapshot)) === undefined;
     return [
-      needlesslyRenamed(snapshot),
-      blockedMatch('renamed', blocked, keepsMasterDown),
-      blockedMatch('denied', blocked, keepsMasterDown),
+      matchNeedlessRenames(snapshot),
+      matchBlockedCommands('renamed', blocked, keepsMasterDown),
+      matchBlockedCommands('denied', blocked, keepsMasterDown),
     ].flat();
   },
 });
 
 /** A server that knows a command by its own name knows it by no other. */
-function needlesslyRenamed(snapshot: TopologySnapshot): Found | [] {
-  const wrong = opinionsIn(snapshot).flatMap(({ node }) =>
+function matchNeedlessRenames(snapshot: TopologySnapshot): MatchDraft | [] {
+  const renames = monitoringSentinelsIn(snapshot).flatMap(({ node }) =>
     SENTINEL_COMMANDS.flatMap((command) => {
       const [name = ''] = command.split('|');
       const server =
@@ -121,43 +128,43 @@ function needlesslyRenamed(snapshot: TopologySnapshot): Found | [] {
       return server ? { node, server, name: name.toUpperCase() } : [];
     }),
   );
-  const [first] = wrong;
+  const [first] = renames;
   if (!first) return [];
-  const nodes = [...new Set(wrong.map(({ node }) => node))];
+  const nodes = [...new Set(renames.map(({ node }) => node))];
   return {
     about: 'sentinels',
     what: text(
       'The command {0} is renamed in the configuration of {1}, but not on {2}',
       first.name,
-      someNames(nodes),
+      joinFirstNames(nodes),
       first.server.name,
     ),
     why: text(
       'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
     ),
     nodes: idsOf(nodes),
-    evidence: quoteSome(wrong, ({ node, name }) =>
-      observation(node, `has sentinel rename-command for ${name}`),
+    evidence: quoteFirstFew(renames, ({ node, name }) =>
+      observationLine(node, `has sentinel rename-command for ${name}`),
     ),
     remedy: text('Rename the same commands on all servers and sentinels, or on none.'),
   };
 }
 
-function blockedMatch(
+function matchBlockedCommands(
   about: 'renamed' | 'denied',
-  all: readonly Blocked[],
+  allBlocked: readonly BlockedCommand[],
   keepsMasterDown: boolean,
-): Found | [] {
-  const blocked = all.filter(({ user }) => (user === undefined ? 'renamed' : 'denied') === about);
+): MatchDraft | [] {
+  const blocked = allBlocked.filter(({ user }) => (user === undefined ? 'renamed' : 'denied') === about);
   if (blocked.length === 0) return [];
   const nodes = [...new Set(blocked.map(({ node }) => node))];
   const commands = [...new Set(blocked.map(({ command }) => command))];
   const users = [...new Set(blocked.flatMap(({ user }) => user ?? []))].join(', ');
-  const listed = (names: readonly string[]): string =>
+  const formatCommands = (names: readonly string[]): string =>
     [...new Set(names)].join(', ').replaceAll('|', ' ').toUpperCase();
   const usesChannel = commands.includes('publish') || commands.includes('subscribe');
   const hindersReplicas = REPLICA_COMMANDS.some((command) => commands.includes(command));
-  const rules = [
+  const aclRules = [
     ...commands.map((command) => `+${command}`),
     ...(usesChannel ? ['&__sentinel__:hello'] : []),
   ];
@@ -167,26 +174,31 @@ function blockedMatch(
       about === 'renamed'
         ? text(
             'A failover needs commands that are renamed or disabled on {0}: {1}',
-            someNames(nodes),
-            listed(commands),
+            joinFirstNames(nodes),
+            formatCommands(commands),
           )
         : text(
             'A failover needs commands that the ACL of {0} does not permit: {1}',
-            someNames(nodes),
-            listed(commands),
+            joinFirstNames(nodes),
+            formatCommands(commands),
           ),
     why: text(
       'Sentinels and replicas send these commands to monitor, promote or follow a node. One rejected command makes the whole step fail.',
     ),
     nodes: idsOf(nodes),
-    evidence: quoteSome(nodes, (node) => {
-      const own = listed(blocked.filter((b) => b.node === node).map(({ command }) => command));
-      const recorded = recentRefusals(node).find(({ user, object }) =>
+    evidence: quoteFirstFew(nodes, (node) => {
+      const nodeCommands = formatCommands(
+        blocked.filter((b) => b.node === node).map(({ command }) => command),
+      );
+      const loggedRefusal = recentAclRefusals(node).find(({ user, object }) =>
         blocked.some((one) => one.user === user && [one.command, one.command.split('|')[0]].includes(object)),
       );
       return [
-        observation(node, about === 'renamed' ? `does not know ${own}` : `user ${users} may not run ${own}`),
-        ...(recorded ? [refusalLine(node, recorded)] : []),
+        observationLine(
+          node,
+          about === 'renamed' ? `does not know ${nodeCommands}` : `user ${users} may not run ${nodeCommands}`,
+        ),
+        ...(loggedRefusal ? [aclRefusalLine(node, loggedRefusal)] : []),
       ];
     }),
     remedy:
@@ -195,11 +207,12 @@ function blockedMatch(
             'Remove the rename-command lines for these commands (REDIS_DISABLE_COMMANDS in Bitnami’s images), or tell the sentinels the new names.',
           )
         : nodes.every(({ intended }) => intended === 'sentinel')
-          ? text('Give {0} these permissions on every sentinel: {1}', users, rules.join(' '))
-          : text('Give {0} these permissions on every node: {1}', users, rules.join(' ')),
+          ? text('Give {0} these permissions on every sentinel: {1}', users, aclRules.join(' '))
+          : text('Give {0} these permissions on every node: {1}', users, aclRules.join(' ')),
     explains: [
       keepsMasterDown && commands.some((command) => isVote(command) || command === 'slaveof') && 'no-master',
-      (usesChannel || commands.includes('ping') || commands.includes('info')) && SENTINELS_WITHOUT_MASTER,
+      (usesChannel || commands.includes('ping') || commands.includes('info')) &&
+        SYMPTOMS_OF_SENTINELS_WITHOUT_MASTER,
       hindersReplicas && ['link-unexplained', 'unreachable-replica', 'replica-behind'],
     ],
   };
@@ -214,15 +227,15 @@ export const renamedSentinel = defineRule({
   id: 'renamed-sentinel',
   summary: 'Sentinels do not know the command SENTINEL',
   severities: ['error'],
-  find: onNodesThat(hasRenamedSentinel, (renamed) => ({
+  find: onNodesWhere(hasRenamedSentinel, (renamed) => ({
     about: 'sentinels',
-    what: text('The command SENTINEL is renamed or disabled on {0}', someNames(renamed)),
+    what: text('The command SENTINEL is renamed or disabled on {0}', joinFirstNames(renamed)),
     why: text(
       'Clients need this command to look up the master, and sentinels need it to ask each other for votes.',
     ),
     evidence: renamed.map((node) => evidenceLine(node, refusalOf(node))),
     remedy: adviseRestart(
-      text('Remove “{0}” from the configuration of {1}.', 'rename-command SENTINEL', someNames(renamed)),
+      text('Remove “{0}” from the configuration of {1}.', 'rename-command SENTINEL', joinFirstNames(renamed)),
       renamed,
     ),
   })),

@@ -1,28 +1,28 @@
 // Nobody can open a shell in a container that does not stay up, so a second pod mounts its volume.
 
 import type { PodFacts } from '../../../core/model/observed/pod-facts';
-import { shellLine, shellWord } from '../../../core/model/quoting';
-import { replicasOf } from '../../../core/model/rules/symptoms';
+import { quoteShellArg, shellCommandLine } from '../../../core/model/quoting';
+import { replicasOfMasters } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { keysOf } from '../../../core/model/topology';
-import { execLine } from '../../kubernetes/kubectl-lines';
-import { commandsOf, send } from '../../repair/plans/by-hand';
-import type { Cure } from '../define-rule';
+import { keyCountOf } from '../../../core/model/topology';
+import { kubectlExecLine } from '../../kubernetes/kubectl-lines';
+import { manualCommandsOf, sendStep } from '../../repair/plans/by-hand';
+import type { MatchRemedy } from '../define-rule';
 
-const rescueName = ({ name }: PodFacts): string => `${name.slice(0, 56)}-rescue`;
+const rescuePodNameOf = ({ name }: PodFacts): string => `${name.slice(0, 56)}-rescue`;
 
-const toolOf = ({ image }: PodFacts, format: 'aof' | 'rdb'): string =>
+const checkToolOf = ({ image }: PodFacts, format: 'aof' | 'rdb'): string =>
   `${/valkey/i.test(image) ? 'valkey' : 'redis'}-check-${format}`;
 
 /** Runs a script in the second pod, with the path of the file in $f. */
-function withFile(pod: PodFacts, file: string, script: string, ...options: string[]): string {
-  const places = pod.lastingFolders.flatMap((folder) =>
-    ['/', '/*/'].map((between) => `${shellWord(folder)}${between}${file}`),
+function rescueScriptLine(pod: PodFacts, file: string, script: string, ...options: string[]): string {
+  const candidatePaths = pod.lastingFolders.flatMap((folder) =>
+    ['/', '/*/'].map((separator) => `${quoteShellArg(folder)}${separator}${file}`),
   );
-  const find = `for f in ${places.join(' ')}; do [ -f "$f" ] && break; done`;
-  const shell = ['sh', '-c', `${find}; ${script}`];
-  return shellLine(...pod.kubectl, 'exec', ...options, rescueName(pod), '--', ...shell);
+  const findScript = `for f in ${candidatePaths.join(' ')}; do [ -f "$f" ] && break; done`;
+  const shellArgs = ['sh', '-c', `${findScript}; ${script}`];
+  return shellCommandLine(...pod.kubectl, 'exec', ...options, rescuePodNameOf(pod), '--', ...shellArgs);
 }
 
 /**
@@ -31,51 +31,73 @@ function withFile(pod: PodFacts, file: string, script: string, ...options: strin
  */
 function replaceScript(pod: PodFacts, file: string): string {
   const stem = /^(.+)\.\d+\.(?:incr|base)\.aof$/.exec(file)?.[1];
-  const receive = (path: string): string => `cat > ${path} && ${toolOf(pod, 'rdb')} ${path} >/dev/null`;
-  if (stem === undefined) return `${receive('"$f.new"')} && mv "$f.new" "$f"`;
-  const base = `${stem}.$n.base.rdb`;
-  const increment = `${stem}.$n.incr.aof`;
-  const manifest = `printf 'file %s seq %s type %s\\n' ${base} $n b ${increment} $n i > new.manifest`;
-  return `n=$(date +%s); cd "\${f%/*}" && ${receive(base)} && : > ${increment} && ${manifest} && mv new.manifest ${stem}.manifest`;
+  const receiveScript = (path: string): string =>
+    `cat > ${path} && ${checkToolOf(pod, 'rdb')} ${path} >/dev/null`;
+  if (stem === undefined) return `${receiveScript('"$f.new"')} && mv "$f.new" "$f"`;
+  const baseFile = `${stem}.$n.base.rdb`;
+  const incrementFile = `${stem}.$n.incr.aof`;
+  const writeManifest = `printf 'file %s seq %s type %s\\n' ${baseFile} $n b ${incrementFile} $n i > new.manifest`;
+  return `n=$(date +%s); cd "\${f%/*}" && ${receiveScript(baseFile)} && : > ${incrementFile} && ${writeManifest} && mv new.manifest ${stem}.manifest`;
 }
 
 /** The commands that save a replica's data and send it to the second pod; undefined if its file is not known. */
-function fromReplica(
+function restoreFromReplicaCommands(
   replica: NodeSnapshot,
   pod: PodFacts,
   file: string,
   snapshot: TopologySnapshot,
 ): string[] | undefined {
   const { dir, dbfilename } = replica.evidence?.settings ?? {};
-  const save = commandsOf({ byHand: [send(replica, 'SAVE')] }, snapshot);
-  if (!replica.pod || !dir || !dbfilename || save.length === 0) return undefined;
-  const read = `${execLine(replica.pod)} ${shellLine('cat', `${dir}/${dbfilename}`)}`;
-  return [...save, `${read} | ${withFile(pod, file, replaceScript(pod, file), '-i')}`];
+  const saveCommands = manualCommandsOf({ manualSteps: [sendStep(replica, 'SAVE')] }, snapshot);
+  if (!replica.pod || !dir || !dbfilename || saveCommands.length === 0) return undefined;
+  const readCommand = `${kubectlExecLine(replica.pod)} ${shellCommandLine('cat', `${dir}/${dbfilename}`)}`;
+  return [...saveCommands, `${readCommand} | ${rescueScriptLine(pod, file, replaceScript(pod, file), '-i')}`];
 }
 
 /** How to mend the append-only file of a pod, beginning with a copy of it; undefined if no commands can be given. */
-export function mendInPod(node: NodeSnapshot, snapshot: TopologySnapshot): Cure | undefined {
+export function repairAofInPodRemedy(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): MatchRemedy | undefined {
   const { pod, evidence } = node;
   if (!pod?.rescueSpec) return undefined;
   // Before Redis 7, the message names no file.
   const file = /append only file ([\w.-]+\.aof)/.exec(evidence?.fatalLine ?? '')?.[1] ?? 'appendonly.aof';
   // Cutting the file would also cut the data of its replicas, once they connect again.
-  const [replica] = replicasOf([node], snapshot)
-    .filter((one) => keysOf(one) > 0)
-    .sort((a, b) => keysOf(b) - keysOf(a));
-  const mend = replica
-    ? fromReplica(replica, pod, file, snapshot)
-    : [withFile(pod, file, `echo y | ${toolOf(pod, 'aof')} --fix "$f"`)];
-  if (!mend) return undefined;
+  const [replica] = replicasOfMasters([node], snapshot)
+    .filter((one) => keyCountOf(one) > 0)
+    .sort((a, b) => keyCountOf(b) - keyCountOf(a));
+  const repairCommands = replica
+    ? restoreFromReplicaCommands(replica, pod, file, snapshot)
+    : [rescueScriptLine(pod, file, `echo y | ${checkToolOf(pod, 'aof')} --fix "$f"`)];
+  if (!repairCommands) return undefined;
   const { kubectl, name, image, rescueSpec } = pod;
-  const rescue = rescueName(pod);
+  const rescuePodName = rescuePodNameOf(pod);
   const overrides = JSON.stringify({ spec: rescueSpec });
   const steps = [
-    shellLine(...kubectl, 'run', rescue, '--image', image, '--restart', 'Never', '--overrides', overrides),
-    shellLine(...kubectl, 'wait', '--for', 'condition=Ready', `pod/${rescue}`, '--timeout', '2m'),
-    `${withFile(pod, file, 'cat "$f"')} > ./${name}-${file}."$(date +%s)"`,
-    ...mend,
-    shellLine(...kubectl, 'delete', 'pod', rescue, name),
+    shellCommandLine(
+      ...kubectl,
+      'run',
+      rescuePodName,
+      '--image',
+      image,
+      '--restart',
+      'Never',
+      '--overrides',
+      overrides,
+    ),
+    shellCommandLine(
+      ...kubectl,
+      'wait',
+      '--for',
+      'condition=Ready',
+      `pod/${rescuePodName}`,
+      '--timeout',
+      '2m',
+    ),
+    `${rescueScriptLine(pod, file, 'cat "$f"')} > ./${name}-${file}."$(date +%s)"`,
+    ...repairCommands,
+    shellCommandLine(...kubectl, 'delete', 'pod', rescuePodName, name),
   ];
   return {
     remedy: replica

@@ -1,13 +1,13 @@
-import { someNames } from '../../../core/model/node-names';
+import { joinFirstNames } from '../../../core/model/node-names';
 import type { SettingName } from '../../../core/model/observed/evidence';
 import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { viewsOf } from '../../../core/model/topology';
+import { sentinelViewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
 import { shardsIn } from '../roles';
-import { monitoredIn } from '../sentinel/sentinel-views';
+import { monitoredMastersOf } from '../sentinel/sentinel-views';
 
 /** A setting that should be the same on several nodes. */
 interface SharedSetting {
@@ -15,67 +15,67 @@ interface SharedSetting {
   /** Undefined if it is unknown or has no effect on that node. */
   readonly read: (node: NodeSnapshot) => string | number | undefined;
   /** Shards may differ from each other on purpose, for example in size. */
-  readonly among: 'shard' | 'all';
+  readonly scope: 'shard' | 'all';
   /** Whether a difference can make a failover fail, or lock clients out afterwards. */
   readonly isVital?: true;
   readonly why: Text;
 }
 
-const inShard = (
+const shardSetting = (
   name: SettingName,
   applies: (node: NodeSnapshot) => boolean = () => true,
 ): SharedSetting => ({
   name,
   read: (node) => (node.evidence?.config && applies(node) ? node.evidence.settings?.[name] : undefined),
-  among: 'shard',
+  scope: 'shard',
   why: text('Settings are not replicated: after a failover, the new master behaves differently.'),
 });
 
-const inCluster = (name: SettingName): SharedSetting => ({
-  ...inShard(name, ({ answer }) => answer.kind === 'data' && answer.cluster !== undefined),
-  among: 'all',
+const clusterSetting = (name: SettingName): SharedSetting => ({
+  ...shardSetting(name, ({ answer }) => answer.kind === 'data' && answer.cluster !== undefined),
+  scope: 'all',
   why: text('Each node uses its own value, so the nodes react differently to the same failure.'),
 });
 
-const onSentinels = (name: string, read: SharedSetting['read']): SharedSetting => ({
+const sentinelSetting = (name: string, read: SharedSetting['read']): SharedSetting => ({
   name,
   read,
-  among: 'all',
+  scope: 'all',
   why: text('Each node uses its own value, so the nodes react differently to the same failure.'),
 });
 
 const SHARED_SETTINGS: readonly SharedSetting[] = [
   {
-    ...inShard('maxmemory'),
+    ...shardSetting('maxmemory'),
     read: ({ answer }) => (answer.kind === 'data' ? answer.server.maxMemory : undefined),
   },
-  inShard('maxmemory-policy', ({ evidence }) => evidence?.settings?.maxmemory !== '0'),
-  { ...inShard('databases'), isVital: true },
-  { ...inShard('tls-replication'), isVital: true },
-  inShard('appendonly'),
-  inShard('min-replicas-to-write'),
-  inShard('notify-keyspace-events'),
+  shardSetting('maxmemory-policy', ({ evidence }) => evidence?.settings?.maxmemory !== '0'),
+  { ...shardSetting('databases'), isVital: true },
+  { ...shardSetting('tls-replication'), isVital: true },
+  shardSetting('appendonly'),
+  shardSetting('min-replicas-to-write'),
+  shardSetting('notify-keyspace-events'),
   {
     name: 'loadmodule',
     isVital: true,
     read: ({ evidence }) => evidence?.loadedModules?.join(' '),
-    among: 'all',
+    scope: 'all',
     why: text('A node that lacks a module can neither run that module’s commands nor load its data.'),
   },
   {
     name: 'ACL USERS',
     isVital: true,
     read: ({ evidence }) => evidence?.config?.access.users?.join(' '),
-    among: 'all',
+    scope: 'all',
     why: text('Users are not replicated: after a failover, clients may be unable to log in.'),
   },
-  inCluster('cluster-node-timeout'),
-  inCluster('cluster-require-full-coverage'),
-  { ...inCluster('cluster-databases'), isVital: true },
-  { ...inCluster('tls-cluster'), isVital: true },
-  onSentinels('down-after-milliseconds', (node) => viewsOf(node)[0]?.downAfterMs),
-  onSentinels('quorum', (node) => viewsOf(node)[0]?.quorum),
-  onSentinels('failover-timeout', (node) => monitoredIn(node)?.[0]?.failoverTimeoutMs),
+  clusterSetting('cluster-node-timeout'),
+  clusterSetting('cluster-require-full-coverage'),
+  { ...clusterSetting('cluster-databases'), isVital: true },
+  { ...clusterSetting('tls-cluster'), isVital: true },
+  sentinelSetting('down-after-milliseconds', (node) => sentinelViewsOf(node)[0]?.downAfterMs),
+  sentinelSetting('quorum', (node) => sentinelViewsOf(node)[0]?.quorum),
+  sentinelSetting('failover-timeout', (node) => monitoredMastersOf(node)?.[0]?.failoverTimeoutMs),
 ];
 
 export const settingsDiffer = defineRule({
@@ -84,12 +84,12 @@ export const settingsDiffer = defineRule({
   summary: 'Nodes differ in a setting that matters in a failover',
   severities: ['warning', 'info'],
   afterMs: 10_000,
-  find: (snapshot) => SHARED_SETTINGS.flatMap((setting) => difference(setting, snapshot)),
+  find: (snapshot) => SHARED_SETTINGS.flatMap((setting) => matchDifferingSetting(setting, snapshot)),
 });
 
-function difference(setting: SharedSetting, snapshot: TopologySnapshot): Found | [] {
-  const { name, read, among, isVital, why } = setting;
-  const groups = among === 'all' ? [snapshot.nodes] : shardsIn(snapshot).map(({ nodes }) => nodes);
+function matchDifferingSetting(setting: SharedSetting, snapshot: TopologySnapshot): MatchDraft | [] {
+  const { name, read, scope, isVital, why } = setting;
+  const groups = scope === 'all' ? [snapshot.nodes] : shardsIn(snapshot).map(({ nodes }) => nodes);
   const differing = groups
     .map((nodes) =>
       groupBy(
@@ -98,16 +98,16 @@ function difference(setting: SharedSetting, snapshot: TopologySnapshot): Found |
       ).sort((a, b) => b.length - a.length),
     )
     .filter((byValue) => byValue.length > 1);
-  const outliers = differing.flatMap(([, ...rare]) => rare.flat());
+  const outliers = differing.flatMap(([, ...minorities]) => minorities.flat());
   if (outliers.length === 0) return [];
   return {
     about: name.toLowerCase().replace(' ', '-'),
     // Nothing fails over by itself in plain replication, where replicas often have a purpose of their own.
     severity: isVital && snapshot.shape !== 'replication' ? 'warning' : 'info',
-    what: text('{0} has a different value on {1} than on other nodes', name, someNames(outliers)),
+    what: text('{0} has a different value on {1} than on other nodes', name, joinFirstNames(outliers)),
     why,
     nodes: idsOf(outliers),
-    evidence: quoteSome(differing.flat(), ([node]) =>
+    evidence: quoteFirstFew(differing.flat(), ([node]) =>
       evidenceLine(node, `${name} ${String(read(node)) || '""'}`),
     ),
     remedy: text('Use the same value on these nodes, and save it in their configuration.'),

@@ -1,29 +1,29 @@
 // Who is a server, and what belongs together.
 
-import { isAddress } from '../../../core/model/addresses/addresses';
-import { clientRefusal } from '../../../core/model/answers/refusals';
-import { someNames } from '../../../core/model/node-names';
+import { isIpAddress } from '../../../core/model/addresses/addresses';
+import { clientRefusalReason } from '../../../core/model/answers/refusals';
+import { joinFirstNames } from '../../../core/model/node-names';
 import {
-  downOrMoved,
   type EvidenceLine,
   evidenceLine,
   idsOf,
-  observation,
+  observationLine,
+  unreachableServerAdvice,
 } from '../../../core/model/rules/rule';
-import type { Doubt, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
+import type { GroupingDoubt, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
-import { howToSettle } from '../../repair/plans/fragment-guard';
-import { extentLine } from '../cluster/cluster-views';
+import { adviseOnMembership } from '../../repair/plans/fragment-guard';
+import { clusterSizeLine } from '../cluster/cluster-views';
 import { isRestarting } from '../containers/exits';
-import { defineRule, type Found, onEachNode } from '../define-rule';
-import { logCommand, tryCommand } from '../next-step';
+import { defineRule, type MatchDraft, onEachNode } from '../define-rule';
+import { adviseRunning, logCommand } from '../next-step';
 import { mastersIn } from '../roles';
 import { masterLine } from '../sentinel/sentinel-views';
 import { hasRenamedSentinel } from './blocked-commands';
 
-const GROUNDS: Readonly<Record<Doubt['about'], Text>> = {
+const DOUBT_EXPLANATIONS: Readonly<Record<GroupingDoubt['about'], Text>> = {
   cluster: text(
     'It knows no other cluster node, and does not serve all slots. If it were given all slots, it could no longer join a cluster.',
   ),
@@ -36,20 +36,22 @@ const GROUNDS: Readonly<Record<Doubt['about'], Text>> = {
   sentinels: text('Their sentinels monitor the same master name, but some have not found that master.'),
 };
 
-function questionOf({ containers }: Doubt, name: string): Text {
-  const names = someNames(containers.map((one) => ({ name: one })));
+function describeDoubt({ containers }: GroupingDoubt, name: string): Text {
+  const names = joinFirstNames(containers.map((one) => ({ name: one })));
   return containers.length > 0
     ? text('Does {0} belong together with {1}?', name, names)
     : text('Is {0} part of a larger cluster?', name);
 }
 
-function stateLine(node: NodeSnapshot): EvidenceLine[] {
+function stateLines(node: NodeSnapshot): EvidenceLine[] {
   const { answer } = node;
   if (answer.kind === 'sentinel') return answer.views.map((view) => masterLine({ node, view }));
   if (answer.kind !== 'data') return [];
   const { cluster, replication, server } = answer;
   return [
-    cluster ? extentLine(node, cluster) : observation(node, `${replication.role}, ${server.keys} keys`),
+    cluster
+      ? clusterSizeLine(node, cluster)
+      : observationLine(node, `${replication.role}, ${server.keys} keys`),
   ];
 }
 
@@ -65,11 +67,11 @@ export const possibleFragment = defineRule({
     return {
       about: doubt.about,
       ...(doubt.isUnlikely && { severity: 'info' }),
-      what: questionOf(doubt, name),
-      why: GROUNDS[doubt.about],
+      what: describeDoubt(doubt, name),
+      why: DOUBT_EXPLANATIONS[doubt.about],
       nodes: [],
-      evidence: nodes.flatMap(stateLine).slice(0, 6),
-      remedy: howToSettle(snapshot, doubt),
+      evidence: nodes.flatMap(stateLines).slice(0, 6),
+      remedy: adviseOnMembership(snapshot, doubt),
       explains: doubt.about === 'cluster' ? ['unassigned-slots', 'refuses-all', 'bare-master'] : [],
     };
   },
@@ -102,24 +104,34 @@ export const sharedAddress = defineRule({
     })),
 });
 
-const ifReplaced = (name: string): Text =>
+const adviseIfReplaced = (name: string): Text =>
   text('If a replica was promoted manually to replace it, start {0} as a replica of the new master.', name);
 
 /** Sentinels and cluster nodes give a returning master its new role themselves. */
-function bringBack(name: string, { shape }: TopologySnapshot): Text {
-  const forget = shape === 'sentinel' ? 'SENTINEL RESET' : 'CLUSTER FORGET';
-  const ifGone = text('If it is gone for good, make the other nodes forget it with {0}.', forget);
-  return text('{0} {1}', downOrMoved(name), shape === 'replication' ? ifReplaced(name) : ifGone);
+function adviseBringingBack(name: string, { shape }: TopologySnapshot): Text {
+  const forgetCommand = shape === 'sentinel' ? 'SENTINEL RESET' : 'CLUSTER FORGET';
+  const forgetAdvice = text(
+    'If it is gone for good, make the other nodes forget it with {0}.',
+    forgetCommand,
+  );
+  return text(
+    '{0} {1}',
+    unreachableServerAdvice(name),
+    shape === 'replication' ? adviseIfReplaced(name) : forgetAdvice,
+  );
 }
 
-function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<Found, 'what' | 'remedy'> {
+function describeSilence(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): Pick<MatchDraft, 'what' | 'remedy'> {
   const { name, pod } = node;
   if (pod?.isTerminating)
     return {
       what: text('{0} is not responding, because its pod is being deleted', name),
       remedy: text('Check again when the pod has been replaced or is gone.'),
     };
-  const remedy = pod ? tryCommand(logCommand(node)) : bringBack(name, snapshot);
+  const remedy = pod ? adviseRunning(logCommand(node)) : adviseBringingBack(name, snapshot);
   return { what: text('{0} is not responding', name), remedy };
 }
 
@@ -127,27 +139,27 @@ function describeSilence(node: NodeSnapshot, snapshot: TopologySnapshot): Pick<F
  * A master behind a published port or a forward is matched with its replicas' name for it by their link. Without a link,
  * a name that only they can resolve may stand for a master that is responding.
  */
-function unmatchedMaster(
+function describeUnmatchedMaster(
   node: NodeSnapshot,
   snapshot: TopologySnapshot,
-): Pick<Found, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
+): Pick<MatchDraft, 'what' | 'why' | 'remedy' | 'nodes'> | undefined {
   const { answer, name, host = '' } = node;
   const isOutOfReach = answer.kind === 'unreachable' && answer.reason === 'route';
   if (node.pod || snapshot.shape !== 'replication' || !isOutOfReach) return undefined;
   const replicas = snapshot.nodes.filter((other) => masterOf(other, snapshot) === node);
   const candidate = mastersIn(snapshot).find(
-    (master) => master.node.port === node.port && (!isAddress(host) || !master.node.host),
+    (master) => master.node.port === node.port && (!isIpAddress(host) || !master.node.host),
   );
   if (!candidate || replicas.length === 0) return undefined;
-  const findOut = text(
+  const checkAdvice = text(
     'Read the log of {0}. If it says “Unable to AUTH” or NOAUTH, correct masterauth and masteruser there. Otherwise, check that {1} is running and has this address.',
-    someNames(replicas),
+    joinFirstNames(replicas),
     name,
   );
   return {
     what: text(
       '{0} cannot connect to the master {1}, which may be the server at {2}',
-      someNames(replicas),
+      joinFirstNames(replicas),
       name,
       candidate.node.name,
     ),
@@ -155,7 +167,7 @@ function unmatchedMaster(
       '{0} cannot be reached from here, so it is unknown whether it is down, or is that server and turns its replicas away.',
       name,
     ),
-    remedy: text('{0} {1}', findOut, ifReplaced(name)),
+    remedy: text('{0} {1}', checkAdvice, adviseIfReplaced(name)),
     nodes: idsOf([node, ...replicas]),
   };
 }
@@ -172,13 +184,14 @@ export const serverDown = defineRule({
       return undefined;
     // Other rules say why its container is not running.
     if (pod && (pod.state !== 'running' || isRestarting(node))) return undefined;
-    if (answer.reason === 'loading' || clientRefusal(node) || hasRenamedSentinel(node)) return undefined;
+    if (answer.reason === 'loading' || clientRefusalReason(node) || hasRenamedSentinel(node))
+      return undefined;
     return {
       about: id,
       ...describeSilence(node, snapshot),
       why: text('It serves no clients, and takes no part in replication or a failover.'),
       evidence: [evidenceLine(node, answer.cause)],
-      ...unmatchedMaster(node, snapshot),
+      ...describeUnmatchedMaster(node, snapshot),
     };
   }),
 });

@@ -1,17 +1,17 @@
 /** What one of our own operations leaves if it is interrupted, or cannot safely finish. */
 
-import { namesOf, someNames } from '../../../core/model/node-names';
-import type { LeftContainer } from '../../../core/model/observed/evidence';
-import { HELD } from '../../../core/model/observed/hold';
-import { shellWord } from '../../../core/model/quoting';
-import { evidenceLine, idsOf, observation, wakeNodes } from '../../../core/model/rules/rule';
+import { joinFirstNames, joinNames } from '../../../core/model/node-names';
+import type { LeftoverContainer } from '../../../core/model/observed/evidence';
+import { HOLD_VALUES } from '../../../core/model/observed/hold';
+import { quoteShellArg } from '../../../core/model/quoting';
+import { bringBackRemedy, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { containerOf, masterOf } from '../../../core/model/topology';
+import { masterOf, requireContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { shardFor } from '../../../topologies/failover/plan-failover';
-import { canPutBack, heldNodes } from '../../repair/plans/left-behind';
-import { defineRule, type FoundOnNode, onEachNode } from '../define-rule';
+import { canRestoreOldContainer, heldNodes } from '../../repair/plans/left-behind';
+import { defineRule, type NodeMatchDraft, onEachNode } from '../define-rule';
 
 export const unfinishedCreation = defineRule({
   id: 'unfinished-creation',
@@ -47,7 +47,7 @@ export const unfinishedAddition = defineRule({
       ({ addition }) => addition,
     ).map((nodes) => ({
       about: nodes[0].id,
-      what: text('Adding {0} was interrupted', namesOf(nodes)),
+      what: text('Adding {0} was interrupted', joinNames(nodes)),
       why: text('Until that is finished or undone, no node can be added or removed, and no change applied.'),
       nodes: [],
       evidence: nodes.map(({ name, container }) => ({ node: name, words: `(container ${container.state})` })),
@@ -79,7 +79,7 @@ export const unfinishedChange = defineRule({
   },
 });
 
-export const setAside = defineRule({
+export const containerSetAside = defineRule({
   id: 'set-aside',
   needs: ['container'],
   summary: 'Recreating a container was interrupted, and the previous container may hold the data',
@@ -87,41 +87,50 @@ export const setAside = defineRule({
   repairs: ['settleContainers'],
   // Both containers exist for as long as a repair is at work on them.
   afterMs: 15_000,
-  find: onEachNode((node) => node.evidence?.left && matchFor(node, node.evidence.left)),
+  find: onEachNode((node) => node.evidence?.left && matchLeftoverContainer(node, node.evidence.left)),
 });
 
-function matchFor(node: NodeSnapshot, left: LeftContainer): FoundOnNode {
-  const common = {
-    evidence: [observation(node, `container ${left.name}: ${left.status}`)],
+function matchLeftoverContainer(node: NodeSnapshot, leftover: LeftoverContainer): NodeMatchDraft {
+  const commonFields = {
+    evidence: [observationLine(node, `container ${leftover.name}: ${leftover.status}`)],
     remedy: { kind: 'settleContainers', nodes: [node.id] },
   } as const;
-  if (left.kind === 'unreplaced')
+  if (leftover.kind === 'unreplaced')
     return {
-      ...common,
+      ...commonFields,
       severity: node.container?.state === 'running' ? 'warning' : 'error',
-      what: text('Recreating {0} was interrupted. Its data is in the container {1}', node.name, left.name),
+      what: text(
+        'Recreating {0} was interrupted. Its data is in the container {1}',
+        node.name,
+        leftover.name,
+      ),
       why: text(
         'The new container was never started, and may be empty. Do not start the new one, and do not remove the old one.',
       ),
       explains: ['no-master', 'owner-away', 'upstream-away', 'exited', 'link-refused', 'held-back'],
     };
-  if (!left.hasOwnData)
+  if (!leftover.hasOwnData)
     return {
-      ...common,
+      ...commonFields,
       severity: 'warning',
-      what: text('Recreating {0} was interrupted, and left the container {1}', node.name, left.name),
+      what: text('Recreating {0} was interrupted, and left the container {1}', node.name, leftover.name),
       why: text('That container has no data of its own. If it is started, two servers use the same files.'),
     };
-  const what = text('The container {1} may have data that {0} lacks', node.name, left.name);
+  const what = text('The container {1} may have data that {0} lacks', node.name, leftover.name);
   const why = text('Recreating the node was interrupted before its data was found in the new container.');
-  if (canPutBack(node))
-    return { ...common, what, why, evidence: [...common.evidence, observation(node, 'no keys')] };
-  const docker = (node.evidence?.client?.docker ?? ['docker']).map(shellWord).join(' ');
+  if (canRestoreOldContainer(node))
+    return {
+      ...commonFields,
+      what,
+      why,
+      evidence: [...commonFields.evidence, observationLine(node, 'no keys')],
+    };
+  const docker = (node.evidence?.client?.docker ?? ['docker']).map(quoteShellArg).join(' ');
   const { dir = '/data', dbfilename = 'dump.rdb' } = node.evidence?.settings ?? {};
-  const file = shellWord(`./${left.name}.rdb`);
-  const name = shellWord(left.name);
+  const file = quoteShellArg(`./${leftover.name}.rdb`);
+  const name = quoteShellArg(leftover.name);
   return {
-    ...common,
+    ...commonFields,
     severity: 'warning',
     what,
     why,
@@ -129,12 +138,12 @@ function matchFor(node: NodeSnapshot, left: LeftContainer): FoundOnNode {
       'These commands save the snapshot of that container in the current folder, and remove the container. If keys are missing, import that file:',
     ),
     commands: [
-      `${docker} cp ${shellWord(`${left.name}:${dir}/${dbfilename}`)} ${file} &&\n${docker} rm ${name}`,
+      `${docker} cp ${quoteShellArg(`${leftover.name}:${dir}/${dbfilename}`)} ${file} &&\n${docker} rm ${name}`,
     ],
   };
 }
 
-export const heldBack = defineRule({
+export const failoverHeld = defineRule({
   id: 'held-back',
   needs: ['container'],
   summary: 'Topology Lab has held off a failover that would have lost data, and has not allowed it again',
@@ -143,31 +152,33 @@ export const heldBack = defineRule({
   // A restart holds them for as long as it takes.
   afterMs: 15_000,
   find: (snapshot) => {
-    const held = heldNodes(snapshot);
-    if (held.length === 0) return [];
-    const nodes = held.map(({ node }) => node);
-    const away = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
-    const wake = wakeNodes([...new Set(away)]);
+    const holds = heldNodes(snapshot);
+    if (holds.length === 0) return [];
+    const nodes = holds.map(({ node }) => node);
+    const stoppedMasters = nodes.flatMap((node) => absentMasterOf(node, snapshot) ?? []);
+    const startRemedy = bringBackRemedy([...new Set(stoppedMasters)]);
     return {
       about: 'nodes',
-      what: text('Topology Lab is holding off a failover on {0}', someNames(nodes)),
-      why: wake
+      what: text('Topology Lab is holding off a failover on {0}', joinFirstNames(nodes)),
+      why: startRemedy
         ? text(
             'A replica lacks data that its master {0} has. If it were promoted, that data would be lost.',
-            someNames(away),
+            joinFirstNames(stoppedMasters),
           )
         : text(
             'The operation that did so has not set this back, so a master that fails may not be replaced.',
           ),
       nodes: idsOf(nodes),
-      evidence: held.map(({ node, hold }) => evidenceLine(node, `${hold.setting} ${HELD[hold.setting]}`)),
-      remedy: wake ?? { kind: 'releaseHolds', nodes: idsOf(nodes) },
+      evidence: holds.map(({ node, hold }) =>
+        evidenceLine(node, `${hold.setting} ${HOLD_VALUES[hold.setting]}`),
+      ),
+      remedy: startRemedy ?? { kind: 'releaseHolds', nodes: idsOf(nodes) },
       explains: [
         'no-candidate',
         'failover-disabled',
         'sentinel-timeouts',
         // Their repairs would promote the replica.
-        wake && ['no-master', 'owner-away'],
+        startRemedy && ['no-master', 'owner-away'],
       ],
     };
   },
@@ -176,5 +187,5 @@ export const heldBack = defineRule({
 function absentMasterOf(node: NodeSnapshot, snapshot: TopologySnapshot): NodeSnapshot | undefined {
   if (shardFor(snapshot, node.id)?.master) return undefined;
   const master = masterOf(node, snapshot);
-  return master?.container && containerOf(master).state !== 'running' ? master : undefined;
+  return master?.container && requireContainer(master).state !== 'running' ? master : undefined;
 }

@@ -1,30 +1,30 @@
 import { isBoundLocally, isLoopback } from '../../../core/model/addresses/addresses';
-import { clientRefusal } from '../../../core/model/answers/refusals';
-import { someNames } from '../../../core/model/node-names';
+import { clientRefusalReason } from '../../../core/model/answers/refusals';
+import { joinFirstNames } from '../../../core/model/node-names';
 import { networksOf } from '../../../core/model/rules/networks';
 import { adviseRestart } from '../../../core/model/rules/restart-advice';
-import { type EvidenceLine, evidenceLine, idsOf, observation } from '../../../core/model/rules/rule';
-import { replicasOf, symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
+import { type EvidenceLine, evidenceLine, idsOf, observationLine } from '../../../core/model/rules/rule';
+import { replicasOfMasters, symptomsOfAbsence, symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isLocked } from '../../../core/model/topology';
-import { setting, settingLine } from '../../links/ends';
-import { isProtected } from '../../links/handshake';
-import { defineRule, foundOnce, onEachNode, onNodesThat, quoteSome } from '../define-rule';
+import { refusesOurPassword } from '../../../core/model/topology';
+import { settingLine, settingValueOf } from '../../links/ends';
+import { isInProtectedMode } from '../../links/handshake';
+import { combineMatches, defineRule, onEachNode, onNodesWhere, quoteFirstFew } from '../define-rule';
 
 // Why a server turns clients away, whatever their commands: acceptCommonHandler and clientAcceptHandler in
 // networking.c, and processCommand in server.c.
 
-const replyOf = (node: NodeSnapshot): EvidenceLine[] =>
+const errorReplyLines = (node: NodeSnapshot): EvidenceLine[] =>
   node.answer.kind === 'unreachable' ? [evidenceLine(node, node.answer.cause)] : [];
 
-const NEARLY_ALL = 0.9;
+const CLIENTS_WARNING_SHARE = 0.9;
 
 /** With TLS, a full server cannot send its error: it hangs up before the handshake. */
 const seemsFull = (node: NodeSnapshot): boolean =>
   node.answer.kind === 'unreachable' &&
   node.answer.cause.includes('disconnected before secure TLS connection') &&
-  setting(node, 'maxclients') !== undefined &&
+  settingValueOf(node, 'maxclients') !== undefined &&
   node.evidence?.fatalLine === undefined;
 
 export const tooManyClients = defineRule({
@@ -35,9 +35,9 @@ export const tooManyClients = defineRule({
   find: onEachNode((node, snapshot) => {
     const { used = 0, limit = Number.POSITIVE_INFINITY } =
       ('server' in node.answer && node.answer.server.connections) || {};
-    const isRefused = clientRefusal(node) === 'maxclients' || seemsFull(node);
+    const isRefused = clientRefusalReason(node) === 'maxclients' || seemsFull(node);
     const isFull = isRefused || used >= limit;
-    if (!isFull && used < limit * NEARLY_ALL) return undefined;
+    if (!isFull && used < limit * CLIENTS_WARNING_SHARE) return undefined;
     return {
       severity: isFull ? 'error' : 'warning',
       what: seemsFull(node)
@@ -48,7 +48,9 @@ export const tooManyClients = defineRule({
       why: text(
         'At the limit, the node keeps serving connected clients, but accepts no new connections from clients, replicas or sentinels.',
       ),
-      evidence: isRefused ? replyOf(node) : [observation(node, `${used} connections, maxclients ${limit}`)],
+      evidence: isRefused
+        ? errorReplyLines(node)
+        : [observationLine(node, `${used} connections, maxclients ${limit}`)],
       remedy: text(
         'Stop the program that leaves connections open, raise maxclients, or set “timeout” to close idle connections.',
       ),
@@ -65,11 +67,11 @@ export const busyScript = defineRule({
   summary: 'A server rejects all commands while it runs a script',
   severities: ['error'],
   find: onEachNode((node, snapshot) => {
-    if (clientRefusal(node) !== 'busy') return undefined;
+    if (clientRefusalReason(node) !== 'busy') return undefined;
     return {
       what: text('{0} rejects all commands: it is busy with a script or module command', node.name),
       why: text('Clients get BUSY errors until the script or command ends.'),
-      evidence: replyOf(node),
+      evidence: errorReplyLines(node),
       remedy: text(
         'Wait, or send SCRIPT KILL or FUNCTION KILL. A script that has already written data can be stopped only with SHUTDOWN NOSAVE, which loses unsaved data.',
       ),
@@ -78,7 +80,7 @@ export const busyScript = defineRule({
   }),
 });
 
-export const loading = defineRule({
+export const serverLoading = defineRule({
   id: 'loading',
   summary: 'A server is still loading its data',
   severities: ['warning'],
@@ -89,7 +91,7 @@ export const loading = defineRule({
     return {
       what: text('{0} is still loading its data', node.name),
       why: text('Clients get LOADING errors until it is done.'),
-      evidence: replyOf(node),
+      evidence: errorReplyLines(node),
       remedy: text('Wait. If you restart the node, it has to load its data again from the beginning.'),
       explains: symptomsOfAbsence([node], snapshot),
     };
@@ -119,15 +121,15 @@ export const loopbackOnly = defineRule({
   uses: ['container'],
   summary: 'A server listens only on the loopback address of its container',
   severities: ['error'],
-  find: onNodesThat(isBoundOutOfReach, (nodes, snapshot) => ({
-    what: text('The bind setting of {0} allows only loopback connections', someNames(nodes)),
+  find: onNodesWhere(isBoundOutOfReach, (nodes, snapshot) => ({
+    what: text('The bind setting of {0} allows only loopback connections', joinFirstNames(nodes)),
     why: text('Nothing outside the container can connect, not even through a published port.'),
-    evidence: quoteSome(nodes, (node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
+    evidence: quoteFirstFew(nodes, (node) => evidenceLine(node, `bind ${node.evidence?.settings?.bind}`)),
     remedy: adviseRestart(text('Change the line to “bind 0.0.0.0”, and set a password.'), nodes),
     explains: [
       ...symptomsOfRefusal(nodes, snapshot),
       { rules: ['bus-unreachable', 'not-in-cluster', 'misannounced'], on: idsOf(nodes) },
-      { rules: ['sync-fails'], on: idsOf(replicasOf(nodes, snapshot)) },
+      { rules: ['sync-fails'], on: idsOf(replicasOfMasters(nodes, snapshot)) },
       'cut-peers',
       'cluster-never-created',
       'unreachable-redirection',
@@ -136,7 +138,7 @@ export const loopbackOnly = defineRule({
 });
 
 const isProtectedFromOthers = (node: NodeSnapshot): boolean =>
-  isProtected(node) && isReachedFromOutside(node);
+  isInProtectedMode(node) && isReachedFromOutside(node);
 
 export const protectedMode = defineRule({
   id: 'protected-mode',
@@ -144,12 +146,12 @@ export const protectedMode = defineRule({
   uses: ['container', 'acl'],
   summary: 'A server in protected mode rejects everything outside its container',
   severities: ['error'],
-  find: onNodesThat(isProtectedFromOthers, (nodes, snapshot) => ({
-    what: text('Protected mode rejects connections to {0}', someNames(nodes)),
+  find: onNodesWhere(isProtectedFromOthers, (nodes, snapshot) => ({
+    what: text('Protected mode rejects connections to {0}', joinFirstNames(nodes)),
     why: text('Without a password, protected mode accepts only clients from the same container.'),
-    evidence: quoteSome(nodes, (node) => [
+    evidence: quoteFirstFew(nodes, (node) => [
       evidenceLine(node, 'protected-mode yes'),
-      observation(node, 'requirepass is not set'),
+      observationLine(node, 'requirepass is not set'),
     ]),
     remedy: text('Set a password on all nodes, or set “protected-mode no”.'),
     explains: symptomsOfRefusal(nodes, snapshot),
@@ -157,9 +159,9 @@ export const protectedMode = defineRule({
 });
 
 const hasNoUser = (node: NodeSnapshot): boolean =>
-  isLocked(node) &&
-  setting(node, 'user default') === 'off' &&
-  !(['user', 'aclfile', 'include'] as const).some((name) => setting(node, name));
+  refusesOurPassword(node) &&
+  settingValueOf(node, 'user default') === 'off' &&
+  !(['user', 'aclfile', 'include'] as const).some((name) => settingValueOf(node, name));
 
 export const noUser = defineRule({
   id: 'no-user',
@@ -168,11 +170,13 @@ export const noUser = defineRule({
   summary: 'A server’s configuration lets nobody log in',
   severities: ['error'],
   find: (snapshot) =>
-    foundOnce(snapshot.nodes.filter(hasNoUser), (nodes) => ({
-      what: text('The configuration of {0} has “user default off” and no other user', someNames(nodes)),
+    combineMatches(snapshot.nodes.filter(hasNoUser), (nodes) => ({
+      what: text('The configuration of {0} has “user default off” and no other user', joinFirstNames(nodes)),
       why: text('No client, replica or sentinel can log in.'),
       nodes: idsOf(nodes),
-      evidence: nodes.slice(0, 3).flatMap((node) => [settingLine(node, 'user default'), ...replyOf(node)]),
+      evidence: nodes
+        .slice(0, 3)
+        .flatMap((node) => [settingLine(node, 'user default'), ...errorReplyLines(node)]),
       remedy: text('Add a user or remove that line, and restart the container.'),
       explains: [...symptomsOfAbsence(nodes, snapshot), ...symptomsOfRefusal(nodes, snapshot)],
     })),
@@ -185,19 +189,22 @@ export const noHostname = defineRule({
   severities: ['error'],
   afterMs: 10_000,
   find: ({ shape, nodes }) => {
-    const redirecting = nodes.find(
+    const redirectingNode = nodes.find(
       ({ evidence }) => evidence?.settings?.['cluster-preferred-endpoint-type'] === 'hostname',
     );
-    const nameless = nodes.filter(({ evidence }) => evidence?.config?.announceHostname === '');
-    if (shape !== 'cluster' || !redirecting || nameless.length === 0) return [];
+    const withoutHostname = nodes.filter(({ evidence }) => evidence?.config?.announceHostname === '');
+    if (shape !== 'cluster' || !redirectingNode || withoutHostname.length === 0) return [];
     return {
       about: 'cluster',
-      what: text('Clients are redirected by host name, but no host name is set for {0}', someNames(nameless)),
+      what: text(
+        'Clients are redirected by host name, but no host name is set for {0}',
+        joinFirstNames(withoutHostname),
+      ),
       why: text('Redirections to these nodes name the host “?”, which clients cannot connect to.'),
-      nodes: idsOf(nameless),
+      nodes: idsOf(withoutHostname),
       evidence: [
-        evidenceLine(redirecting, 'cluster-preferred-endpoint-type hostname'),
-        ...nameless.slice(0, 5).map((node) => evidenceLine(node, 'cluster-announce-hostname ""')),
+        evidenceLine(redirectingNode, 'cluster-preferred-endpoint-type hostname'),
+        ...withoutHostname.slice(0, 5).map((node) => evidenceLine(node, 'cluster-announce-hostname ""')),
       ],
       remedy: text(
         'Set cluster-announce-hostname on every node, or set “cluster-preferred-endpoint-type ip”.',

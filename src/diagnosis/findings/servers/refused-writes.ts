@@ -1,17 +1,17 @@
-import { DISK_MESSAGES, meaningOf } from '../../../core/logs/known-messages';
-import { saveErrorLine } from '../../../core/logs/log-causes';
+import { DISK_MESSAGES, findKnownMessage } from '../../../core/logs/known-messages';
+import { findSaveErrorLine } from '../../../core/logs/log-causes';
 import { memoryPressure } from '../../../core/model/answers/refusals';
 import { WRITE_COMMANDS } from '../../../core/model/observed/evidence';
-import { evidenceLine, observation } from '../../../core/model/rules/rule';
+import { evidenceLine, observationLine } from '../../../core/model/rules/rule';
 import { symptomsOfRefusal } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
-import { defineRule, onEach, onEachNode, quoteSome } from '../define-rule';
+import { defineRule, onEachNode, onEachOf, quoteFirstFew } from '../define-rule';
 import { mastersIn } from '../roles';
 
 // Why a server that responds does not accept writes (processCommand in server.c). NOREPLICAS and CLUSTERDOWN are with
 // the rules for replication and slots.
 
-export const cannotSave = defineRule({
+export const cannotSaveRule = defineRule({
   id: 'cannot-save',
   uses: ['log'],
   summary: 'A server cannot write its snapshot or append-only file',
@@ -19,8 +19,8 @@ export const cannotSave = defineRule({
   find: onEachNode((node, snapshot) => {
     const { failedSave, diskError } = node.answer.kind === 'data' ? node.answer.server : {};
     if (failedSave === undefined) return undefined;
-    const line = saveErrorLine(node.evidence?.log ?? []);
-    const meaning = meaningOf(line ?? diskError, DISK_MESSAGES);
+    const line = findSaveErrorLine(node.evidence?.log ?? []);
+    const meaning = findKnownMessage(line ?? diskError, DISK_MESSAGES);
     const advice =
       meaning?.advice ?? text('Check that its data folder exists, is writable and has free space.');
     const file = failedSave.startsWith('rdb') ? text('snapshot') : text('append-only file');
@@ -34,8 +34,8 @@ export const cannotSave = defineRule({
       why: text(
         'Unsaved data is lost when the node stops. Do not restart the node until it has saved its data.',
       ),
-      evidence: [line, `${failedSave}:err`, diskError?.split('. ')[0]].flatMap((words) =>
-        words === undefined ? [] : evidenceLine(node, words),
+      evidence: [line, `${failedSave}:err`, diskError?.split('. ')[0]].flatMap((message) =>
+        message === undefined ? [] : evidenceLine(node, message),
       ),
       // A server retries a failed write every second. Before Redis 8.12, a rewrite in that state duplicates commands.
       remedy:
@@ -52,15 +52,16 @@ export const cannotSave = defineRule({
 });
 
 /** A full server hovers around its limit, because the buffers of its clients count too. */
-const NEARLY_FULL = 0.9;
+const MEMORY_WARNING_SHARE = 0.9;
 
 export const memoryFull = defineRule({
   id: 'memory-full',
   uses: ['config'],
   summary: 'A master has reached maxmemory, or is close to it, and has no keys to evict',
   severities: ['error', 'warning'],
-  find: onEach(mastersIn, ({ node }) => {
-    if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < NEARLY_FULL) return undefined;
+  find: onEachOf(mastersIn, ({ node }) => {
+    if (node.answer.kind !== 'data' || memoryPressure(node.answer.server) < MEMORY_WARNING_SHARE)
+      return undefined;
     const { server } = node.answer;
     const isFull = memoryPressure(server) > 1;
     const policy = node.evidence?.settings?.['maxmemory-policy'];
@@ -89,14 +90,14 @@ export const writesPaused = defineRule({
   // Failovers and backups pause writes for a moment.
   afterMs: 15_000,
   settleMs: 3000,
-  find: onEach(mastersIn, ({ node }, snapshot) => {
+  find: onEachOf(mastersIn, ({ node }, snapshot) => {
     if (node.evidence?.writesPaused !== true) return undefined;
     return {
       what: text('{0} has paused all writes', node.name),
       why: text(
         'Clients that write get no reply. The cause is CLIENT PAUSE, or a failover or shutdown that is waiting for a replica.',
       ),
-      evidence: [observation(node, 'replies to PING, but holds back PFCOUNT')],
+      evidence: [observationLine(node, 'replies to PING, but holds back PFCOUNT')],
       remedy: text('Unless an operation is in progress, send CLIENT UNPAUSE or FAILOVER ABORT.'),
       // Sentinels publish their hello messages through the master, and PUBLISH is paused too.
       explains: symptomsOfRefusal([node], snapshot),
@@ -109,16 +110,16 @@ export const writesDenied = defineRule({
   needs: ['acl'],
   summary: 'No user of a master is allowed to write',
   severities: ['error'],
-  find: onEach(mastersIn, ({ node }) => {
+  find: onEachOf(mastersIn, ({ node }) => {
     const { access, deniedCommands = [] } = node.evidence ?? {};
-    const readers = deniedCommands.filter(({ commands }) =>
+    const readOnlyUsers = deniedCommands.filter(({ commands }) =>
       WRITE_COMMANDS.every((name) => commands.includes(name)),
     );
-    if (readers.length === 0 || readers.length !== access?.users?.length) return undefined;
+    if (readOnlyUsers.length === 0 || readOnlyUsers.length !== access?.users?.length) return undefined;
     return {
       what: text('No user is allowed to write to {0}', node.name),
       why: text('Its ACL makes writes fail with NOPERM.'),
-      evidence: quoteSome(readers, ({ user }) => observation(node, `${user} may not run SET`)),
+      evidence: quoteFirstFew(readOnlyUsers, ({ user }) => observationLine(node, `${user} may not run SET`)),
       remedy: text('Give your application’s user the ACL permission +@write.'),
     };
   }),

@@ -1,10 +1,10 @@
-import { withRecreation } from '../../../core/model/rules/restart-advice';
-import { observation } from '../../../core/model/rules/rule';
-import { exitsOf } from '../../../core/model/rules/symptoms';
+import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
+import { observationLine } from '../../../core/model/rules/rule';
+import { symptomsOfExit } from '../../../core/model/rules/symptoms';
 import { text } from '../../../core/model/text';
 import { defineRule, onEachNode } from '../define-rule';
 
-export const unreadConfig = defineRule({
+export const unreadConfigRule = defineRule({
   id: 'unread-config',
   needs: ['container'],
   uses: ['log'],
@@ -17,7 +17,9 @@ export const unreadConfig = defineRule({
     const { path, source, isFolder, isNamed } = unread;
     const match = {
       severity: isNamed ? 'warning' : 'info',
-      evidence: [observation(node, `${source ?? 'in the image'} → ${path}${isFolder ? ', a folder' : ''}`)],
+      evidence: [
+        observationLine(node, `${source ?? 'in the image'} → ${path}${isFolder ? ', a folder' : ''}`),
+      ],
     } as const;
     if (!isFolder || source === undefined)
       return {
@@ -31,7 +33,7 @@ export const unreadConfig = defineRule({
               )
             : text('{0} has not read the configuration file that is mounted at {1}', node.name, path),
         why: text('A server reads a configuration file only if its command names it.'),
-        remedy: withRecreation(
+        remedy: withRecreationWarning(
           text(
             'If the file is meant for this server, make {0} the first argument of the server’s command.',
             path,
@@ -45,7 +47,7 @@ export const unreadConfig = defineRule({
       why: text(
         'Docker creates an empty folder if the file that it is to mount does not exist. None of the settings in your file apply, such as “replicaof” or a password.',
       ),
-      remedy: withRecreation(
+      remedy: withRecreationWarning(
         text(
           'Remove the folder {0}, correct the path of the mount or put the file there, and recreate the container.',
           source,
@@ -54,7 +56,7 @@ export const unreadConfig = defineRule({
       ),
       explains: [
         doubt?.about === 'replica' && 'possible-fragment',
-        (fatalLine?.includes(path) || fatalLine?.includes('Is a directory')) && exitsOf([node]),
+        (fatalLine?.includes(path) || fatalLine?.includes('Is a directory')) && symptomsOfExit([node]),
       ],
     };
   }),

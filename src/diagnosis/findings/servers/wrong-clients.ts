@@ -1,20 +1,20 @@
-import { someNames } from '../../../core/model/node-names';
-import type { WrongClients } from '../../../core/model/observed/evidence';
-import { idsOf, observation } from '../../../core/model/rules/rule';
+import { joinFirstNames } from '../../../core/model/node-names';
+import type { MisdirectedCommandCounts } from '../../../core/model/observed/evidence';
+import { idsOf, observationLine } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
-import { defineRule, type Found, quoteSome } from '../define-rule';
+import { defineRule, type MatchDraft, quoteFirstFew } from '../define-rule';
 
-interface Mistake {
-  readonly kind: keyof WrongClients;
+interface ClientMistake {
+  readonly kind: keyof MisdirectedCommandCounts;
   readonly error: string;
   readonly stillApplies: (node: NodeSnapshot) => boolean;
   readonly what: (names: string) => Text;
   readonly advice: Text;
 }
 
-const MISTAKES: readonly Mistake[] = [
+const CLIENT_MISTAKES: readonly ClientMistake[] = [
   {
     kind: 'cluster',
     error: 'cluster support disabled',
@@ -58,19 +58,21 @@ export const wrongClients = defineRule({
   severities: ['info'],
   // In our own topologies, the console and the exercises invite such mistakes.
   find: ({ origin, nodes }) =>
-    (origin === 'created' ? [] : MISTAKES).flatMap(
-      ({ kind, error, stillApplies, what, advice }): Found | [] => {
+    (origin === 'created' ? [] : CLIENT_MISTAKES).flatMap(
+      ({ kind, error, stillApplies, what, advice }): MatchDraft | [] => {
         const countOn = ({ evidence }: NodeSnapshot): number => evidence?.wrongClients?.[kind] ?? 0;
-        const refusing = nodes.filter((node) => countOn(node) > 0 && stillApplies(node));
-        if (refusing.length === 0) return [];
+        const refusingNodes = nodes.filter((node) => countOn(node) > 0 && stillApplies(node));
+        if (refusingNodes.length === 0) return [];
         return {
           about: kind,
-          what: what(someNames(refusing)),
+          what: what(joinFirstNames(refusingNodes)),
           why: text(
             'The servers have counted these errors since their start, so the client may have been corrected since.',
           ),
-          nodes: idsOf(refusing),
-          evidence: quoteSome(refusing, (node) => observation(node, `${error}: ${countOn(node)} times`)),
+          nodes: idsOf(refusingNodes),
+          evidence: quoteFirstFew(refusingNodes, (node) =>
+            observationLine(node, `${error}: ${countOn(node)} times`),
+          ),
           remedy: advice,
         };
       },

@@ -2,50 +2,70 @@
 
 import type { NodeRef } from '../../../core/model/node-ref';
 import type { ClientEvidence } from '../../../core/model/observed/evidence';
-import { shellLine, shellWord } from '../../../core/model/quoting';
+import { quoteShellArg, shellCommandLine } from '../../../core/model/quoting';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { mastersOf, observedRole } from '../../../core/model/topology';
-import { REWRITE, type RedisCommand, replicaOfCommand } from '../../../topologies/failover/failover-plan';
-import { execLine, fetchPassword, podClientLine, scaleLine } from '../../kubernetes/kubectl-lines';
-import { type ManualStep, type NoRepair, noRepair } from './repair-plan';
-import { PASSWORD, type RepairStep } from './repair-step';
+import {
+  REWRITE_COMMAND,
+  type RedisCommand,
+  replicaOfCommand,
+} from '../../../topologies/failover/failover-plan';
+import {
+  fetchPasswordLine,
+  kubectlExecLine,
+  kubectlScaleLine,
+  podClientLine,
+} from '../../kubernetes/kubectl-lines';
+import { type ManualStep, type RepairRefusal, refuseRepair } from './repair-plan';
+import { PASSWORD_PLACEHOLDER, type RepairStep } from './repair-step';
 
-export type Advice = Pick<NoRepair, 'next' | 'byHand'>;
+export type ManualAdvice = Pick<RepairRefusal, 'next' | 'manualSteps'>;
 
 /** Makes a node master, and the others its replicas. */
-export const promotionSteps = (heir: NodeRef, others: readonly NodeSnapshot[]): ManualStep[] => [
-  send(heir, 'REPLICAOF', 'NO', 'ONE'),
-  ...others.map((node) => send(node, ...replicaOfCommand(heir))),
+export const promotionSteps = (newMaster: NodeRef, others: readonly NodeSnapshot[]): ManualStep[] => [
+  sendStep(newMaster, 'REPLICAOF', 'NO', 'ONE'),
+  ...others.map((node) => sendStep(node, ...replicaOfCommand(newMaster))),
 ];
 
 /** Starts or unpauses those of the nodes that need it. Not with `docker start`, which would let an empty master wipe its replicas. */
-export function wakeSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
+export function startOrUnpauseSteps(nodes: readonly NodeSnapshot[]): ManualStep[] {
   return (['start', 'unpause'] as const).flatMap((command): ManualStep[] => {
     const state = command === 'start' ? 'exited' : 'paused';
-    const asleep = nodes.filter(({ container }) => container?.state === state && !container.machineIsAway);
-    return asleep.length > 0 ? [{ kind: 'lab', command, args: asleep.map(({ name }) => name) }] : [];
+    const haltedNodes = nodes.filter(
+      ({ container }) => container?.state === state && !container.machineIsAway,
+    );
+    return haltedNodes.length > 0
+      ? [{ kind: 'lab', command, args: haltedNodes.map(({ name }) => name) }]
+      : [];
   });
 }
 
 /** A refusal because these nodes do not respond, with the steps that would wake them. */
-export const notResponding = (why: Text, ids: readonly string[], { nodes }: TopologySnapshot): NoRepair =>
-  noRepair(why, undefined, wakeSteps(nodes.filter(({ id }) => ids.includes(id))));
+export const refuseAsNotResponding = (
+  why: Text,
+  ids: readonly string[],
+  { nodes }: TopologySnapshot,
+): RepairRefusal =>
+  refuseRepair(why, undefined, startOrUnpauseSteps(nodes.filter(({ id }) => ids.includes(id))));
 
 /** Refuses a repair that has to reconfigure every one of these nodes, unless all respond. */
-export function unlessAllRespond(nodes: readonly NodeSnapshot[]): NoRepair | undefined {
-  const silent = nodes.find(({ answer }) => answer.kind !== 'data');
-  if (!silent) return undefined;
-  const why = text('{0} is not responding, but this operation has to reconfigure every node', silent.name);
-  return noRepair(why, undefined, wakeSteps(nodes));
+export function refuseUnlessAllRespond(nodes: readonly NodeSnapshot[]): RepairRefusal | undefined {
+  const silentNode = nodes.find(({ answer }) => answer.kind !== 'data');
+  if (!silentNode) return undefined;
+  const why = text(
+    '{0} is not responding, but this operation has to reconfigure every node',
+    silentNode.name,
+  );
+  return refuseRepair(why, undefined, startOrUnpauseSteps(nodes));
 }
 
 /**
  * The steps of a plan as the user would run them; undefined if one takes more than a command.
  * @param master the node to whose user a replica logs in, if it is given a password
  */
-export function manualSteps(steps: readonly RepairStep[], master: NodeSnapshot): ManualStep[] | undefined {
-  const all = steps.map((step): ManualStep[] | undefined => {
+export function toManualSteps(steps: readonly RepairStep[], master: NodeSnapshot): ManualStep[] | undefined {
+  const converted = steps.map((step): ManualStep[] | undefined => {
     const node = step.node.id;
     if (step.kind === 'join') {
       const address = step.address === undefined ? [] : ['--ip', step.address];
@@ -54,58 +74,63 @@ export function manualSteps(steps: readonly RepairStep[], master: NodeSnapshot):
     if (step.kind !== 'command') return undefined;
     const user = master.evidence?.client?.user;
     return step.commands.flatMap((command): ManualStep[] => [
-      ...(command.includes(PASSWORD) && user !== undefined
+      ...(command.includes(PASSWORD_PLACEHOLDER) && user !== undefined
         ? [{ kind: 'send', node, command: ['CONFIG', 'SET', 'masteruser', user] } as const]
         : []),
       { kind: 'send', node, command },
     ]);
   });
-  return all.every((some) => some !== undefined) ? all.flat() : undefined;
+  return converted.every((some) => some !== undefined) ? converted.flat() : undefined;
 }
 
 /**
  * Asks for a password unless the variable has it. It is then in no argument list and no shell history.
  * @param prompt plain words of our own
  */
-export const askFor = (variable: string, prompt: string): string =>
-  `{ [ -n "$${variable}" ] || { printf %s ${shellWord(`${prompt}? `)}; stty -echo; IFS= read -r ${variable}; stty echo; echo; }; export ${variable}; }`;
+export const passwordPromptLine = (variable: string, prompt: string): string =>
+  `{ [ -n "$${variable}" ] || { printf %s ${quoteShellArg(`${prompt}? `)}; stty -echo; IFS= read -r ${variable}; stty echo; echo; }; export ${variable}; }`;
 
-const LOGIN = 'REDISCLI_AUTH';
+const LOGIN_VARIABLE = 'REDISCLI_AUTH';
 
-export const ASK_FOR_LOGIN = askFor(LOGIN, 'Password');
+export const LOGIN_PROMPT_LINE = passwordPromptLine(LOGIN_VARIABLE, 'Password');
 
-const LINK_PASSWORD = 'LINK_PASSWORD';
+const LINK_PASSWORD_VARIABLE = 'LINK_PASSWORD';
 
 /**
  * The steps of a refusal as one shell command, which stops at the first error: data is never replaced after its copy
  * has failed. Empty if there are none, or if one cannot be written, because half of a repair can do harm.
  */
-export function commandsOf({ byHand = [] }: Advice, topology: TopologySnapshot): string[] {
+export function manualCommandsOf({ manualSteps = [] }: ManualAdvice, topology: TopologySnapshot): string[] {
   // CONFIG REWRITE would make every temporary setting of the user's permanent.
-  const steps = byHand.filter(
-    (step) => topology.origin === 'created' || step.kind !== 'send' || step.command !== REWRITE,
+  const steps = manualSteps.filter(
+    (step) => topology.origin === 'created' || step.kind !== 'send' || step.command !== REWRITE_COMMAND,
   );
-  const written = steps.map((step) => linesOf(step, topology));
-  if (steps.length === 0 || !written.every((lines) => lines !== undefined)) return [];
-  const logsIn = steps.some(
+  const linesPerStep = steps.map((step) => shellLinesOf(step, topology));
+  if (steps.length === 0 || !linesPerStep.every((lines) => lines !== undefined)) return [];
+  const needsLogin = steps.some(
     (step) =>
       (step.kind === 'send' || step.kind === 'saveCopy') &&
       (nodeOf(step, topology)?.evidence?.client?.needsPassword ||
-        (step.kind === 'send' && step.command.includes(PASSWORD) && !step.passwordOf)),
+        (step.kind === 'send' && step.command.includes(PASSWORD_PLACEHOLDER) && !step.passwordUser)),
   );
-  const [user] = steps.flatMap((step) => (step.kind === 'send' ? (step.passwordOf ?? []) : []));
-  const questions = [
-    ...(logsIn ? [fetchPassword(LOGIN, mastersOf(topology)) ?? ASK_FOR_LOGIN] : []),
-    ...(user === undefined ? [] : [askFor(LINK_PASSWORD, `Password of the user ${user}`)]),
+  const [user] = steps.flatMap((step) => (step.kind === 'send' ? (step.passwordUser ?? []) : []));
+  const prompts = [
+    ...(needsLogin ? [fetchPasswordLine(LOGIN_VARIABLE, mastersOf(topology)) ?? LOGIN_PROMPT_LINE] : []),
+    ...(user === undefined
+      ? []
+      : [passwordPromptLine(LINK_PASSWORD_VARIABLE, `Password of the user ${user}`)]),
   ];
-  return [[...questions, ...written.flat()].join(' &&\n')];
+  return [[...prompts, ...linesPerStep.flat()].join(' &&\n')];
 }
 
 /** What to do about a refusal, leading up to its commands if it has any. */
-export function adviceOf({ next, byHand = [] }: Advice, commands: readonly string[]): Text | undefined {
+export function manualAdviceOf(
+  { next, manualSteps = [] }: ManualAdvice,
+  commands: readonly string[],
+): Text | undefined {
   if (commands.length === 0) return next;
   if (!next) return text('Run this first:');
-  const leadIn = byHand.some(({ kind }) => kind === 'saveCopy')
+  const leadIn = manualSteps.some(({ kind }) => kind === 'saveCopy')
     ? text(
         'To do this by hand, run these commands, which first save a copy of the data in the current folder:',
       )
@@ -121,49 +146,54 @@ const nodeOf = (step: { readonly node: string }, { nodes }: TopologySnapshot): N
   nodes.find(({ id }) => id === step.node);
 
 /** How the user reaches the engine of a topology from a shell. */
-export const engineOf = ({ nodes }: TopologySnapshot): Partial<ClientEvidence> =>
+export const shellAccessOf = ({ nodes }: TopologySnapshot): Partial<ClientEvidence> =>
   nodes.find(({ evidence }) => evidence?.client)?.evidence?.client ?? {};
 
 /** A call of our command line for a topology. */
-export const ownCommand = (topology: TopologySnapshot, command: string, ...args: readonly string[]): string =>
-  shellLine(
+export const labCommandLine = (
+  topology: TopologySnapshot,
+  command: string,
+  ...args: readonly string[]
+): string =>
+  shellCommandLine(
     'redis-topology-lab',
     command,
     topology.name,
     ...args,
-    ...(engineOf(topology).engineOptions ?? []),
+    ...(shellAccessOf(topology).engineOptions ?? []),
   );
 
-function linesOf(step: ManualStep, topology: TopologySnapshot): string[] | undefined {
-  if (step.kind === 'lab') return [ownCommand(topology, step.command, ...step.args)];
+function shellLinesOf(step: ManualStep, topology: TopologySnapshot): string[] | undefined {
+  if (step.kind === 'lab') return [labCommandLine(topology, step.command, ...step.args)];
   const node = nodeOf(step, topology);
   const client = node?.evidence?.client;
   if (!node || !client) return undefined;
   switch (step.kind) {
     case 'docker':
       return (
-        client.docker && node.container && [shellLine(...client.docker, ...step.args, node.container.name)]
+        client.docker &&
+        node.container && [shellCommandLine(...client.docker, ...step.args, node.container.name)]
       );
     case 'addPod': {
       const pods = new Set(
         topology.nodes.flatMap(({ pod }) => (pod && pod.owner === node.pod?.owner ? pod.uid : [])),
       );
-      return node.pod && [scaleLine(node.pod, pods.size + 1)];
+      return node.pod && [kubectlScaleLine(node.pod, pods.size + 1)];
     }
     case 'saveCopy':
-      return copyLines(node, client);
+      return saveCopyLines(node, client);
     case 'send': {
-      const words = shellLine(...step.command.filter((word) => word !== PASSWORD));
-      if (!step.command.includes(PASSWORD)) return [`${clientLine(node, client)} ${words}`];
+      const argsLine = shellCommandLine(...step.command.filter((arg) => arg !== PASSWORD_PLACEHOLDER));
+      if (!step.command.includes(PASSWORD_PLACEHOLDER)) return [`${clientLine(node, client)} ${argsLine}`];
       // A password comes last, and goes through standard input, where other users cannot see it.
-      const variable = step.passwordOf === undefined ? LOGIN : LINK_PASSWORD;
-      return [`printf %s "$${variable}" | ${clientLine(node, client, true)} -x ${words}`];
+      const variable = step.passwordUser === undefined ? LOGIN_VARIABLE : LINK_PASSWORD_VARIABLE;
+      return [`printf %s "$${variable}" | ${clientLine(node, client, true)} -x ${argsLine}`];
     }
   }
 }
 
 /** The client that comes with a node's image. */
-export const clientProgram = ({ answer }: NodeSnapshot): string =>
+export const cliProgramOf = ({ answer }: NodeSnapshot): string =>
   'server' in answer && answer.server?.product === 'valkey' ? 'valkey-cli' : 'redis-cli';
 
 /** With `-e`, the client fails if the server replies with an error. */
@@ -173,13 +203,13 @@ function clientLine(
   readsInput = false,
 ): string {
   const { container, pod } = node;
-  if (pod) return podClientLine(pod, node, [clientProgram(node), '-e'], readsInput);
-  if (!docker || !container) return shellLine('redis-cli', '-e', ...options);
-  const exec = ['exec', ...(readsInput ? ['-i'] : []), ...(needsPassword ? ['-e', LOGIN] : [])];
-  return shellLine(...docker, ...exec, container.name, clientProgram(node), '-e', ...options);
+  if (pod) return podClientLine(pod, node, [cliProgramOf(node), '-e'], readsInput);
+  if (!docker || !container) return shellCommandLine('redis-cli', '-e', ...options);
+  const exec = ['exec', ...(readsInput ? ['-i'] : []), ...(needsPassword ? ['-e', LOGIN_VARIABLE] : [])];
+  return shellCommandLine(...docker, ...exec, container.name, cliProgramOf(node), '-e', ...options);
 }
 
-function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undefined {
+function saveCopyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undefined {
   // With the time in its name, a second run does not overwrite the copy with the new data.
   const file = `./${node.name.replace(/[^\w.-]/g, '-')}-"$(date +%s)".rdb`;
   const { dir, dbfilename } = node.evidence?.settings ?? {};
@@ -187,15 +217,16 @@ function copyLines(node: NodeSnapshot, client: ClientEvidence): string[] | undef
   const save = `${clientLine(node, client)} SAVE`;
   const path = dir && dbfilename && `${dir}/${dbfilename}`;
   // “kubectl cp” needs tar in the container.
-  if (pod) return path ? [save, `${execLine(pod)} ${shellLine('cat', path)} > ${file}`] : undefined;
+  if (pod)
+    return path ? [save, `${kubectlExecLine(pod)} ${shellCommandLine('cat', path)} > ${file}`] : undefined;
   if (!client.docker || !container)
     // A replica without a link refuses SYNC.
     return observedRole(node) === 'master' ? [`${clientLine(node, client)} --rdb ${file}`] : undefined;
   if (!path) return undefined;
-  return [save, `${shellLine(...client.docker, 'cp', `${container.name}:${path}`)} ${file}`];
+  return [save, `${shellCommandLine(...client.docker, 'cp', `${container.name}:${path}`)} ${file}`];
 }
 
-export const send = ({ id }: { readonly id: string }, ...command: RedisCommand): ManualStep => ({
+export const sendStep = ({ id }: { readonly id: string }, ...command: RedisCommand): ManualStep => ({
   kind: 'send',
   node: id,
   command,

@@ -1,4 +1,4 @@
-const SOURCES = ['file', 'container', 'other'] as const;
+const PASSWORD_SOURCES = ['file', 'container', 'other'] as const;
 
 /** A password that occurs in a topology that was created elsewhere. */
 export interface KnownPassword {
@@ -6,14 +6,14 @@ export interface KnownPassword {
   /** SHA-256, as ACL LIST shows it. */
   readonly hash: string;
   /** `container`: its command, a variable or a Docker secret. `other`: a server's memory, or the user, who may want it in no file. */
-  readonly source: (typeof SOURCES)[number];
+  readonly source: (typeof PASSWORD_SOURCES)[number];
 }
 
 export interface LoginChoice {
   readonly user: string;
   readonly secret: KnownPassword;
   /** False for an administrator that serves for lack of another user. Only a sentinel ever saves it. */
-  readonly isMeant: boolean;
+  readonly isMeantForLinks: boolean;
 }
 
 /** A user of the master who may run the commands of the link. */
@@ -39,31 +39,33 @@ export interface LoginFacts {
  * @returns undefined if the password of the right user is unknown
  */
 export function chooseLogin({ users, passwords, current, peerUsers }: LoginFacts): LoginChoice | undefined {
-  const own = passwords.filter(({ password }) => password === current.password);
-  const acceptsOwn = ({ hashes }: EligibleUser): boolean => own.some(({ hash }) => hashes.includes(hash));
+  const currentPasswords = passwords.filter(({ password }) => password === current.password);
+  const acceptsCurrentPassword = ({ hashes }: EligibleUser): boolean =>
+    currentPasswords.some(({ hash }) => hashes.includes(hash));
   const preferences: readonly ((user: EligibleUser) => boolean)[] = [
     ({ name }) => name === current.user,
-    (user) => user.name === 'default' && acceptsOwn(user),
-    acceptsOwn,
+    (user) => user.name === 'default' && acceptsCurrentPassword(user),
+    acceptsCurrentPassword,
     ({ name }) => peerUsers.includes(name),
     ({ name, canWrite }) => name === 'default' || !canWrite,
   ];
-  const meant = preferences.map((fits) => users.filter(fits)).find((some) => some.length > 0);
-  const rank = (known: KnownPassword): number =>
-    (own.includes(known) ? 0 : SOURCES.length) + SOURCES.indexOf(known.source);
-  const ordered = [...passwords].sort((a, b) => rank(a) - rank(b));
-  for (const { name, hashes } of (meant ?? users).toSorted(
+  const preferredUsers = preferences.map((fits) => users.filter(fits)).find((some) => some.length > 0);
+  const rank = (knownPassword: KnownPassword): number =>
+    (currentPasswords.includes(knownPassword) ? 0 : PASSWORD_SOURCES.length) +
+    PASSWORD_SOURCES.indexOf(knownPassword.source);
+  const rankedPasswords = [...passwords].sort((a, b) => rank(a) - rank(b));
+  for (const { name, hashes } of (preferredUsers ?? users).toSorted(
     (a, b) => Number(a.canWrite) - Number(b.canWrite),
   )) {
-    const secret = ordered.find(({ hash }) => hashes.includes(hash));
-    if (secret) return { user: name, secret, isMeant: meant !== undefined };
+    const secret = rankedPasswords.find(({ hash }) => hashes.includes(hash));
+    if (secret) return { user: name, secret, isMeantForLinks: preferredUsers !== undefined };
   }
   return undefined;
 }
 
 /** Whether a login may be written to a node's file without saying so: it is meant for links, and part of the setup. */
-export const isPartOfSetup = ({ isMeant, secret }: LoginChoice): boolean =>
-  isMeant && secret.source !== 'other';
+export const isPartOfSetup = ({ isMeantForLinks, secret }: LoginChoice): boolean =>
+  isMeantForLinks && secret.source !== 'other';
 
 /**
  * A sentinel stores the login that it is given, so it gets a password from outside the setup only if no other will do.
@@ -75,9 +77,9 @@ export function chooseSentinelLogin(facts: LoginFacts): LoginChoice | undefined 
   if (!choice || isPartOfSetup(choice) || choice.secret.password === current.password) return choice;
   const user = users.find(({ name }) => name === choice.user);
   if (!user?.canWrite || [current.user, ...peerUsers].includes(user.name)) return choice;
-  const stored = passwords.filter(({ source }) => source !== 'other');
-  const usable = users.filter(({ hashes }) => stored.some(({ hash }) => hashes.includes(hash)));
-  const other = chooseLogin({ ...facts, users: usable, passwords: stored });
+  const setupPasswords = passwords.filter(({ source }) => source !== 'other');
+  const usableUsers = users.filter(({ hashes }) => setupPasswords.some(({ hash }) => hashes.includes(hash)));
+  const alternative = chooseLogin({ ...facts, users: usableUsers, passwords: setupPasswords });
   // A user who cannot write was made for such links, and only its password is missing.
-  return other ?? (users.some(({ canWrite }) => !canWrite) ? undefined : choice);
+  return alternative ?? (users.some(({ canWrite }) => !canWrite) ? undefined : choice);
 }

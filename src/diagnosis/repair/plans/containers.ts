@@ -1,55 +1,74 @@
-import { HOST_NAME } from '../../../core/model/addresses/addresses';
-import { clusterOf, selfPeer } from '../../../core/model/cluster-facts';
-import { namesOf } from '../../../core/model/node-names';
+import { ANNOUNCED_LOOPBACK } from '../../../core/model/addresses/addresses';
+import { clusterViewOf, selfPeer } from '../../../core/model/cluster-facts';
+import { joinNames } from '../../../core/model/node-names';
 import { isPaused } from '../../../core/model/node-presence';
 import { hasFixedAddress, networksOf } from '../../../core/model/rules/networks';
-import { withRecreation } from '../../../core/model/rules/restart-advice';
+import { withRecreationWarning } from '../../../core/model/rules/restart-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, nodeAt, observedRole, othersKnownTo, rootMaster } from '../../../core/model/topology';
+import {
+  findNodeAt,
+  observedRole,
+  peerAddressesOf,
+  requireContainer,
+  rootMaster,
+} from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { SOON_MS } from '../../../topologies/create/tls';
+import { CERTIFICATE_EXPIRY_THRESHOLD_MS } from '../../../topologies/create/tls';
 import { nodeRef, pauseCommands, type RedisCommand } from '../../../topologies/failover/failover-plan';
-import { failingOver } from '../../../topologies/failover/plan-failover';
-import { pauseForStop, STOPPED_MS } from '../../../topologies/start-stop/master-data';
-import { unlessAllRespond, wakeSteps } from './by-hand';
-import { type Clustered, clusteredIn, onEveryNode } from './cluster';
+import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
+import { pauseMethodForStop, STOP_PAUSE_DURATION_MS } from '../../../topologies/start-stop/master-data';
+import { refuseUnlessAllRespond, startOrUnpauseSteps } from './by-hand';
+import { type AddressedClusterMember, onEveryNode, sortedClusterMembersIn } from './cluster';
 import { planMeetAgain } from './meet';
-import { type NoRepair, noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import { type ContainerChange, configStep, type RenewCertificatesStep, type RepairStep } from './repair-step';
-import { type Condition, responds, waitAtEnd } from './step-condition';
+import {
+  createRepairPlan,
+  type RepairOf,
+  type RepairPlanResult,
+  type RepairRefusal,
+  refuseRepair,
+} from './repair-plan';
+import {
+  type ContainerChange,
+  configSetStep,
+  type RenewCertificatesStep,
+  type RepairStep,
+} from './repair-step';
+import { nodeResponds, type StepCondition, waitAfterLastStep } from './step-condition';
 
 /** Commands to send before a server is stopped, so that its file contains every acknowledged write. */
-function beforeStop(node: NodeSnapshot): RedisCommand[] {
+function commandsBeforeStop(node: NodeSnapshot): RedisCommand[] {
   if (node.answer.kind !== 'data') return [];
-  const how = pauseForStop(node);
-  return [...(how ? pauseCommands(how, STOPPED_MS) : []), ['SAVE']];
+  const pauseMode = pauseMethodForStop(node);
+  return [...(pauseMode ? pauseCommands(pauseMode, STOP_PAUSE_DURATION_MS) : []), ['SAVE']];
 }
 
 /**
  * Fixes the containers' current addresses. If the nodes of a cluster look for each other at old addresses, there is
  * also a cheaper option: introduce them to each other, which is enough until addresses change again. Containers are
  * re-created first, so that after an interruption the finding still exists and the repair can continue.
- * @param unfixable the networks in which the engine allows no fixed addresses
+ * @param unfixableNetworks the networks in which the engine allows no fixed addresses
  */
 export function planFixAddress(
   repair: RepairOf<'fixAddress'>,
   snapshot: TopologySnapshot,
-  unfixable: readonly string[],
-): Planned {
-  const named = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const loose = named.filter((n) => !hasFixedAddress(n));
-  const obstacle = recreationObstacle(named, snapshot);
+  unfixableNetworks: readonly string[],
+): RepairPlanResult {
+  const targetNodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
+  const withDynamicAddress = targetNodes.filter((n) => !hasFixedAddress(n));
+  const obstacle = recreationObstacle(targetNodes, snapshot);
   if (obstacle) return obstacle;
-  const meet = planMeetAgain({ kind: 'reintroduceNodes', nodes: repair.nodes }, snapshot);
-  if (loose.length === 0)
-    return meet.kind === 'repair' ? meet : noRepair(text('Their addresses are already fixed.'));
-  const network = loose.flatMap((n) => networksOf(n) ?? []).find((name) => unfixable.includes(name));
+  const meetPlan = planMeetAgain({ kind: 'reintroduceNodes', nodes: repair.nodes }, snapshot);
+  if (withDynamicAddress.length === 0)
+    return meetPlan.kind === 'repair' ? meetPlan : refuseRepair(text('Their addresses are already fixed.'));
+  const network = withDynamicAddress
+    .flatMap((n) => networksOf(n) ?? [])
+    .find((name) => unfixableNetworks.includes(name));
   const refusal =
-    lossByRecreation(loose, snapshot) ??
+    lossByRecreation(withDynamicAddress, snapshot) ??
     (network === undefined
       ? undefined
-      : noRepair(
+      : refuseRepair(
           text('network {0} was created without a subnet', network),
           text('Connect the nodes to a network that was created with --subnet.'),
         ));
@@ -57,26 +76,30 @@ export function planFixAddress(
     // CLUSTER MEET is just as safe without fixed addresses.
     // So the notice is `routine`, and does not keep a later round of repairs from sending it.
     const notice = text('The addresses cannot be fixed: {0}', refusal.why);
-    return meet.kind === 'repair' ? { ...meet, givesUp: [notice], routine: [notice] } : refusal;
+    return meetPlan.kind === 'repair' ? { ...meetPlan, costs: [notice], routineCosts: [notice] } : refusal;
   }
-  const recreated = loose.map((n) => recreation(n, { kind: 'fixedAddress' }));
-  const steps = meet.kind === 'repair' ? meet.steps : [];
-  const forGood = plan(repair, [...recreated, ...steps], recreationCosts(loose));
-  if (meet.kind !== 'repair') return forGood;
+  const recreateSteps = withDynamicAddress.map((n) => recreateStep(n, { kind: 'fixedAddress' }));
+  const meetSteps = meetPlan.kind === 'repair' ? meetPlan.steps : [];
+  const permanentPlan = createRepairPlan(
+    repair,
+    [...recreateSteps, ...meetSteps],
+    recreationCosts(withDynamicAddress),
+  );
+  if (meetPlan.kind !== 'repair') return permanentPlan;
   return {
     kind: 'choose',
     question: text('The addresses may change again at the next start. What do you want to do?'),
     preferred: 'meet',
-    ways: [
+    strategies: [
       {
         name: 'meet',
         label: text('Introduce the nodes to each other at their current addresses'),
-        plan: meet,
+        plan: meetPlan,
       },
       {
         name: 'fixed-addresses',
         label: text('Give each container a fixed address, and introduce the nodes to each other'),
-        plan: forGood,
+        plan: permanentPlan,
       },
     ],
   };
@@ -86,156 +109,179 @@ export function planFixAddress(
  * Replicas reconnect every second, and a cluster node marked as failed is accepted again after a ping. But a replica
  * that is still waiting for an answer from the other network gives up only after `repl-timeout`, 60 s by default. ms
  */
-const LINKED_MS = 75_000;
+const LINK_TIMEOUT_MS = 75_000;
 
 /** Connects running containers to a network, if possible at the addresses where the other nodes look for them. */
-export function planJoinNetwork(repair: RepairOf<'joinNetwork'>, snapshot: TopologySnapshot): Planned {
+export function planJoinNetwork(
+  repair: RepairOf<'joinNetwork'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
   const { nodes, network } = repair;
-  const named = snapshot.nodes.filter((n) => nodes.includes(n.id));
-  const gone = named.find((n) => !n.container);
-  if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
-  const outside = named.filter((n) => !networksOf(n)?.includes(network));
-  if (outside.length === 0) return noRepair(text('They are already connected to network {0}.', network));
-  const joins = outside.map(
-    (n): RepairStep => ({
+  const targetNodes = snapshot.nodes.filter((n) => nodes.includes(n.id));
+  const withoutContainer = targetNodes.find((n) => !n.container);
+  if (withoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', withoutContainer.name));
+  const nodesOutsideNetwork = targetNodes.filter((n) => !networksOf(n)?.includes(network));
+  if (nodesOutsideNetwork.length === 0)
+    return refuseRepair(text('They are already connected to network {0}.', network));
+  const joinSteps = nodesOutsideNetwork.map(
+    (node): RepairStep => ({
       kind: 'join',
-      what: text('{0} joins network {1}', n.name, network),
-      node: nodeRef(n),
+      what: text('{0} joins network {1}', node.name, network),
+      node: nodeRef(node),
       network,
-      address: listedAddress(n, snapshot),
+      address: listedAddress(node, snapshot),
     }),
   );
-  return plan(
+  return createRepairPlan(
     repair,
-    waitAtEnd(joins, {
-      what: text('The other nodes can reach {0}', namesOf(outside)),
-      withinMs: LINKED_MS,
-      lacks: (now) => outside.map(({ id }) => lacksLink(now, id)).find((lacking) => lacking !== undefined),
+    waitAfterLastStep(joinSteps, {
+      what: text('The other nodes can reach {0}', joinNames(nodesOutsideNetwork)),
+      withinMs: LINK_TIMEOUT_MS,
+      describeUnmet: (currentSnapshot) =>
+        nodesOutsideNetwork
+          .map(({ id }) => describeMissingLink(currentSnapshot, id))
+          .find((lacking) => lacking !== undefined),
     }),
   );
 }
 
 /** The address at which the other nodes look for a node, unless another node or the engine's host has it. */
 function listedAddress(node: NodeSnapshot, snapshot: TopologySnapshot): string | undefined {
-  const myId = clusterOf(node)?.myId;
-  const listed =
+  const myId = clusterViewOf(node)?.myId;
+  const listedAddresses =
     node.container?.cutOffFrom === undefined
-      ? clusteredIn(snapshot)
+      ? sortedClusterMembersIn(snapshot)
           .filter((c) => c.node.id !== node.id)
           .flatMap((c) => c.view.peers.find((p) => p.id === myId)?.ip || [])
       : snapshot.nodes
-          .flatMap((one) => [selfPeer(one) ?? [], othersKnownTo(one)].flat())
-          .flatMap(({ ip, port }) => (nodeAt(snapshot, ip, port) === node ? ip : []));
-  return listed.find(
+          .flatMap((one) => [selfPeer(one) ?? [], peerAddressesOf(one)].flat())
+          .flatMap(({ ip, port }) => (findNodeAt(snapshot, ip, port) === node ? ip : []));
+  return listedAddresses.find(
     (ip) =>
-      IP.test(ip) &&
+      IP_ADDRESS_PATTERN.test(ip) &&
       !snapshot.nodes.some(({ container }) => container?.ip === ip || container?.gateways?.includes(ip)),
   );
 }
 
-const IP = /^(\d+\.){3}\d+$|:/;
+const IP_ADDRESS_PATTERN = /^(\d+\.){3}\d+$|:/;
 
 /** What still keeps a node from being connected to its cluster or its master. */
-function lacksLink(now: TopologySnapshot, id: string): string | undefined {
-  const node = now.nodes.find((n) => n.id === id);
+function describeMissingLink(currentSnapshot: TopologySnapshot, id: string): string | undefined {
+  const node = currentSnapshot.nodes.find((n) => n.id === id);
   if (node?.answer.kind === 'sentinel') return undefined;
   if (node?.answer.kind !== 'data') return `${node?.name ?? id}: ${node?.container?.status ?? 'gone'}`;
   const { cluster, replication } = node.answer;
-  const apart = clusteredIn(now).find(
+  const disconnectedPeer = sortedClusterMembersIn(currentSnapshot).find(
     (c) => c.node.id !== id && c.view.peers.some((p) => p.id === cluster?.myId && !p.linkConnected),
   );
-  if (apart) return `${apart.node.name} is not connected to ${node.name}`;
+  if (disconnectedPeer) return `${disconnectedPeer.node.name} is not connected to ${node.name}`;
   return replication.role === 'replica' && replication.link === 'down'
     ? `${node.name}: link down`
     : undefined;
 }
 
 /** Nodes announce their host name in their pings. ms */
-const SPREAD_MS = 30_000;
+const HOSTNAME_GOSSIP_TIMEOUT_MS = 30_000;
 
 /**
  * Makes every node reachable for clients on the engine's machine under the port it announces. First, unpublished ports
  * are published under the same number; then all cluster nodes announce this machine's host name.
  */
-export function planPublishPort(repair: RepairOf<'publishPort'>, snapshot: TopologySnapshot): Planned {
-  const wanted = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const members = clusteredIn(snapshot);
-  const data = snapshot.shape === 'cluster' ? snapshot.nodes : wanted;
-  const hidden = wanted.filter((n) => n.container?.publishedPort === undefined);
-  const obstacle = recreationObstacle(wanted, snapshot) ?? lossByRecreation(hidden, snapshot);
+export function planPublishPort(
+  repair: RepairOf<'publishPort'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
+  const targetNodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
+  const members = sortedClusterMembersIn(snapshot);
+  const affectedNodes = snapshot.shape === 'cluster' ? snapshot.nodes : targetNodes;
+  const unpublished = targetNodes.filter((n) => n.container?.publishedPort === undefined);
+  const obstacle = recreationObstacle(targetNodes, snapshot) ?? lossByRecreation(unpublished, snapshot);
   if (obstacle) return obstacle;
-  const other = data.find(
+  const remappedNode = affectedNodes.find(
     (n) => n.container?.publishedPort !== undefined && n.container?.publishedPort !== n.port,
   );
-  if (other)
-    return noRepair(
-      text('{0} listens on port {1}, but is published on a different port', other.name, other.port),
-      withRecreation(
+  if (remappedNode)
+    return refuseRepair(
+      text(
+        '{0} listens on port {1}, but is published on a different port',
+        remappedNode.name,
+        remappedNode.port,
+      ),
+      withRecreationWarning(
         text('Recreate its container with the same port number on the host as in the container.'),
-        [other],
+        [remappedNode],
       ),
     );
-  const twin = hidden.find((n) => data.some((o) => o.id !== n.id && o.port === n.port));
-  if (twin)
-    return noRepair(text('{0} listens on port {1}, which another node also uses', twin.name, twin.port));
-  const silence = snapshot.shape === 'cluster' && unlessAllRespond(data);
-  if (silence) return silence;
+  const nodeWithSharedPort = unpublished.find((n) =>
+    affectedNodes.some((o) => o.id !== n.id && o.port === n.port),
+  );
+  if (nodeWithSharedPort)
+    return refuseRepair(
+      text(
+        '{0} listens on port {1}, which another node also uses',
+        nodeWithSharedPort.name,
+        nodeWithSharedPort.port,
+      ),
+    );
+  const refusal = snapshot.shape === 'cluster' && refuseUnlessAllRespond(affectedNodes);
+  if (refusal) return refusal;
   const steps = [
-    ...hidden.map((n) => recreation(n, { kind: 'publish' })),
-    ...waitAtEnd(members.map(announcing), allAnnounce),
+    ...unpublished.map((n) => recreateStep(n, { kind: 'publish' })),
+    ...waitAfterLastStep(members.map(announceHostnameStep), ALL_ANNOUNCE_HOSTNAME),
   ];
-  if (steps.length === 0) return noRepair(text('Their ports are already published.'));
-  const costs = hidden.length > 0 ? recreationCosts(hidden) : [];
+  if (steps.length === 0) return refuseRepair(text('Their ports are already published.'));
+  const costs = unpublished.length > 0 ? recreationCosts(unpublished) : [];
   if (members.length > 0)
     costs.push(
       text('Clients in containers will also be redirected to 127.0.0.1, where they cannot reach the nodes.'),
     );
-  return plan(repair, steps, costs);
+  return createRepairPlan(repair, steps, costs);
 }
 
 /** Only clients use the host name. The nodes themselves keep using addresses. */
-const announcing = ({ place }: Clustered): RepairStep =>
-  configStep(place, text('{0} announces itself as {1}', place.name, HOST_NAME), {
-    'cluster-announce-hostname': HOST_NAME,
+const announceHostnameStep = ({ ref }: AddressedClusterMember): RepairStep =>
+  configSetStep(ref, text('{0} announces itself as {1}', ref.name, ANNOUNCED_LOOPBACK), {
+    'cluster-announce-hostname': ANNOUNCED_LOOPBACK,
     'cluster-preferred-endpoint-type': 'hostname',
   });
 
-const allAnnounce: Condition = {
+const ALL_ANNOUNCE_HOSTNAME: StepCondition = {
   what: text('Every node announces the others correctly'),
-  withinMs: SPREAD_MS,
-  lacks: onEveryNode(({ node, view }) => {
-    const peer = view.peers.find((p) => p.hostname !== HOST_NAME);
+  withinMs: HOSTNAME_GOSSIP_TIMEOUT_MS,
+  describeUnmet: onEveryNode(({ node, view }) => {
+    const peer = view.peers.find((p) => p.hostname !== ANNOUNCED_LOOPBACK);
     return peer && `${node.name}: ${peer.ip}:${peer.port} is ${peer.hostname ?? '-'}`;
   }),
 };
 
-type Recreation = RepairOf<'moveSentinelFile' | 'recreateWithVolume' | 'loadModulesOnce'>;
+type RecreationRepair = RepairOf<'moveSentinelFile' | 'recreateWithVolume' | 'loadModulesOnce'>;
 
 /** Time to load the data and find the peers. ms */
-const BACK_MS = 60_000;
+const RECREATE_TIMEOUT_MS = 60_000;
 
 /**
  * Re-creates containers with the same data, one after another, to change what cannot be changed in an existing one. The
  * old container is kept, stopped and renamed, until the new one responds.
  */
-export function planRecreate(repair: Recreation, snapshot: TopologySnapshot): Planned {
+export function planRecreate(repair: RecreationRepair, snapshot: TopologySnapshot): RepairPlanResult {
   const ids = repair.kind === 'moveSentinelFile' ? repair.sentinels : repair.nodes;
-  const named = snapshot.nodes.filter((n) => ids.includes(n.id));
-  const changes = named.flatMap((node) => {
+  const targetNodes = snapshot.nodes.filter((n) => ids.includes(n.id));
+  const changes = targetNodes.flatMap((node) => {
     const change = changeFor(repair, node);
     return change ? { node, change } : [];
   });
   const nodes = changes.map(({ node }) => node);
-  const obstacle = recreationObstacle(named, snapshot) ?? lossByRecreation(nodes, snapshot);
+  const obstacle = recreationObstacle(targetNodes, snapshot) ?? lossByRecreation(nodes, snapshot);
   if (obstacle) return obstacle;
   if (nodes.length === 0)
-    return noRepair(text('There is nothing to repair: these nodes do not load any module twice.'));
-  const steps = changes.map(({ node, change }) => recreation(node, change));
-  return plan(repair, steps, recreationCosts(nodes));
+    return refuseRepair(text('There is nothing to repair: these nodes do not load any module twice.'));
+  const steps = changes.map(({ node, change }) => recreateStep(node, change));
+  return createRepairPlan(repair, steps, recreationCosts(nodes));
 }
 
 /** Undefined if a node needs no change, because it loads no module twice. */
-function changeFor(repair: Recreation, { evidence }: NodeSnapshot): ContainerChange | undefined {
+function changeFor(repair: RecreationRepair, { evidence }: NodeSnapshot): ContainerChange | undefined {
   if (repair.kind === 'recreateWithVolume') return { kind: 'volume' };
   if (repair.kind === 'moveSentinelFile')
     return { kind: 'sentinelFile', path: evidence?.file?.path ?? repair.path };
@@ -246,41 +292,48 @@ function changeFor(repair: Recreation, { evidence }: NodeSnapshot): ContainerCha
 function recreationObstacle(
   nodes: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
-): NoRepair | undefined {
-  const gone = nodes.find((n) => !n.container);
-  if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
-  const busy = failingOver(snapshot);
-  if (busy !== undefined)
-    return noRepair(text('{0} is failing over: wait until the failover has finished', busy));
-  return nodes.length === 0 ? noRepair(text('None of these nodes exists any longer.')) : undefined;
+): RepairRefusal | undefined {
+  const withoutContainer = nodes.find((n) => !n.container);
+  if (withoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', withoutContainer.name));
+  const failingOverName = findFailingOverSentinel(snapshot);
+  if (failingOverName !== undefined)
+    return refuseRepair(text('{0} is failing over: wait until the failover has finished', failingOverName));
+  return nodes.length === 0 ? refuseRepair(text('None of these nodes exists any longer.')) : undefined;
 }
 
 /** Why these nodes' containers must not be re-created: data would be deleted. Undefined if none would. */
-function lossByRecreation(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): NoRepair | undefined {
+function lossByRecreation(
+  nodes: readonly NodeSnapshot[],
+  snapshot: TopologySnapshot,
+): RepairRefusal | undefined {
   for (const node of nodes) {
     const { name, evidence } = node;
-    const follows = evidence?.followsAtStart;
-    if (follows && maySendOtherData(nodeAt(snapshot, follows.ip, follows.port), node, snapshot))
-      return noRepair(
+    const masterAtStart = evidence?.followsAtStart;
+    if (
+      masterAtStart &&
+      maySendOtherData(findNodeAt(snapshot, masterAtStart.ip, masterAtStart.port), node, snapshot)
+    )
+      return refuseRepair(
         text(
           '{0} is a master, but it starts as a replica of {1}, which could replace its data',
           name,
-          `${follows.ip}:${follows.port}`,
+          `${masterAtStart.ip}:${masterAtStart.port}`,
         ),
         text('Back up its data, then remove replicaof from its command or configuration file.'),
       );
     if (evidence?.container?.deletedOnceStopped)
-      return noRepair(
+      return refuseRepair(
         text(
           '{0} was started with --rm: the engine would delete it, with its data, as soon as it stops',
           name,
         ),
         text('Back up its data, then create the container again without --rm.'),
       );
-    const others = evidence?.sharesContainerWith ?? [];
-    if (others.length > 0)
-      return noRepair(
-        text('The container of {0} also has the data of other servers: {1}', name, others.join(', ')),
+    const otherServers = evidence?.sharesContainerWith ?? [];
+    if (otherServers.length > 0)
+      return refuseRepair(
+        text('The container of {0} also has the data of other servers: {1}', name, otherServers.join(', ')),
         text('Create a separate container for each server.'),
       );
   }
@@ -298,22 +351,26 @@ function maySendOtherData(
   return root !== undefined && root.id !== master.id;
 }
 
-function recreation(n: NodeSnapshot, change: ContainerChange): RepairStep {
-  const sentinel = n.intended === 'sentinel';
+function recreateStep(node: NodeSnapshot, change: ContainerChange): RepairStep {
+  const isSentinel = node.intended === 'sentinel';
   return {
     kind: 'recreate',
     change,
-    before: beforeStop(n),
-    what: text('The container of {0} is recreated with its data', n.name),
-    node: nodeRef(n),
+    before: commandsBeforeStop(node),
+    what: text('The container of {0} is recreated with its data', node.name),
+    node: nodeRef(node),
     until: {
-      what: text('{0} responds from its new container', n.name),
-      withinMs: BACK_MS,
-      lacks: (now) => {
-        const there = now.nodes.find((o) => o.name === n.name);
-        if (there && observedRole(there) !== undefined && there.container?.id !== containerOf(n).id)
+      what: text('{0} responds from its new container', node.name),
+      withinMs: RECREATE_TIMEOUT_MS,
+      describeUnmet: (currentSnapshot) => {
+        const current = currentSnapshot.nodes.find((o) => o.name === node.name);
+        if (
+          current &&
+          observedRole(current) !== undefined &&
+          current.container?.id !== requireContainer(node).id
+        )
           return undefined;
-        return `${n.name}: ${there?.container?.status ?? 'gone'}${sentinel ? '' : ', loading'}`;
+        return `${node.name}: ${current?.container?.status ?? 'gone'}${isSentinel ? '' : ', loading'}`;
       },
     },
   };
@@ -334,51 +391,54 @@ function recreationCosts(nodes: readonly NodeSnapshot[]): Text[] {
 export function planRenewCertificates(
   repair: RepairOf<'renewCertificates'>,
   snapshot: TopologySnapshot,
-): Planned {
+): RepairPlanResult {
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const gone = nodes.find((n) => !n.container);
-  if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
+  const withoutContainer = nodes.find((n) => !n.container);
+  if (withoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', withoutContainer.name));
   const paused = nodes.filter(isPaused);
-  if (paused[0]) return noRepair(text('{0} is paused', paused[0].name), undefined, wakeSteps(paused));
-  if (nodes.length === 0) return noRepair(text('None of these nodes exists any longer.'));
-  return plan(repair, nodes.map(certification), costsOf(nodes));
+  if (paused[0])
+    return refuseRepair(text('{0} is paused', paused[0].name), undefined, startOrUnpauseSteps(paused));
+  if (nodes.length === 0) return refuseRepair(text('None of these nodes exists any longer.'));
+  return createRepairPlan(repair, nodes.map(renewCertificateStep), renewalCosts(nodes));
 }
 
 /**
  * Sentinels have no CONFIG command, and a node that does not answer cannot be told to reload, so both are restarted.
  * Stopped nodes stay stopped.
  */
-function howOf({ answer, container }: NodeSnapshot): RenewCertificatesStep['how'] {
+function reloadMethodOf({ answer, container }: NodeSnapshot): RenewCertificatesStep['how'] {
   if (container?.state !== 'running') return 'atNextStart';
   return answer.kind === 'data' ? 'reload' : 'restart';
 }
 
-function certification(n: NodeSnapshot): RenewCertificatesStep {
-  const how = howOf(n);
+function renewCertificateStep(node: NodeSnapshot): RenewCertificatesStep {
+  const how = reloadMethodOf(node);
   return {
     kind: 'renewCertificates',
     how,
-    what: text('{0} gets a new certificate', n.name),
-    node: nodeRef(n),
-    ...(how === 'atNextStart' ? {} : { until: responds(n) }),
+    what: text('{0} gets a new certificate', node.name),
+    node: nodeRef(node),
+    ...(how === 'atNextStart' ? {} : { until: nodeResponds(node) }),
   };
 }
 
-function costsOf(nodes: readonly NodeSnapshot[]): Text[] {
-  const restarted = nodes.filter((n) => howOf(n) === 'restart');
-  const ends = nodes.flatMap(({ evidence }) =>
-    evidence?.certificate && evidence.certificate.authorityUntil - evidence.at < SOON_MS
+function renewalCosts(nodes: readonly NodeSnapshot[]): Text[] {
+  const restarted = nodes.filter((n) => reloadMethodOf(n) === 'restart');
+  const authorityExpiries = nodes.flatMap(({ evidence }) =>
+    evidence?.certificate &&
+    evidence.certificate.authorityUntil - evidence.at < CERTIFICATE_EXPIRY_THRESHOLD_MS
       ? evidence.certificate.authorityUntil
       : [],
   );
   const costs = [text('Existing connections stay open; new ones use the new certificates.')];
   if (restarted.length > 0)
-    costs.push(text('These are restarted, one after another: {0}', namesOf(restarted)));
-  if (ends.length > 0)
+    costs.push(text('These are restarted, one after another: {0}', joinNames(restarted)));
+  if (authorityExpiries.length > 0)
     costs.push(
       text(
         'The certificate authority (CA) is renewed too. Starting on {0}, clients that trust the old CA certificate need the new one. To get it, use {1}.',
-        new Date(Math.min(...ends)).toISOString().slice(0, 10),
+        new Date(Math.min(...authorityExpiries)).toISOString().slice(0, 10),
         userAction('getCaCertificate'),
       ),
     );

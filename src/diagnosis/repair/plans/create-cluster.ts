@@ -1,29 +1,36 @@
-import { areApart, commonNetwork, networksOf } from '../../../core/model/rules/networks';
+import { mostCommonNetwork, networksOf, shareNoNetwork } from '../../../core/model/rules/networks';
 import type { Repair } from '../../../core/model/rules/remedy';
 import {
   countSlots,
   eachSlot,
   formatSlots,
-  rangesOf,
+  mergeSlotRanges,
   SLOT_COUNT,
   type SlotRange,
-  uniteSlots,
+  toSlotRanges,
 } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { keysOf, runIdOf } from '../../../core/model/topology';
+import { keyCountOf, runIdOf } from '../../../core/model/topology';
 import { allotSlots } from '../../../topologies/create/cluster-config';
 import { nodeByRef } from '../../../topologies/failover/failover-plan';
-import { CONNECT_NETWORKS } from '../../links/route';
-import { unlessAllRespond } from './by-hand';
-import { type Clustered, clusteredIn, onEveryNode } from './cluster';
+import { CONNECT_NETWORKS_ADVICE } from '../../links/route';
+import { refuseUnlessAllRespond } from './by-hand';
+import { type AddressedClusterMember, onEveryNode, sortedClusterMembersIn } from './cluster';
 import { claimSameSlot, meetSteps } from './meet';
-import { type ManualStep, type NoRepair, noRepair, type Planned, plan, unknownAddress } from './repair-plan';
+import {
+  createRepairPlan,
+  type ManualStep,
+  type RepairPlanResult,
+  type RepairRefusal,
+  refuseForUnknownAddress,
+  refuseRepair,
+} from './repair-plan';
 import type { RepairStep } from './repair-step';
-import { masterPasswordSteps, replicate } from './replication';
-import { addSlots } from './settle-slots';
-import { shareOut } from './slots';
-import type { Condition } from './step-condition';
+import { clusterReplicateStep, masterPasswordSteps } from './replication';
+import { addSlotsCommands } from './settle-slots';
+import { distributeSlots } from './slots';
+import type { StepCondition } from './step-condition';
 
 /** With fewer masters, no majority is left to replace one that fails. */
 const MIN_MASTERS = 3;
@@ -32,16 +39,16 @@ const MIN_MASTERS = 3;
  * Whether cluster nodes form no cluster yet: none has a slot, or a creation gave them their slots and failed before they
  * met, or each has started without its nodes.conf and claimed the slots of its keys.
  */
-export function isNeverCreated(nodes: readonly Clustered[]): boolean {
+export function isNeverCreated(nodes: readonly AddressedClusterMember[]): boolean {
   if (nodes.length === 0 || nodes.some(({ self }) => self.masterId)) return false;
-  const isAlone = ({ view, self }: Clustered) =>
+  const isAlone = ({ view, self }: AddressedClusterMember) =>
     view.slotsAssigned < SLOT_COUNT && view.peers.every((p) => p === self || p.flags.includes('handshake'));
   if (nodes.some(hasKeys))
     return nodes.length > 1 && nodes.every((one) => isAlone(one) && (hasSlots(one) || !hasKeys(one)));
   if (nodes.every(({ view }) => view.slotsAssigned === 0)) return true;
   if (!nodes.every(isAlone)) return false;
   const slots = nodes.flatMap(({ self }) => self.slots);
-  return countSlots(slots) === SLOT_COUNT && countSlots(uniteSlots(slots, [])) === SLOT_COUNT;
+  return countSlots(slots) === SLOT_COUNT && countSlots(mergeSlotRanges(slots, [])) === SLOT_COUNT;
 }
 
 /**
@@ -51,55 +58,59 @@ export function isNeverCreated(nodes: readonly Clustered[]): boolean {
 export function createsOnlyMasters(command: string, nodeCount: number): boolean {
   const creation = /--cluster\s+create\s([^;&|]*)/.exec(command)?.[1];
   if (creation === undefined || command.includes('add-node')) return false;
-  const replicas = /--cluster-replicas\s+(\S+)/.exec(creation)?.[1];
-  const addresses = creation.split(/\s+/).filter((word) => /:\d+["']?$/.test(word)).length;
+  const replicasOption = /--cluster-replicas\s+(\S+)/.exec(creation)?.[1];
+  const addressCount = creation.split(/\s+/).filter((word) => /:\d+["']?$/.test(word)).length;
   // A variable or a loop may stand for any number of addresses, and for the option too.
   const isExpanded = /[$`{]/.test(creation);
-  if (replicas === undefined) return !isExpanded && addresses === nodeCount;
-  return /^["']?0["']?$/.test(replicas) && (isExpanded || addresses === nodeCount);
+  if (replicasOption === undefined) return !isExpanded && addressCount === nodeCount;
+  return /^["']?0["']?$/.test(replicasOption) && (isExpanded || addressCount === nodeCount);
 }
 
 /** Does what `redis-cli --cluster create` would. The nodes meet first, so none gets slots unless they reach each other. */
-export function planCreateCluster(repair: Repair, snapshot: TopologySnapshot): Planned {
-  const nodes = clusteredIn(snapshot);
+export function planCreateCluster(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
+  const nodes = sortedClusterMembersIn(snapshot);
   const refusal = refusalOf(nodes, snapshot);
   if (refusal) return refusal;
-  if (nodes.some(hasKeys)) return planAroundKeys(repair, nodes);
-  const withMasters = (masters: readonly Clustered[]) => plan(repair, creationSteps(nodes, masters));
-  const masters = mastersAmong(nodes);
-  if (masters.length === nodes.length || nodes.some(hasSlots)) return withMasters(masters);
+  if (nodes.some(hasKeys)) return planCreationKeepingKeys(repair, nodes);
+  const planWithMasters = (masters: readonly AddressedClusterMember[]) =>
+    createRepairPlan(repair, creationSteps(nodes, masters));
+  const masters = chooseMasters(nodes);
+  if (masters.length === nodes.length || nodes.some(hasSlots)) return planWithMasters(masters);
   return {
     kind: 'choose',
     question: text('How many of these nodes should be masters?'),
     preferred: nodes.some(({ node }) => node.evidence?.isMeantAsMaster) ? 'masters-only' : 'with-replicas',
-    ways: [
+    strategies: [
       {
         name: 'with-replicas',
         label: text('{0} masters and {1} replicas', masters.length, nodes.length - masters.length),
-        plan: withMasters(masters),
+        plan: planWithMasters(masters),
       },
       {
         name: 'masters-only',
         label: text('{0} masters without replicas', nodes.length),
-        plan: withMasters(nodes),
+        plan: planWithMasters(nodes),
       },
     ],
   };
 }
 
 /** Of nodes that claim the same slots, the one with the most keys keeps them, and the others become its replicas. */
-function planAroundKeys(repair: Repair, nodes: readonly Clustered[]): Planned {
-  const masters: Clustered[] = [];
-  const copies = new Map<Clustered, Clustered>();
-  for (const one of nodes.filter(hasSlots).sort((a, b) => keysOf(b.node) - keysOf(a.node))) {
-    const original = masters.find((master) => claimSameSlot(master, one));
-    if (original) copies.set(one, original);
-    else masters.push(one);
+function planCreationKeepingKeys(repair: Repair, nodes: readonly AddressedClusterMember[]): RepairPlanResult {
+  const masters: AddressedClusterMember[] = [];
+  const masterByReplica = new Map<AddressedClusterMember, AddressedClusterMember>();
+  for (const member of nodes.filter(hasSlots).sort((a, b) => keyCountOf(b.node) - keyCountOf(a.node))) {
+    const original = masters.find((master) => claimSameSlot(master, member));
+    if (original) masterByReplica.set(member, original);
+    else masters.push(member);
   }
   masters.push(...nodes.filter((one) => !hasSlots(one)).slice(0, Math.max(0, MIN_MASTERS - masters.length)));
   return {
-    ...plan(repair, [...[...copies].map(emptying), ...creationSteps(nodes, masters, copies)]),
-    overwrites: [...copies].map(([copy, { node }]) => ({
+    ...createRepairPlan(repair, [
+      ...[...masterByReplica].map(flushCopyStep),
+      ...creationSteps(nodes, masters, masterByReplica),
+    ]),
+    overwrites: [...masterByReplica].map(([copy, { node }]) => ({
       node: copy.node.id,
       by: node.id,
       needsConsent: true,
@@ -108,34 +119,40 @@ function planAroundKeys(repair: Repair, nodes: readonly Clustered[]): Planned {
 }
 
 /** If the two met as they are, chance would decide which of them deletes its keys. */
-const emptying = ([copy, original]: readonly [Clustered, Clustered]): RepairStep => ({
+const flushCopyStep = ([copy, original]: readonly [
+  AddressedClusterMember,
+  AddressedClusterMember,
+]): RepairStep => ({
   kind: 'command',
   what: text('{0} deletes its copy of the data of {1}', copy.node.name, original.node.name),
-  node: copy.place,
+  node: copy.ref,
   // Without ASYNC, Redis 8 serves other clients before the next command.
   commands: [
     ['FLUSHALL', 'ASYNC'],
     ['CLUSTER', 'FLUSHSLOTS'],
   ],
-  unless: (now) => {
-    const present = nodeByRef(now, original.place);
-    return present && runIdOf(present) === runIdOf(original.node)
+  unless: (snapshot) => {
+    const currentOriginal = nodeByRef(snapshot, original.ref);
+    return currentOriginal && runIdOf(currentOriginal) === runIdOf(original.node)
       ? undefined
       : text('{0} has stopped or restarted after its data was compared', original.node.name);
   },
 });
 
-function refusalOf(nodes: readonly Clustered[], snapshot: TopologySnapshot): NoRepair | undefined {
-  const silence = unlessAllRespond(snapshot.nodes);
-  if (silence) return silence;
-  if (!isNeverCreated(nodes)) return noRepair(text('Some of these nodes already have keys or slots.'));
-  for (const { node, place } of nodes) {
-    if (place.ip === '') return unknownAddress(node.name);
-    const apart = nodes.find((other) => areApart(node, other.node));
-    if (apart)
-      return noRepair(
-        text('{0} shares no network with {1}', node.name, apart.node.name),
-        CONNECT_NETWORKS,
+function refusalOf(
+  nodes: readonly AddressedClusterMember[],
+  snapshot: TopologySnapshot,
+): RepairRefusal | undefined {
+  const refusal = refuseUnlessAllRespond(snapshot.nodes);
+  if (refusal) return refusal;
+  if (!isNeverCreated(nodes)) return refuseRepair(text('Some of these nodes already have keys or slots.'));
+  for (const { node, ref } of nodes) {
+    if (ref.ip === '') return refuseForUnknownAddress(node.name);
+    const isolatedNode = nodes.find((other) => shareNoNetwork(node, other.node));
+    if (isolatedNode)
+      return refuseRepair(
+        text('{0} shares no network with {1}', node.name, isolatedNode.node.name),
+        CONNECT_NETWORKS_ADVICE,
         joinSteps(nodes),
       );
   }
@@ -143,51 +160,55 @@ function refusalOf(nodes: readonly Clustered[], snapshot: TopologySnapshot): NoR
 }
 
 /** Connects the nodes that are not on the network of most others. */
-function joinSteps(nodes: readonly Clustered[]): ManualStep[] {
-  const all = nodes.map(({ node }) => node);
-  const network = commonNetwork(all);
+function joinSteps(nodes: readonly AddressedClusterMember[]): ManualStep[] {
+  const snapshots = nodes.map(({ node }) => node);
+  const network = mostCommonNetwork(snapshots);
   if (network === undefined) return [];
-  return all
+  return snapshots
     .filter((node) => networksOf(node)?.includes(network) === false)
     .map(({ id }) => ({ kind: 'docker', node: id, args: ['network', 'connect', network] }));
 }
 
-const hasKeys = ({ node }: Clustered): boolean => keysOf(node) > 0;
+const hasKeys = ({ node }: AddressedClusterMember): boolean => keyCountOf(node) > 0;
 
-const hasSlots = ({ self }: Clustered): boolean => self.slots.length > 0;
+const hasSlots = ({ self }: AddressedClusterMember): boolean => self.slots.length > 0;
 
-function mastersAmong(nodes: readonly Clustered[]): readonly Clustered[] {
+function chooseMasters(nodes: readonly AddressedClusterMember[]): readonly AddressedClusterMember[] {
   if (nodes.some(hasSlots)) return nodes.filter(hasSlots);
-  const byName = nodes.filter(({ node }) => !/replica|slave/i.test(node.name));
-  if (byName.length >= MIN_MASTERS && byName.length < nodes.length) return byName;
+  const notNamedAsReplica = nodes.filter(({ node }) => !/replica|slave/i.test(node.name));
+  if (notNamedAsReplica.length >= MIN_MASTERS && notNamedAsReplica.length < nodes.length)
+    return notNamedAsReplica;
   return nodes.length >= 2 * MIN_MASTERS ? nodes.slice(0, Math.floor(nodes.length / 2)) : nodes;
 }
 
 /** The slots that each master gets in addition to its own. */
-function newSlots(masters: readonly Clustered[]): SlotRange[][] {
+function additionalSlotsOf(masters: readonly AddressedClusterMember[]): SlotRange[][] {
   if (!masters.some(hasSlots)) return allotSlots(masters.length).map((range) => [range]);
-  const taken = new Set(eachSlot(masters.flatMap(({ self }) => self.slots)));
-  const free = [...eachSlot([[0, SLOT_COUNT - 1]])].filter((slot) => !taken.has(slot));
+  const takenSlots = new Set(eachSlot(masters.flatMap(({ self }) => self.slots)));
+  const freeSlots = [...eachSlot([[0, SLOT_COUNT - 1]])].filter((slot) => !takenSlots.has(slot));
   const byFirstSlot = masters.toSorted((a, b) => (a.self.slots[0]?.[0] ?? 0) - (b.self.slots[0]?.[0] ?? 0));
-  const owners = shareOut(
-    free,
-    byFirstSlot.map(({ self }) => ({ id: self.id, has: countSlots(self.slots) })),
+  const owners = distributeSlots(
+    freeSlots,
+    byFirstSlot.map(({ self }) => ({ id: self.id, slotCount: countSlots(self.slots) })),
   );
-  return masters.map(({ self }) => rangesOf(free.filter((slot) => owners.get(slot) === self.id)));
+  return masters.map(({ self }) => toSlotRanges(freeSlots.filter((slot) => owners.get(slot) === self.id)));
 }
 
-/** @param copies replicas whose master is decided */
+/** @param masterByReplica replicas whose master is decided */
 function creationSteps(
-  nodes: readonly Clustered[],
-  masters: readonly Clustered[],
-  copies: ReadonlyMap<Clustered, Clustered> = new Map(),
+  nodes: readonly AddressedClusterMember[],
+  masters: readonly AddressedClusterMember[],
+  masterByReplica: ReadonlyMap<AddressedClusterMember, AddressedClusterMember> = new Map(),
 ): RepairStep[] {
   const replicas = nodes.filter((node) => !masters.includes(node));
-  const ranges = newSlots(masters);
-  const pairs = new Map(copies);
-  const load = (master: Clustered): number => [...pairs.values()].filter((one) => one === master).length;
-  const leastLoaded = () => masters.reduce((least, one) => (load(one) < load(least) ? one : least));
-  for (const replica of replicas.filter((one) => !copies.has(one))) pairs.set(replica, leastLoaded());
+  const ranges = additionalSlotsOf(masters);
+  const pairs = new Map(masterByReplica);
+  const replicaCountOf = (master: AddressedClusterMember): number =>
+    [...pairs.values()].filter((one) => one === master).length;
+  const leastLoaded = () =>
+    masters.reduce((least, one) => (replicaCountOf(one) < replicaCountOf(least) ? one : least));
+  for (const replica of replicas.filter((one) => !masterByReplica.has(one)))
+    pairs.set(replica, leastLoaded());
   return [
     ...(replicas.length > 0 ? nodes.flatMap(({ node }) => masterPasswordSteps(node, node)) : []),
     ...meetSteps(nodes, []),
@@ -197,23 +218,23 @@ function creationSteps(
       return {
         kind: 'command',
         what: text('{0} gets slots {1}', master.node.name, formatSlots(slots)),
-        node: master.place,
-        commands: addSlots(master, slots),
+        node: master.ref,
+        commands: addSlotsCommands(master, slots),
         ...(i === ranges.findLastIndex((some) => some.length > 0) && { until: CLUSTER_IS_UP }),
       };
     }),
     ...masters.flatMap((master) =>
       replicas
         .filter((replica) => pairs.get(replica) === master)
-        .map((replica) => replicate(replica, master)),
+        .map((replica) => clusterReplicateStep(replica, master)),
     ),
   ];
 }
 
-const CLUSTER_IS_UP: Condition = {
+const CLUSTER_IS_UP: StepCondition = {
   what: text('All nodes report that the cluster is up'),
   withinMs: 30_000,
-  lacks: onEveryNode(({ node, view }) =>
+  describeUnmet: onEveryNode(({ node, view }) =>
     view.state !== 'ok' || view.slotsAssigned < SLOT_COUNT
       ? `${node.name}: cluster_state:${view.state}, cluster_slots_assigned:${view.slotsAssigned}`
       : undefined,

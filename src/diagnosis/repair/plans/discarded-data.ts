@@ -2,7 +2,7 @@ import {
   backupNotice,
   hasAllKeysOf,
   hasAllWritesOf,
-  shareHistory,
+  shareReplicationHistory,
 } from '../../../core/model/copies/compare-replies';
 import { hasLostMostKeys } from '../../../core/model/copies/proofs';
 import { formatCount } from '../../../core/model/format';
@@ -10,14 +10,26 @@ import type { Repair } from '../../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
-import { dataNodes, keysOf, observedRole, rootMaster, sentinelsMaster } from '../../../core/model/topology';
+import {
+  dataNodes,
+  keyCountOf,
+  masterChosenBySentinels,
+  observedRole,
+  rootMaster,
+} from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
-import { type Advice, manualSteps, promotionSteps, wakeSteps } from './by-hand';
-import { type ManualStep, masterPlace, type NoRepair, noRepair, type RepairPlan } from './repair-plan';
+import { type ManualAdvice, promotionSteps, startOrUnpauseSteps, toManualSteps } from './by-hand';
+import {
+  type ManualStep,
+  type RepairPlan,
+  type RepairRefusal,
+  reachableMasterRef,
+  refuseRepair,
+} from './repair-plan';
 import type { RepairStep } from './repair-step';
 
 /** A node, and the master whose data it will copy. */
-interface Link {
+interface ReplicaMasterPair {
   readonly node: NodeSnapshot;
   readonly master: NodeSnapshot;
 }
@@ -29,25 +41,26 @@ interface Link {
  *   replica would be left with nothing. Otherwise the plan, which checks this again before each step, and names the
  *   nodes that will lose keys
  */
-export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): RepairPlan | NoRepair {
-  const atRisk = (steps: readonly RepairStep[], now: TopologySnapshot) =>
-    linksMadeBy(plan.repair, steps, now).filter(mayHaveOwnKeys);
-  const links = atRisk(plan.steps, snapshot);
-  const isDeposed = (link: Link, now: TopologySnapshot): boolean =>
-    plan.repair.kind === 'repoint' && isDeposedMaster(link, now);
-  const deposed = links.filter((link) => isDeposed(link, snapshot));
-  const refusal = refusalOf(links.filter((link) => !deposed.includes(link)));
+export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): RepairPlan | RepairRefusal {
+  const linksAtRisk = (steps: readonly RepairStep[], currentSnapshot: TopologySnapshot) =>
+    linksMadeBy(plan.repair, steps, currentSnapshot).filter(mayHaveOwnKeys);
+  const links = linksAtRisk(plan.steps, snapshot);
+  const isDeposed = (link: ReplicaMasterPair, currentSnapshot: TopologySnapshot): boolean =>
+    plan.repair.kind === 'repoint' && isDeposedMaster(link, currentSnapshot);
+  const deposedLinks = links.filter((link) => isDeposed(link, snapshot));
+  const refusal = refusalOf(links.filter((link) => !deposedLinks.includes(link)));
   if (refusal && isReadOnly(snapshot)) {
-    const kept = keepData(links, snapshot);
-    if (kept) return { ...refusal, ...kept };
+    const keepDataAdvice = adviseKeepingData(links, snapshot);
+    if (keepDataAdvice) return { ...refusal, ...keepDataAdvice };
   }
-  if (refusal) return { ...refusal, byHand: refusal.byHand ?? discardingSteps(plan, links) };
-  const unforeseen = (step: RepairStep, now: TopologySnapshot): Link[] =>
-    atRisk([step], now).filter(
-      (link) => !(deposed.some(({ node }) => node.id === link.node.id) && isDeposed(link, now)),
+  if (refusal) return { ...refusal, manualSteps: refusal.manualSteps ?? discardingSteps(plan, links) };
+  const unforeseenRisks = (step: RepairStep, currentSnapshot: TopologySnapshot): ReplicaMasterPair[] =>
+    linksAtRisk([step], currentSnapshot).filter(
+      (link) =>
+        !(deposedLinks.some(({ node }) => node.id === link.node.id) && isDeposed(link, currentSnapshot)),
     );
-  const losing = links.filter(({ node, master }) => keysOf(node) > keysOf(master));
-  const losses = deposed.map(({ node, master }) =>
+  const linksLosingKeys = links.filter(({ node, master }) => keyCountOf(node) > keyCountOf(master));
+  const losses = deposedLinks.map(({ node, master }) =>
     text(
       '{0} is still a master, although the sentinels have chosen {1}. Any writes that only {0} has are discarded.',
       node.name,
@@ -56,10 +69,10 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
   );
   const overwrites = [
     ...(plan.overwrites ?? []),
-    ...[...links, ...linksMadeBy(plan.repair, plan.steps, snapshot).filter(isInDoubt)].map((link) => ({
+    ...[...links, ...linksMadeBy(plan.repair, plan.steps, snapshot).filter(needsComparison)].map((link) => ({
       node: link.node.id,
       by: link.master.id,
-      needsConsent: deposed.includes(link),
+      needsConsent: deposedLinks.includes(link),
     })),
   ];
   const names = snapshot.nodes
@@ -70,10 +83,11 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
     overwrites,
     steps: plan.steps.map((step) => ({
       ...step,
-      unless: (now) => step.unless?.(now) ?? refusalOf(unforeseen(step, now))?.why,
+      unless: (currentSnapshot) =>
+        step.unless?.(currentSnapshot) ?? refusalOf(unforeseenRisks(step, currentSnapshot))?.why,
     })),
-    givesUp: [...plan.givesUp, ...losses, ...losing.map(lossOf), ...backupNotice(names)],
-    discards: [...new Set([...losing, ...deposed])].map(({ node }) => node.id),
+    costs: [...plan.costs, ...losses, ...linksLosingKeys.map(describeLoss), ...backupNotice(names)],
+    replicasLosingKeys: [...new Set([...linksLosingKeys, ...deposedLinks])].map(({ node }) => node.id),
     ...(losses.length > 0 && { losses }),
   };
 }
@@ -82,50 +96,61 @@ export function protectData(plan: RepairPlan, snapshot: TopologySnapshot): Repai
  * A master that the sentinels would make a replica themselves, if they could find it. On a read-only source, nobody could compare
  * and back up its data first.
  */
-const isDeposedMaster = ({ node, master }: Link, snapshot: TopologySnapshot): boolean =>
+const isDeposedMaster = ({ node, master }: ReplicaMasterPair, snapshot: TopologySnapshot): boolean =>
   !isReadOnly(snapshot) &&
   observedRole(node) === 'master' &&
-  keysOf(master) > 0 &&
-  sentinelsMaster(snapshot)?.id === master.id;
+  keyCountOf(master) > 0 &&
+  masterChosenBySentinels(snapshot)?.id === master.id;
 
 /**
  * Advice is pasted, so it must not be the way that discards the last copy. A master that has come back empty follows
  * the replica with the most data instead.
  */
-function keepData(links: readonly Link[], snapshot: TopologySnapshot): Advice | undefined {
-  const empty = links.find(
+function adviseKeepingData(
+  links: readonly ReplicaMasterPair[],
+  snapshot: TopologySnapshot,
+): ManualAdvice | undefined {
+  const emptyMaster = links.find(
     ({ node, master }) =>
-      observedRole(node) === 'replica' && master.answer.kind === 'data' && keysOf(master) === 0,
+      observedRole(node) === 'replica' && master.answer.kind === 'data' && keyCountOf(master) === 0,
   )?.master;
-  if (!empty) return undefined;
-  const data = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
-  const heir = data.find((node) => data.every((other) => other === node || hasAllKeysOf(node, other)));
-  if (!heir)
+  if (!emptyMaster) return undefined;
+  const respondingNodes = dataNodes(snapshot).filter(({ answer }) => answer.kind === 'data');
+  const newMaster = respondingNodes.find((node) =>
+    respondingNodes.every((other) => other === node || hasAllKeysOf(node, other)),
+  );
+  if (!newMaster)
     return {
       next: text('Compare their data, decide which one should be master, and make the others its replicas.'),
     };
-  const next = text('To keep the data, make {0} the master, and the other nodes its replicas.', heir.name);
-  const at = masterPlace(snapshot, heir);
+  const next = text(
+    'To keep the data, make {0} the master, and the other nodes its replicas.',
+    newMaster.name,
+  );
+  const newMasterRef = reachableMasterRef(snapshot, newMaster);
   // Sentinels would undo a change of roles that goes behind their backs.
-  if (snapshot.shape !== 'replication' || snapshot.maybeSentinels || at.ip === '') return { next };
-  const others = data.filter((node) => node !== heir);
-  return { next, byHand: promotionSteps(at, others) };
+  if (snapshot.shape !== 'replication' || snapshot.maybeSentinels || newMasterRef.ip === '') return { next };
+  const otherNodes = respondingNodes.filter((node) => node !== newMaster);
+  return { next, manualSteps: promotionSteps(newMasterRef, otherNodes) };
 }
 
 /** The plan's own commands, after a copy of all that they discard. */
-function discardingSteps({ steps }: RepairPlan, links: readonly Link[]): ManualStep[] | undefined {
+function discardingSteps(
+  { steps }: RepairPlan,
+  links: readonly ReplicaMasterPair[],
+): ManualStep[] | undefined {
   const master = links[0]?.master;
-  const areAsked = links.every(
+  const areAllResponding = links.every(
     (link) => link.node.answer.kind === 'data' && link.master.answer.kind === 'data',
   );
-  const commands = master && areAsked ? manualSteps(steps, master) : undefined;
+  const commands = master && areAllResponding ? toManualSteps(steps, master) : undefined;
   return (
     commands && [...links.map(({ node }): ManualStep => ({ kind: 'saveCopy', node: node.id })), ...commands]
   );
 }
 
 /** Why a node must not be made a replica of a master now; undefined if it would lose nothing of its own. */
-export function lossByFollowing(
+export function whyFollowingLosesData(
   nodeId: string,
   masterId: string,
   { nodes }: TopologySnapshot,
@@ -135,21 +160,26 @@ export function lossByFollowing(
   return refusalOf([{ node, master }].filter(mayHaveOwnKeys))?.why;
 }
 
-const lossOf = ({ node, master }: Link): Text =>
+const describeLoss = ({ node, master }: ReplicaMasterPair): Text =>
   text(
     '{0} discards its data (keys: {1}) and copies that of {2} (keys: {3})',
     node.name,
-    formatCount(keysOf(node)),
+    formatCount(keyCountOf(node)),
     master.name,
-    formatCount(keysOf(master)),
+    formatCount(keyCountOf(master)),
   );
 
-function refusalOf(links: readonly Link[]): NoRepair | undefined {
+function refusalOf(links: readonly ReplicaMasterPair[]): RepairRefusal | undefined {
   for (const { node, master } of links) {
-    const silent = [node, master].find(({ answer }) => answer.kind !== 'data');
-    if (silent) return noRepair(text('{0} is not responding', silent.name), undefined, wakeSteps([silent]));
+    const silentNode = [node, master].find(({ answer }) => answer.kind !== 'data');
+    if (silentNode)
+      return refuseRepair(
+        text('{0} is not responding', silentNode.name),
+        undefined,
+        startOrUnpauseSteps([silentNode]),
+      );
     if (observedRole(node) === 'master')
-      return noRepair(
+      return refuseRepair(
         text('{0} is itself a master and has keys that {1} may not have', node.name, master.name),
         text(
           'Check whether {0} is meant to be a replica of {1}. If so, stop the programs that write to {0}, and then make it a replica. That deletes the keys on {0}.',
@@ -157,8 +187,8 @@ function refusalOf(links: readonly Link[]): NoRepair | undefined {
           master.name,
         ),
       );
-    if (keysOf(master) === 0)
-      return noRepair(
+    if (keyCountOf(master) === 0)
+      return refuseRepair(
         text('{0} would lose all its data by replicating {1}, which has no keys', node.name, master.name),
         text(
           'To keep the data, stop {1} and use {2} to promote {0}. To discard the data, reconnect the two nodes.',
@@ -172,8 +202,12 @@ function refusalOf(links: readonly Link[]): NoRepair | undefined {
 }
 
 /** The replication links that these steps of a repair create or restore. */
-function linksMadeBy(repair: Repair, steps: readonly RepairStep[], snapshot: TopologySnapshot): Link[] {
-  const linksTo = (masterId: string, isLinked: (node: NodeSnapshot) => boolean): Link[] => {
+function linksMadeBy(
+  repair: Repair,
+  steps: readonly RepairStep[],
+  snapshot: TopologySnapshot,
+): ReplicaMasterPair[] {
+  const linksTo = (masterId: string, isLinked: (node: NodeSnapshot) => boolean): ReplicaMasterPair[] => {
     const master = snapshot.nodes.find(({ id }) => id === masterId);
     return master ? snapshot.nodes.filter(isLinked).map((node) => ({ node, master })) : [];
   };
@@ -199,14 +233,14 @@ function linksMadeBy(repair: Repair, steps: readonly RepairStep[], snapshot: Top
   }
 }
 
-const mayHaveOwnKeys = ({ node, master }: Link): boolean => !hasAllKeysOf(master, node);
+const mayHaveOwnKeys = ({ node, master }: ReplicaMasterPair): boolean => !hasAllKeysOf(master, node);
 
 /** Whether a node that should lose no key needs a closer look all the same. */
-function isInDoubt({ node, master }: Link): boolean {
+function needsComparison({ node, master }: ReplicaMasterPair): boolean {
   if (hasAllWritesOf(master, node))
-    return observedRole(node) === 'master' && hasLostMostKeys(keysOf(master), keysOf(node));
-  if (keysOf(node) > 0) return false;
+    return observedRole(node) === 'master' && hasLostMostKeys(keyCountOf(master), keyCountOf(node));
+  if (keyCountOf(node) > 0) return false;
   // It may lose its functions or indexes, or get back keys that were deleted there.
   const mayHaveMore = node.answer.kind === 'data' && node.answer.server.mayHaveMoreThanKeys === true;
-  return mayHaveMore || (keysOf(master) > 0 && shareHistory(node, master));
+  return mayHaveMore || (keyCountOf(master) > 0 && shareReplicationHistory(node, master));
 }

@@ -1,35 +1,36 @@
 import type { Repair } from '../../../core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { type Clustered, clusteredIn, clusterMasters } from './cluster';
+import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
 import { claimSameSlot } from './meet';
-import { noRepair, type Planned, plan } from './repair-plan';
+import { createRepairPlan, type RepairPlanResult, refuseRepair } from './repair-plan';
 import type { RepairStep } from './repair-step';
-import type { Condition } from './step-condition';
+import type { StepCondition } from './step-condition';
 
-const SEEN_MS = 20_000;
+const EPOCH_GOSSIP_TIMEOUT_MS = 20_000;
 
 /**
  * Of the masters that share an epoch, all but one get a new one, one after another. Refused while two of them claim the
  * same slot: every node would believe the one with the newer epoch, and the other would delete its keys
  * (cluster_legacy.c, clusterUpdateSlotsConfigWith).
  */
-export function planSeparateEpochs(repair: Repair, snapshot: TopologySnapshot): Planned {
+export function planSeparateEpochs(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
   const masters = clusterMasters(snapshot);
-  if (sharing(masters).length === 0) return noRepair(text('Every master already has a unique epoch.'));
-  const contested = rivals(masters);
-  if (contested)
-    return noRepair(
+  if (mastersWithDuplicateEpoch(masters).length === 0)
+    return refuseRepair(text('Every master already has a unique epoch.'));
+  const rivalNames = findRivalNames(masters);
+  if (rivalNames)
+    return refuseRepair(
       text(
         '{0} and {1} both own the same slots, so a new epoch would make one of them lose those slots',
-        ...contested,
+        ...rivalNames,
       ),
       text('First resolve who owns these slots.'),
     );
   const steps = epochSteps(snapshot);
   return steps
-    ? plan(repair, steps)
-    : noRepair(
+    ? createRepairPlan(repair, steps)
+    : refuseRepair(
         text(
           'All masters have the same epoch, which is the highest in the cluster. They resolve this themselves as soon as they can reach each other',
         ),
@@ -42,34 +43,39 @@ export function planSeparateEpochs(repair: Repair, snapshot: TopologySnapshot): 
  */
 export function epochSteps(snapshot: TopologySnapshot): RepairStep[] | undefined {
   const masters = clusterMasters(snapshot);
-  const doubled = sharing(masters);
-  const [first] = doubled;
+  const duplicates = mastersWithDuplicateEpoch(masters);
+  const [first] = duplicates;
   if (!first) return [];
-  const highest = Math.max(...masters.map((m) => Math.max(m.view.currentEpoch, m.self.configEpoch)));
-  if (first.self.configEpoch !== highest || highest === 0) return doubled.map(bump);
+  const highest = Math.max(
+    ...masters.map((master) => Math.max(master.view.currentEpoch, master.self.configEpoch)),
+  );
+  if (first.self.configEpoch !== highest || highest === 0) return duplicates.map(bumpEpochStep);
   // A node that already has the highest epoch does not get a new one (cluster_legacy.c, CLUSTER BUMPEPOCH: STILL).
-  const ahead = masters.find((m) => m.self.configEpoch !== highest);
-  return ahead && [ahead, ...doubled].map(bump);
+  const lowerEpochMaster = masters.find((master) => master.self.configEpoch !== highest);
+  return lowerEpochMaster && [lowerEpochMaster, ...duplicates].map(bumpEpochStep);
 }
 
 /** Masters whose epoch is also that of a master earlier in the list. */
-const sharing = (masters: readonly Clustered[]) =>
-  masters.filter((m, i) => masters.slice(0, i).some((o) => o.self.configEpoch === m.self.configEpoch));
+const mastersWithDuplicateEpoch = (masters: readonly AddressedClusterMember[]) =>
+  masters.filter((master, i) =>
+    masters.slice(0, i).some((o) => o.self.configEpoch === master.self.configEpoch),
+  );
 
 /** The names of two masters that claim the same slot. */
-function rivals(masters: readonly Clustered[]): [string, string] | undefined {
-  for (const [i, a] of masters.entries())
-    for (const b of masters.slice(i + 1)) if (claimSameSlot(a, b)) return [a.node.name, b.node.name];
+function findRivalNames(masters: readonly AddressedClusterMember[]): [string, string] | undefined {
+  for (const [i, master] of masters.entries())
+    for (const laterMaster of masters.slice(i + 1))
+      if (claimSameSlot(master, laterMaster)) return [master.node.name, laterMaster.node.name];
   return undefined;
 }
 
-function bump(m: Clustered): RepairStep {
+function bumpEpochStep(master: AddressedClusterMember): RepairStep {
   return {
     kind: 'command',
-    what: text('{0} gets a new epoch', m.node.name),
-    node: m.place,
+    what: text('{0} gets a new epoch', master.node.name),
+    node: master.ref,
     commands: [['CLUSTER', 'BUMPEPOCH']],
-    until: epochSeen(m),
+    until: epochKnownCondition(master),
   };
 }
 
@@ -77,16 +83,22 @@ function bump(m: Clustered): RepairStep {
  * The next master must know the new epoch, or it would choose the same one. Masters in contact also resolve equal
  * epochs by themselves; if they have done so meanwhile, the condition is met.
  */
-function epochSeen(m: Clustered): Condition {
+function epochKnownCondition(master: AddressedClusterMember): StepCondition {
   return {
-    what: text('All masters know the new epoch of {0}', m.node.name),
-    withinMs: SEEN_MS,
-    lacks: (now) => {
-      const own = clusteredIn(now).find((n) => n.self.id === m.self.id)?.self.configEpoch ?? 0;
-      if (own <= m.self.configEpoch)
-        return sharing(clusterMasters(now)).length === 0 ? undefined : `${m.node.name}: still epoch ${own}`;
-      const behind = clusterMasters(now).find((n) => n.view.currentEpoch < own);
-      return behind && `${behind.node.name} knows epoch ${behind.view.currentEpoch}, not ${own}`;
+    what: text('All masters know the new epoch of {0}', master.node.name),
+    withinMs: EPOCH_GOSSIP_TIMEOUT_MS,
+    describeUnmet: (snapshot) => {
+      const newEpoch =
+        sortedClusterMembersIn(snapshot).find((n) => n.self.id === master.self.id)?.self.configEpoch ?? 0;
+      if (newEpoch <= master.self.configEpoch)
+        return mastersWithDuplicateEpoch(clusterMasters(snapshot)).length === 0
+          ? undefined
+          : `${master.node.name}: still epoch ${newEpoch}`;
+      const outdatedMaster = clusterMasters(snapshot).find((n) => n.view.currentEpoch < newEpoch);
+      return (
+        outdatedMaster &&
+        `${outdatedMaster.node.name} knows epoch ${outdatedMaster.view.currentEpoch}, not ${newEpoch}`
+      );
     },
   };
 }

@@ -17,8 +17,8 @@ export function findingName(finding: Pick<Finding, 'id' | 'nodes'>): string {
 
 /** The id that a name stands for. Anything else is returned unchanged, and so is a name that two findings share. */
 export function findingIdOf(findings: readonly Finding[], nameOrId: string): string {
-  const [named, another] = findings.filter((finding) => findingName(finding) === nameOrId);
-  return named && !another ? named.id : nameOrId;
+  const [match, secondMatch] = findings.filter((finding) => findingName(finding) === nameOrId);
+  return match && !secondMatch ? match.id : nameOrId;
 }
 
 function fnv1a(value: string): number {

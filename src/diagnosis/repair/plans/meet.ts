@@ -1,61 +1,81 @@
-import { isAddress } from '../../../core/model/addresses/addresses';
+import { isIpAddress } from '../../../core/model/addresses/addresses';
 import { peersById } from '../../../core/model/cluster-facts';
-import type { Overwrite } from '../../../core/model/copies/compare-replies';
+import type { PlannedOverwrite } from '../../../core/model/copies/compare-replies';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { keysOf } from '../../../core/model/topology';
+import { keyCountOf } from '../../../core/model/topology';
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
-import { BUS_OFFSET, setting } from '../../links/ends';
-import { wakeSteps } from './by-hand';
-import { type Clustered, clusteredIn } from './cluster';
-import { noRepair, type Planned, plan, type RepairOf, unknownAddress } from './repair-plan';
+import { CLUSTER_BUS_PORT_OFFSET, settingValueOf } from '../../links/ends';
+import { startOrUnpauseSteps } from './by-hand';
+import { type AddressedClusterMember, sortedClusterMembersIn } from './cluster';
+import {
+  createRepairPlan,
+  type RepairOf,
+  type RepairPlanResult,
+  refuseForUnknownAddress,
+  refuseRepair,
+} from './repair-plan';
 import type { CommandStep } from './repair-step';
-import { type Condition, waitAtEnd } from './step-condition';
+import { type StepCondition, waitAfterLastStep } from './step-condition';
 
 /** Tells cluster nodes each other's current addresses. */
-export function planMeetAgain(repair: RepairOf<'reintroduceNodes'>, snapshot: TopologySnapshot): Planned {
-  const nodes = clusteredIn(snapshot);
-  const homeless = nodes.find((n) => n.place.ip === '');
-  const [member] = nodes.filter(({ place, view }) => place.ip !== '' && view.peers.length > 1);
+export function planMeetAgain(
+  repair: RepairOf<'reintroduceNodes'>,
+  snapshot: TopologySnapshot,
+): RepairPlanResult {
+  const nodes = sortedClusterMembersIn(snapshot);
+  const withoutAddress = nodes.find((n) => n.ref.ip === '');
+  const [member] = nodes.filter(({ ref, view }) => ref.ip !== '' && view.peers.length > 1);
   // Behind a port forward, a new node has no known address, but it can go to the others.
-  const isNew = ({ node, view, self }: Clustered): boolean =>
-    view.peers.length === 1 && keysOf(node) === 0 && self.slots.length === 0;
-  if (homeless && member && isNew(homeless))
-    return plan(repair, waitAtEnd([meet(homeless, [member])], ALL_LINKED));
-  if (homeless) return unknownAddress(homeless.node.name);
+  const isNew = ({ node, view, self }: AddressedClusterMember): boolean =>
+    view.peers.length === 1 && keyCountOf(node) === 0 && self.slots.length === 0;
+  if (withoutAddress && member && isNew(withoutAddress))
+    return createRepairPlan(repair, waitAfterLastStep([meetStep(withoutAddress, [member])], ALL_LINKED));
+  if (withoutAddress) return refuseForUnknownAddress(withoutAddress.node.name);
   if (nodes.length === 0)
-    return noRepair(text('No cluster node is responding'), undefined, wakeSteps(snapshot.nodes));
-  const meetings = isReadOnly(snapshot) ? mastersFirst(nodes, repair.nodes) : meetSteps(nodes, repair.nodes);
-  const steps = [...meetings, ...staleLinks(nodes).map(reconnect)];
+    return refuseRepair(
+      text('No cluster node is responding'),
+      undefined,
+      startOrUnpauseSteps(snapshot.nodes),
+    );
+  const meetings = isReadOnly(snapshot)
+    ? meetMastersFirstSteps(nodes, repair.nodes)
+    : meetSteps(nodes, repair.nodes);
+  const steps = [...meetings, ...findStaleLinks(nodes).map(reconnectStep)];
   const notes = steps.flatMap(({ until }) => until?.repeatsBecause ?? []);
   return steps.length > 0
-    ? { ...plan(repair, steps, notes), routine: notes, overwrites: contestedKeys(nodes) }
-    : noRepair(text('All nodes know each other’s current addresses.'));
+    ? { ...createRepairPlan(repair, steps, notes), routineCosts: notes, overwrites: contestedKeys(nodes) }
+    : refuseRepair(text('All nodes know each other’s current addresses.'));
 }
 
 /** Redis's default, ms. */
-const NODE_TIMEOUT_MS = 15_000;
+const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
 /**
  * The first masters that meet agree that the others have failed, which holds for two node timeouts. A replica that
  * joined meanwhile would be elected, and commands that are pasted cannot react to that.
  */
-function mastersFirst(nodes: readonly Clustered[], wanted: readonly string[]): CommandStep[] {
+function meetMastersFirstSteps(
+  nodes: readonly AddressedClusterMember[],
+  forcedIds: readonly string[],
+): CommandStep[] {
   const masters = nodes.filter(({ self }) => self.slots.length > 0);
-  const [host] = masters;
+  const [initiator] = masters;
   const replicas = nodes.filter((one) => !masters.includes(one));
-  if (!host || replicas.length === 0 || masters.every((a) => masters.every((b) => linked(a, b))))
-    return meetSteps(nodes, wanted);
-  const timeoutMs = Number(host.node.evidence?.settings?.['cluster-node-timeout'] ?? NODE_TIMEOUT_MS);
-  const first = meetSteps(masters, wanted);
+  if (!initiator || replicas.length === 0 || masters.every((a) => masters.every((b) => isLinked(a, b))))
+    return meetSteps(nodes, forcedIds);
+  const timeoutMs = Number(
+    initiator.node.evidence?.settings?.['cluster-node-timeout'] ?? DEFAULT_NODE_TIMEOUT_MS,
+  );
+  const masterSteps = meetSteps(masters, forcedIds);
   return [
-    ...first.map((step) => (step === first.at(-1) ? { ...step, restMs: 3 * timeoutMs } : step)),
-    ...waitAtEnd([meet(host, replicas)], ALL_LINKED),
+    ...masterSteps.map((step) => (step === masterSteps.at(-1) ? { ...step, restMs: 3 * timeoutMs } : step)),
+    ...waitAfterLastStep([meetStep(initiator, replicas)], ALL_LINKED),
   ];
 }
 
-export const claimSameSlot = (a: Clustered, b: Clustered): boolean =>
+export const claimSameSlot = (a: AddressedClusterMember, b: AddressedClusterMember): boolean =>
   a !== b &&
   a.self.slots.some(([first, last]) => b.self.slots.some(([from, to]) => first <= to && from <= last));
 
@@ -63,9 +83,9 @@ export const claimSameSlot = (a: Clustered, b: Clustered): boolean =>
  * When two masters that claim a slot meet, the one with the lower epoch deletes its keys. That epoch tells which data is
  * newer only if they have been in one cluster.
  */
-export const contestedKeys = (nodes: readonly Clustered[]): Overwrite[] =>
+export const contestedKeys = (nodes: readonly AddressedClusterMember[]): PlannedOverwrite[] =>
   nodes
-    .filter(({ node }) => keysOf(node) > 0)
+    .filter(({ node }) => keyCountOf(node) > 0)
     .flatMap((loser) =>
       nodes
         .filter((other) => other.self.configEpoch >= loser.self.configEpoch && claimSameSlot(loser, other))
@@ -78,101 +98,113 @@ export const contestedKeys = (nodes: readonly Clustered[]): Overwrite[] =>
 
 /**
  * The node that most others can still reach meets the rest; gossip takes care of the others.
- * @param wanted ids of nodes to meet even if they seem to be connected
+ * @param forcedIds ids of nodes to meet even if they seem to be connected
  */
-export function meetSteps(nodes: readonly Clustered[], wanted: readonly string[]): CommandStep[] {
-  const reaches = (n: Clustered) => nodes.filter((other) => linked(other, n)).length;
-  const [host, ...others] = [...nodes].sort((a, b) => reaches(b) - reaches(a));
-  if (!host) return [];
-  const guests = others.filter((n) => wanted.includes(n.node.id) || !linked(host, n) || !linked(n, host));
+export function meetSteps(
+  nodes: readonly AddressedClusterMember[],
+  forcedIds: readonly string[],
+): CommandStep[] {
+  const incomingLinkCount = (n: AddressedClusterMember) => nodes.filter((other) => isLinked(other, n)).length;
+  const [initiator, ...others] = [...nodes].sort((a, b) => incomingLinkCount(b) - incomingLinkCount(a));
+  if (!initiator) return [];
+  const targets = others.filter(
+    (n) => forcedIds.includes(n.node.id) || !isLinked(initiator, n) || !isLinked(n, initiator),
+  );
   const [first] = others;
   // A node learns its own address, which it gives to clients, only by being met.
-  const hasMoved = host.self.ip !== '' && !isCurrent(host.self.ip, host);
+  const hasMoved = initiator.self.ip !== '' && !isCurrentAddress(initiator.self.ip, initiator);
   // Gossip does not restore an address that was dropped because another node answered there.
-  const droppedBy = ({ view }: Clustered) =>
+  const peersWithDroppedAddress = ({ view }: AddressedClusterMember) =>
     others.filter(({ self }) => peersById(view).get(self.id)?.flags.includes('noaddr'));
   const steps = [
-    ...(first && hasMoved ? [meet(first, [host])] : []),
-    ...others.map((node) => meet(node, droppedBy(node))),
-    meet(host, guests),
+    ...(first && hasMoved ? [meetStep(first, [initiator])] : []),
+    ...others.map((node) => meetStep(node, peersWithDroppedAddress(node))),
+    meetStep(initiator, targets),
   ].filter(({ commands }) => commands.length > 0);
-  const wasForgotten = (guest: Clustered): boolean =>
-    peersById(guest.view).has(host.self.id) && !peersById(host.view).has(guest.self.id);
-  return waitAtEnd(steps, guests.some(wasForgotten) ? LINKED_AFTER_BAN : ALL_LINKED);
+  const wasForgotten = (target: AddressedClusterMember): boolean =>
+    peersById(target.view).has(initiator.self.id) && !peersById(initiator.view).has(target.self.id);
+  return waitAfterLastStep(steps, targets.some(wasForgotten) ? LINKED_AFTER_BAN : ALL_LINKED);
 }
 
-export const meet = (host: Clustered, guests: readonly Clustered[]): CommandStep => ({
+export const meetStep = (
+  initiator: AddressedClusterMember,
+  targets: readonly AddressedClusterMember[],
+): CommandStep => ({
   kind: 'command',
-  what: text('{0} meets {1}', host.node.name, guests.map((g) => g.node.name).join(', ')),
-  node: host.place,
-  commands: guests.map(({ node, place: { ip, port }, self }): RedisCommand => {
+  what: text('{0} meets {1}', initiator.node.name, targets.map((g) => g.node.name).join(', ')),
+  node: initiator.ref,
+  commands: targets.map(({ node, ref: { ip, port }, self }): RedisCommand => {
     // A node lists itself with the bus port that it announces, on which it need not listen at its own address.
-    const busPort = setting(node, 'cluster-announce-bus-port')
-      ? Number(setting(node, 'cluster-port') ?? 0)
+    const busPort = settingValueOf(node, 'cluster-announce-bus-port')
+      ? Number(settingValueOf(node, 'cluster-port') ?? 0)
       : self.busPort;
-    const isUnusual = busPort > 0 && busPort !== port + BUS_OFFSET;
-    return ['CLUSTER', 'MEET', ip, String(port), ...(isUnusual ? [String(busPort)] : [])];
+    const hasCustomBusPort = busPort > 0 && busPort !== port + CLUSTER_BUS_PORT_OFFSET;
+    return ['CLUSTER', 'MEET', ip, String(port), ...(hasCustomBusPort ? [String(busPort)] : [])];
   }),
 });
 
-const ALL_LINKED: Condition = {
+const ALL_LINKED: StepCondition = {
   what: text('All nodes know each other’s current addresses'),
   // Gossip changes the address of a node only once it counts as failing, which takes a node timeout.
   withinMs: 30_000,
-  lacks: (now) => {
-    const all = clusteredIn(now);
-    for (const a of all)
-      for (const b of all) if (!linked(a, b)) return `${a.node.name} is not connected to ${b.node.name}`;
+  describeUnmet: (snapshot) => {
+    const members = sortedClusterMembersIn(snapshot);
+    for (const from of members)
+      for (const to of members)
+        if (!isLinked(from, to)) return `${from.node.name} is not connected to ${to.node.name}`;
     return undefined;
   },
 };
 
 /** How long nodes ignore one that they were told to forget (CLUSTER_BLACKLIST_TTL), ms. No command shows what is left of it. */
-const BAN_MS = 60_000;
+const FORGET_BAN_DURATION_MS = 60_000;
 
-const LINKED_AFTER_BAN: Condition = {
+const LINKED_AFTER_BAN: StepCondition = {
   ...ALL_LINKED,
-  withinMs: BAN_MS + ALL_LINKED.withinMs,
+  withinMs: FORGET_BAN_DURATION_MS + ALL_LINKED.withinMs,
   repeatsBecause: text('Nodes ignore a node for a minute after CLUSTER FORGET, so this may take that long'),
 };
 
 /** Whether a node has a link to another one at its current address. */
-function linked(from: Clustered, to: Clustered): boolean {
+function isLinked(from: AddressedClusterMember, to: AddressedClusterMember): boolean {
   const peer = from.view.peers.find((p) => p.id === to.self.id);
-  return from === to || (peer?.linkConnected === true && isCurrent(peer.ip, to));
+  return from === to || (peer?.linkConnected === true && isCurrentAddress(peer.ip, to));
 }
 
-function isCurrent(host: string, { place, self, node: { evidence }, isOnHost }: Clustered): boolean {
+function isCurrentAddress(
+  host: string,
+  { ref, self, node: { evidence }, isOnHost }: AddressedClusterMember,
+): boolean {
   if (host === '') return false;
-  if (host === place.ip || host === evidence?.config?.announceIp || isOnHost?.(host)) return true;
-  if (!isAddress(host)) return host === self.ip || host === self.hostname;
+  if (host === ref.ip || host === evidence?.config?.announceIp || isOnHost?.(host)) return true;
+  if (!isIpAddress(host)) return host === self.ip || host === self.hostname;
   return evidence?.container?.networks.some(({ address }) => address === host) ?? false;
 }
 
 interface StaleLink {
-  readonly replica: Clustered;
-  readonly master: Clustered;
+  readonly replica: AddressedClusterMember;
+  readonly master: AddressedClusterMember;
   readonly host: string;
 }
 
 /** Replicas that look for their master at an address that it no longer has. */
-export function staleLinks(nodes: readonly Clustered[]): StaleLink[] {
+export function findStaleLinks(nodes: readonly AddressedClusterMember[]): StaleLink[] {
   return nodes.flatMap((replica) => {
     const { answer } = replica.node;
     if (answer.kind !== 'data' || answer.replication.role !== 'replica') return [];
     const { link, syncInProgress, masterHost: host } = answer.replication;
     if (link === 'up' || syncInProgress) return [];
     const master = nodes.find(({ self }) => self.id === replica.self.masterId);
-    const isApart = master && master.place.ip !== replica.place.ip;
-    return isApart && !isCurrent(host, master) ? [{ replica, master, host }] : [];
+    const isOnOtherAddress = master && master.ref.ip !== replica.ref.ip;
+    return isOnOtherAddress && !isCurrentAddress(host, master) ? [{ replica, master, host }] : [];
   });
 }
 
 /** A replica that learns its master's new address by gossip goes on connecting to the old one. */
-const reconnect = ({ replica, master }: StaleLink): CommandStep => ({
+const reconnectStep = ({ replica, master }: StaleLink): CommandStep => ({
   kind: 'command',
   what: text('{0} connects to {1} at its current address', replica.node.name, master.node.name),
-  node: replica.place,
+  node: replica.ref,
   commands: [['CLUSTER', 'REPLICATE', master.self.id]],
   // The cluster may have elected a new master as soon as its nodes met.
   forgives: ['ERR To set a master', 'ERR I can only replicate'],

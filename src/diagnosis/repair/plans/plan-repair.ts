@@ -21,7 +21,7 @@ import {
   planSettleContainers,
 } from './left-behind';
 import { planMeetAgain } from './meet';
-import { mapPlans, type NoRepair, type Planned, type RepairOf } from './repair-plan';
+import { mapPlans, type RepairOf, type RepairPlanResult, type RepairRefusal } from './repair-plan';
 import { planAnnouncePublishedPorts, planStopAnnouncingMaster } from './replica-announcements';
 import {
   planAttachReplica,
@@ -31,55 +31,55 @@ import {
   planSpreadReplicas,
 } from './replication';
 import { planRenewSentinelIds } from './sentinel-ids';
-import { planMonitorAnew, planResetSentinels, planSentinelSettings } from './sentinels';
+import { planMonitorMaster, planResetSentinels, planSentinelSettings } from './sentinels';
 import type { KeyCounts } from './settle-slots';
-import { planCloseSlots, planReturnKeys, planSlotOwners, slotsRefusal } from './slots';
-import { planRebuild, planWake } from './start-nodes';
+import { findSlotsRefusal, planCloseSlots, planReturnKeys, planSlotOwners } from './slots';
+import { planRebuild, planStartNodes } from './start-nodes';
 
 /** Why a repair is not possible right now; undefined if it is. Called every second, so it does no work per slot. */
-export function repairRefusal(repair: Repair, snapshot: TopologySnapshot): NoRepair | undefined {
+export function findRepairRefusal(repair: Repair, snapshot: TopologySnapshot): RepairRefusal | undefined {
   switch (repair.kind) {
     case 'coverSlots':
     case 'closeSlots':
     case 'agreeOnSlots':
-      return fragmentRefusal(repair, snapshot) ?? slotsRefusal(repair, snapshot);
+      return fragmentRefusal(repair, snapshot) ?? findSlotsRefusal(repair, snapshot);
   }
-  const planned = planRepair(repair, snapshot, new Map());
-  return planned.kind === 'cannot' ? planned : undefined;
+  const planResult = planRepair(repair, snapshot, new Map());
+  return planResult.kind === 'cannot' ? planResult : undefined;
 }
 
 /**
  * Plans a repair: which commands go to which node, or why it is refused. Pure: the same snapshot and counts always give
  * the same plan.
- * @param keys counts for the slots that `slotsToCount` returns
- * @param unfixable the networks in which the engine allows no fixed addresses, for `fixAddress`
- * @param outdated the stopped nodes whose files lack recent writes, for `startNodes`
+ * @param keyCounts counts for the slots that `slotsToCount` returns
+ * @param networksWithoutFixedIps the networks in which the engine allows no fixed addresses, for `fixAddress`
+ * @param outdatedNodeIds the stopped nodes whose files lack recent writes, for `startNodes`
  */
 export function planRepair(
   repair: Repair,
   snapshot: TopologySnapshot,
-  keys: KeyCounts,
-  unfixable: readonly string[] = [],
-  outdated: readonly string[] = [],
-): Planned {
-  const planned =
+  keyCounts: KeyCounts,
+  networksWithoutFixedIps: readonly string[] = [],
+  outdatedNodeIds: readonly string[] = [],
+): RepairPlanResult {
+  const planResult =
     fragmentRefusal(repair, snapshot) ??
-    plannerOf(repair.kind)(repair, snapshot, { keys, unfixable, outdated });
-  return mapPlans(planned, (plan) => protectData(plan, snapshot));
+    plannerOf(repair.kind)(repair, snapshot, { keys: keyCounts, networksWithoutFixedIps, outdatedNodeIds });
+  return mapPlans(planResult, (plan) => protectData(plan, snapshot));
 }
 
 /** What some plans need to know beyond the snapshot. */
-interface Gathered {
+interface PlanningInputs {
   readonly keys: KeyCounts;
-  readonly unfixable: readonly string[];
-  readonly outdated: readonly string[];
+  readonly networksWithoutFixedIps: readonly string[];
+  readonly outdatedNodeIds: readonly string[];
 }
 
 type Planner<Kind extends RepairKind> = (
   repair: RepairOf<Kind>,
   snapshot: TopologySnapshot,
-  gathered: Gathered,
-) => Planned;
+  inputs: PlanningInputs,
+) => RepairPlanResult;
 
 const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   createCluster: planCreateCluster,
@@ -99,7 +99,7 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   attachReplica: planAttachReplica,
   spreadReplicas: planSpreadReplicas,
   spreadMasters: planSpreadMasters,
-  monitorMaster: planMonitorAnew,
+  monitorMaster: planMonitorMaster,
   resetSentinels: planResetSentinels,
   setQuorum: planSentinelSettings,
   setSentinelTimes: planSentinelSettings,
@@ -111,12 +111,13 @@ const PLANNERS: { readonly [Kind in RepairKind]: Planner<Kind> } = {
   finishChange: planFinishChange,
   settleAddition: planSettleAddition,
   rebuild: planRebuild,
-  startNodes: (repair, snapshot, { outdated }) => planWake(repair, snapshot, outdated),
-  unpauseNodes: (repair, snapshot, { outdated }) => planWake(repair, snapshot, outdated),
+  startNodes: (repair, snapshot, { outdatedNodeIds }) => planStartNodes(repair, snapshot, outdatedNodeIds),
+  unpauseNodes: (repair, snapshot, { outdatedNodeIds }) => planStartNodes(repair, snapshot, outdatedNodeIds),
   moveSentinelFile: planRecreate,
   recreateWithVolume: planRecreate,
   loadModulesOnce: planRecreate,
-  fixAddress: (repair, snapshot, { unfixable }) => planFixAddress(repair, snapshot, unfixable),
+  fixAddress: (repair, snapshot, { networksWithoutFixedIps }) =>
+    planFixAddress(repair, snapshot, networksWithoutFixedIps),
   publishPort: planPublishPort,
   joinNetwork: planJoinNetwork,
   renewCertificates: planRenewCertificates,

@@ -1,6 +1,6 @@
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
 import type { RepairPlan } from './repair-plan';
-import { PASSWORD, type RepairStep } from './repair-step';
+import { PASSWORD_PLACEHOLDER, type RepairStep } from './repair-step';
 
 /** A change that a repair makes to a server, as the line of a configuration file that would make it last. */
 export interface PlannedSetting {
@@ -19,21 +19,21 @@ export const plannedSettings = ({ steps }: RepairPlan): PlannedSetting[] => step
 
 export function settingsOfStep(step: RepairStep): PlannedSetting[] {
   const settings = (step.kind === 'command' ? step.commands : [])
-    .flatMap((command) => lineOf(command) ?? [])
+    .flatMap((command) => toConfigLine(command) ?? [])
     .map(({ name, values }): PlannedSetting => {
-      const isPassword = values.includes(PASSWORD);
-      const shown = isPassword ? [] : values;
-      return { nodeId: step.node.id, name, values: values[0] === '' ? undefined : shown, isPassword };
+      const isPassword = values.includes(PASSWORD_PLACEHOLDER);
+      const visibleValues = isPassword ? [] : values;
+      return { nodeId: step.node.id, name, values: values[0] === '' ? undefined : visibleValues, isPassword };
     });
   // The settings that follow SENTINEL MONITOR only restore what the sentinel had before.
-  const monitor = settings.findIndex(({ name }) => name.startsWith('sentinel monitor'));
-  return monitor < 0 ? settings : settings.slice(0, monitor + 1);
+  const monitorIndex = settings.findIndex(({ name }) => name.startsWith('sentinel monitor'));
+  return monitorIndex < 0 ? settings : settings.slice(0, monitorIndex + 1);
 }
 
-function lineOf([command, ...args]: RedisCommand): { name: string; values: string[] } | undefined {
+function toConfigLine([command, ...args]: RedisCommand): { name: string; values: string[] } | undefined {
   if (command === 'REPLICAOF') return { name: 'replicaof', values: args[0] === 'NO' ? [''] : args };
-  const [verb, name = '', ...rest] = args;
-  switch (`${command} ${verb}`) {
+  const [subcommand, name = '', ...rest] = args;
+  switch (`${command} ${subcommand}`) {
     case 'CONFIG SET': {
       const values = rest.flatMap((value) => value.split(' '));
       // That limit has a line for each class of clients.

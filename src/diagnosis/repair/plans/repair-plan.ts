@@ -1,5 +1,5 @@
-import { isAddress } from '../../../core/model/addresses/addresses';
-import type { Overwrite } from '../../../core/model/copies/compare-replies';
+import { isIpAddress } from '../../../core/model/addresses/addresses';
+import type { PlannedOverwrite } from '../../../core/model/copies/compare-replies';
 import type { NodeRef } from '../../../core/model/node-ref';
 import type { Repair, RepairKind } from '../../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -18,26 +18,26 @@ export interface RepairPlan {
   readonly repair: Repair;
   readonly steps: readonly RepairStep[];
   /** What it gives up or costs, one sentence each. */
-  readonly givesUp: readonly Text[];
+  readonly costs: readonly Text[];
   /** Ids of the replicas that will have fewer keys afterwards. */
-  readonly discards?: readonly string[];
+  readonly replicasLosingKeys?: readonly string[];
   /** These nodes are compared before the first step, and backed up if they differ. */
-  readonly overwrites?: readonly Overwrite[];
+  readonly overwrites?: readonly PlannedOverwrite[];
   /** Those of `givesUp` that the result repeats. */
   readonly remarks?: readonly Text[];
   /** Those of `givesUp` that are no risk, such as where a change is saved. */
-  readonly routine?: readonly Text[];
+  readonly routineCosts?: readonly Text[];
   /** Those of `givesUp` that the user has to accept explicitly, whatever a comparison shows. */
   readonly losses?: readonly Text[];
 }
 
 /** Refused, because the evidence does not clearly show what would be right. */
-export interface NoRepair {
+export interface RepairRefusal {
   readonly kind: 'cannot';
   readonly why: Text;
   readonly next?: Text;
   /** What the user can run instead (by-hand.ts). */
-  readonly byHand?: readonly ManualStep[] | undefined;
+  readonly manualSteps?: readonly ManualStep[] | undefined;
   /** The same for a shell. Set by whoever has the topology, before the refusal is shown. */
   readonly commands?: readonly string[];
 }
@@ -51,7 +51,7 @@ export type ManualStep =
       readonly node: string;
       readonly command: RedisCommand;
       /** The user whose password the command sets, if it is not the one that we log in with. */
-      readonly passwordOf?: string;
+      readonly passwordUser?: string;
     }
   /** Saves a snapshot of the node in the current folder. */
   | { readonly kind: 'saveCopy'; readonly node: string }
@@ -61,7 +61,7 @@ export type ManualStep =
   | { readonly kind: 'lab'; readonly command: string; readonly args: readonly string[] };
 
 /** The names by which scripts choose among several ways to repair a finding. They never change. */
-export const STRATEGIES = [
+export const REPAIR_STRATEGIES = [
   'finish',
   'undo',
   'meet',
@@ -72,8 +72,8 @@ export const STRATEGIES = [
   'kill-master',
 ] as const;
 
-export interface Strategy {
-  readonly name: (typeof STRATEGIES)[number];
+export interface RepairStrategy {
+  readonly name: (typeof REPAIR_STRATEGIES)[number];
   readonly label: Text;
 }
 
@@ -81,59 +81,62 @@ export interface Strategy {
 interface RepairChoice {
   readonly kind: 'choose';
   readonly question: Text;
-  readonly ways: readonly (Strategy & { readonly plan: RepairPlan })[];
+  readonly strategies: readonly (RepairStrategy & { readonly plan: RepairPlan })[];
   /** The way to take if nobody can be asked; undefined if only the user can decide. */
-  readonly preferred?: Strategy['name'];
+  readonly preferred?: RepairStrategy['name'];
 }
 
-export type Planned = RepairPlan | NoRepair | RepairChoice;
+export type RepairPlanResult = RepairPlan | RepairRefusal | RepairChoice;
 
-export function plansIn(planned: Planned): RepairPlan[] {
-  if (planned.kind === 'choose') return planned.ways.map((way) => way.plan);
-  return planned.kind === 'repair' ? [planned] : [];
+export function plansIn(planResult: RepairPlanResult): RepairPlan[] {
+  if (planResult.kind === 'choose') return planResult.strategies.map((strategy) => strategy.plan);
+  return planResult.kind === 'repair' ? [planResult] : [];
 }
 
 /** Changes the plan of each way. If one is refused, all are. */
-export function mapPlans(planned: Planned, change: (plan: RepairPlan) => RepairPlan | NoRepair): Planned {
-  if (planned.kind !== 'choose') return planned.kind === 'repair' ? change(planned) : planned;
-  const ways = [];
-  for (const way of planned.ways) {
-    const changed = change(way.plan);
-    if (changed.kind === 'cannot') return changed;
-    ways.push({ ...way, plan: changed });
+export function mapPlans(
+  planResult: RepairPlanResult,
+  transform: (plan: RepairPlan) => RepairPlan | RepairRefusal,
+): RepairPlanResult {
+  if (planResult.kind !== 'choose') return planResult.kind === 'repair' ? transform(planResult) : planResult;
+  const strategies = [];
+  for (const strategy of planResult.strategies) {
+    const transformed = transform(strategy.plan);
+    if (transformed.kind === 'cannot') return transformed;
+    strategies.push({ ...strategy, plan: transformed });
   }
-  return { ...planned, ways };
+  return { ...planResult, strategies };
 }
 
-export const noRepair = (why: Text, next?: Text, byHand?: readonly ManualStep[]): NoRepair => ({
+export const refuseRepair = (why: Text, next?: Text, manualSteps?: readonly ManualStep[]): RepairRefusal => ({
   kind: 'cannot',
   why,
   ...(next ? { next } : {}),
-  ...(byHand?.length ? { byHand } : {}),
+  ...(manualSteps?.length ? { manualSteps } : {}),
 });
 
-export const unknownAddress = (name: string): NoRepair =>
-  noRepair(text('The address at which the other nodes can reach {0} is not known', name));
+export const refuseForUnknownAddress = (nodeName: string): RepairRefusal =>
+  refuseRepair(text('The address at which the other nodes can reach {0} is not known', nodeName));
 
-export const plan = (
+export const createRepairPlan = (
   repair: Repair,
   steps: readonly RepairStep[],
-  givesUp: readonly Text[] = [],
+  costs: readonly Text[] = [],
 ): RepairPlan => ({
   kind: 'repair',
   repair,
   steps,
-  givesUp,
+  costs,
 });
 
 export const withRemarks = (plan: RepairPlan, remarks: readonly Text[]): RepairPlan => ({
   ...plan,
-  givesUp: [...plan.givesUp, ...remarks],
+  costs: [...plan.costs, ...remarks],
   remarks: [...(plan.remarks ?? []), ...remarks],
 });
 
 /** One sentence of each kind, where several steps give up the same. */
-export const onceEach = (sentences: readonly Text[]): Text[] =>
+export const distinctByTextKey = (sentences: readonly Text[]): Text[] =>
   distinctBy(sentences, (sentence) => sentence.key);
 
 /**
@@ -141,24 +144,28 @@ export const onceEach = (sentences: readonly Text[]): Text[] =>
  * container's address might belong to a different network. Without connected replicas, its hostname if nodes refer to
  * each other by name, or else the container's address.
  */
-export function masterPlace(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
-  const links = replicasIn(snapshot)
-    .filter(({ node, facts }) => facts.link === 'up' && masterOf(node, snapshot)?.id === master.id)
-    .map(({ facts }) => ({ ip: facts.masterHost, port: facts.masterPort }));
-  const [most] = groupBy(links, ({ ip, port }) => `${ip} ${port}`).sort((a, b) => b.length - a.length);
-  if (most) return { ...nodeRef(master), ...most[0] };
+export function reachableMasterRef(snapshot: TopologySnapshot, master: NodeSnapshot): NodeRef {
+  const masterAddresses = replicasIn(snapshot)
+    .filter(
+      ({ node, replication }) => replication.link === 'up' && masterOf(node, snapshot)?.id === master.id,
+    )
+    .map(({ replication }) => ({ ip: replication.masterHost, port: replication.masterPort }));
+  const [largestGroup] = groupBy(masterAddresses, ({ ip, port }) => `${ip} ${port}`).sort(
+    (a, b) => b.length - a.length,
+  );
+  if (largestGroup) return { ...nodeRef(master), ...largestGroup[0] };
   // An IP address would be outdated as soon as the pod is replaced. Sentinels manage the addresses themselves.
-  const name = snapshot.shape === 'replication' && master.pod?.stableName;
-  if (name) return { ...nodeRef(master), ip: name };
-  const usesNames = snapshot.nodes.some((node) => knownHostname(node) !== undefined);
-  return { ...nodeRef(master), ...(usesNames && { ip: hostnameOf(master) }) };
+  const stableName = snapshot.shape === 'replication' && master.pod?.stableName;
+  if (stableName) return { ...nodeRef(master), ip: stableName };
+  const usesHostnames = snapshot.nodes.some((node) => knownHostname(node) !== undefined);
+  return { ...nodeRef(master), ...(usesHostnames && { ip: hostnameOf(master) }) };
 }
 
 /** The name under which other nodes already know a node. */
 const knownHostname = ({ addresses = [] }: NodeSnapshot): string | undefined =>
   addresses
     .map((address) => address.slice(0, address.lastIndexOf(':')))
-    .find((host) => !isAddress(host) && host !== 'localhost' && !host.endsWith('.internal'));
+    .find((host) => !isIpAddress(host) && host !== 'localhost' && !host.endsWith('.internal'));
 
 /** A name that leads to a node, or its address in the networks in which the engine resolves no names. */
 export function hostnameOf(node: NodeSnapshot): string {
@@ -169,7 +176,7 @@ export function hostnameOf(node: NodeSnapshot): string {
 }
 
 /** A key that two nodes hold with different values. */
-export interface Conflict {
+export interface KeyConflict {
   readonly key: string;
   readonly slot: number;
   /** The node that owns the slot, and the other one. */
@@ -187,6 +194,6 @@ interface ConflictingValue {
 }
 
 /** Which value to keep. `leave`: both; the slot stays open on the node that does not own it. */
-export type ConflictChoice = 'owner' | 'other' | 'leave';
+export type KeyConflictChoice = 'owner' | 'other' | 'leave';
 
-export type ResolveConflict = (conflict: Conflict) => Promise<ConflictChoice>;
+export type KeyConflictResolver = (conflict: KeyConflict) => Promise<KeyConflictChoice>;

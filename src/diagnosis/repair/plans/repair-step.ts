@@ -1,5 +1,5 @@
-import { removeBundled } from '../../../core/model/config/bundled-modules';
-import type { SettingChange } from '../../../core/model/config/edit';
+import { removeBundledModulesCommand } from '../../../core/model/config/bundled-modules';
+import type { ConfigSetting } from '../../../core/model/config/edit';
 import { TLS_FOLDER } from '../../../core/model/config/node-paths';
 import type { SaveObstacle } from '../../../core/model/config/saving';
 import { shortContainerId } from '../../../core/model/format';
@@ -9,41 +9,45 @@ import type { BundledModules } from '../../../core/model/observed/evidence';
 import { formatSlots, type SlotRange } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
-import { READ_CERTIFICATES } from '../../../topologies/create/tls';
-import { REWRITE, type RedisCommand, type SwitchPlan } from '../../../topologies/failover/failover-plan';
-import type { Condition } from './step-condition';
+import { requireContainer } from '../../../core/model/topology';
+import { RELOAD_CERTIFICATES_COMMAND } from '../../../topologies/create/tls';
+import {
+  REWRITE_COMMAND,
+  type RedisCommand,
+  type SwitchPlan,
+} from '../../../topologies/failover/failover-plan';
+import type { StepCondition } from './step-condition';
 
 /**
  * Placeholder for the topology's password in a command. It is replaced only when the command is sent, because plans are
  * displayed, logged and passed to views.
  */
-export const PASSWORD = '\u0000password';
+export const PASSWORD_PLACEHOLDER = '\u0000password';
 
 /**
  * Error of CONFIG REWRITE on a server without a configuration file. Settings then last until it stops, as its owner
  * chose.
  */
-export const NO_FILE: readonly string[] = ['ERR The server is running without a config file'];
+export const NO_CONFIG_FILE_ERRORS: readonly string[] = ['ERR The server is running without a config file'];
 
-interface OnNode {
+interface BaseStep {
   readonly what: Text;
   readonly node: NodeRef;
   /** Checked right before the step: why it must not run now; undefined if it may. */
-  readonly unless?: (now: TopologySnapshot) => Text | undefined;
+  readonly unless?: (latest: TopologySnapshot) => Text | undefined;
   /** Awaited after the step. */
-  readonly until?: Condition;
+  readonly until?: StepCondition;
   /** Pause after that, ms. */
   readonly restMs?: number;
 }
 
-interface ShownStep extends OnNode {
+interface StepWithCommandLines extends BaseStep {
   /** The commands that it sends, or that would do the same, for display. */
   readonly shown: readonly string[];
 }
 
 /** Commands for one server, sent in one pipeline. */
-export interface CommandStep extends OnNode {
+export interface CommandStep extends BaseStep {
   readonly kind: 'command';
   readonly commands: readonly RedisCommand[];
   /** The id of the master that the commands make the node follow. */
@@ -60,35 +64,41 @@ export interface CommandStep extends OnNode {
   readonly obstacle?: SaveObstacle | undefined;
 }
 
-export type Settings = Readonly<Record<string, string>>;
+export type ConfigValues = Readonly<Record<string, string>>;
 
 /** Changes settings at run time, and saves them to the configuration file if there is one. */
-export const configStep = (node: NodeRef, what: Text, settings: Settings): CommandStep => ({
+export const configSetStep = (node: NodeRef, what: Text, settings: ConfigValues): CommandStep => ({
   kind: 'command',
   what,
   node,
-  commands: [...Object.entries(settings).map(([name, value]) => ['CONFIG', 'SET', name, value]), REWRITE],
-  forgives: NO_FILE,
+  commands: [
+    ...Object.entries(settings).map(([name, value]) => ['CONFIG', 'SET', name, value]),
+    REWRITE_COMMAND,
+  ],
+  forgives: NO_CONFIG_FILE_ERRORS,
 });
 
 /** Whether a step is meant to change the user's configuration file. Sentinels save their own. */
-export const writesFile = ({ savesTo, commands }: CommandStep): boolean =>
-  savesTo !== undefined || changesOf(commands).some(({ name }) => name === 'sentinel');
+export const writesConfigFile = ({ savesTo, commands }: CommandStep): boolean =>
+  savesTo !== undefined || settingChangesOf(commands).some(({ name }) => name === 'sentinel');
 
 /** The settings that commands change. */
-export const changesOf = (commands: readonly RedisCommand[], password = PASSWORD): SettingChange[] =>
+export const settingChangesOf = (
+  commands: readonly RedisCommand[],
+  password = PASSWORD_PLACEHOLDER,
+): ConfigSetting[] =>
   commands.flatMap(([command, ...args]) => {
-    const [verb = '', name = '', value = ''] = args;
+    const [subcommand = '', name = '', value = ''] = args;
     if (command === 'REPLICAOF') return { name: 'replicaof', value: args.join(' ') };
-    if (command === 'SENTINEL' && ['SET', 'MONITOR'].includes(verb))
+    if (command === 'SENTINEL' && ['SET', 'MONITOR'].includes(subcommand))
       return { name: 'sentinel', value: args.join(' ') };
-    return command === 'CONFIG' && verb === 'SET'
-      ? { name, value: value === PASSWORD ? password : value }
+    return command === 'CONFIG' && subcommand === 'SET'
+      ? { name, value: value === PASSWORD_PLACEHOLDER ? password : value }
       : [];
   });
 
 /** Moves keys from a node that does not own their slots to the one that does. */
-export interface ReturnKeysStep extends OnNode {
+export interface ReturnKeysStep extends BaseStep {
   readonly kind: 'returnKeys';
   readonly owner: NodeRef;
   readonly slots: readonly SlotRange[];
@@ -97,7 +107,7 @@ export interface ReturnKeysStep extends OnNode {
 }
 
 /** Makes a replica master: `takeOver` if its master is gone (topologies/failover/promote.ts), otherwise `failOver`. */
-export interface PromoteStep extends ShownStep {
+export interface PromoteStep extends StepWithCommandLines {
   readonly kind: 'takeOver' | 'failOver';
   /** The id of the old master, if it is killed first. */
   readonly kills: string | undefined;
@@ -117,7 +127,7 @@ export const promoteStep = (
 });
 
 /** Finishes or undoes interrupted slot migrations. */
-export interface EndMovesStep extends OnNode {
+export interface EndMigrationsStep extends BaseStep {
   readonly kind: 'endMoves';
   readonly how: 'finish' | 'undo';
 }
@@ -136,7 +146,7 @@ export type ContainerChange =
   | { readonly kind: 'publish' };
 
 /** Re-creates a node's container with the same data. */
-export interface RecreateStep extends OnNode {
+export interface RecreateStep extends BaseStep {
   readonly kind: 'recreate';
   readonly change: ContainerChange;
   /** Commands for the server before it is stopped. */
@@ -144,7 +154,7 @@ export interface RecreateStep extends OnNode {
 }
 
 /** Connects a running container to an additional network. */
-export interface JoinStep extends OnNode {
+export interface JoinNetworkStep extends BaseStep {
   readonly kind: 'join';
   readonly network: string;
   /** The address at which other nodes already look for it, if that is free. */
@@ -152,7 +162,7 @@ export interface JoinStep extends OnNode {
 }
 
 /** Issues a certificate for a node's current addresses and makes its server use it. */
-export interface RenewCertificatesStep extends OnNode {
+export interface RenewCertificatesStep extends BaseStep {
   readonly kind: 'renewCertificates';
   /**
    * A responding data node reloads its certificate while running. Sentinels have no command for that and are restarted.
@@ -162,13 +172,13 @@ export interface RenewCertificatesStep extends OnNode {
 }
 
 /** Starts a stopped container or unpauses a paused one. */
-interface StartStep extends OnNode {
+interface StartStep extends BaseStep {
   readonly kind: 'start';
   readonly how: 'start' | 'unpause';
 }
 
 /** Leaves a node whose recreation was interrupted with one container. */
-export interface SettleStep extends ShownStep {
+export interface SettleContainersStep extends StepWithCommandLines {
   readonly kind: 'settle';
   readonly keep: 'old' | 'new';
 }
@@ -178,19 +188,19 @@ export interface SettleStep extends ShownStep {
  * off a failover. `finishCreation` connects and checks the nodes of an interrupted creation. `finishChange` applies
  * an interrupted change again.
  */
-interface TopologyStep extends ShownStep {
+interface TopologyStep extends StepWithCommandLines {
   readonly kind: 'rebuild' | 'release' | 'finishCreation' | 'finishChange';
 }
 
 /** Ends an interrupted addition. Its node is one of the new ones. */
-interface EndAdditionStep extends ShownStep {
+interface EndAdditionStep extends StepWithCommandLines {
   readonly kind: 'endAddition';
   readonly addition: string;
   readonly how: 'finish' | 'undo';
 }
 
 /** Restarts a sentinel without the id in its configuration file. */
-interface RenewSentinelIdStep extends OnNode {
+interface RenewSentinelIdStep extends BaseStep {
   readonly kind: 'renewSentinelId';
   readonly path: string;
 }
@@ -200,34 +210,36 @@ export type RepairStep =
   | CommandStep
   | ReturnKeysStep
   | PromoteStep
-  | EndMovesStep
+  | EndMigrationsStep
   | RecreateStep
-  | JoinStep
+  | JoinNetworkStep
   | RenewCertificatesStep
-  | SettleStep
+  | SettleContainersStep
   | TopologyStep
   | EndAdditionStep
   | StartStep;
 
 /** Maximum number of arguments to show; the rest is only counted. */
-const MAX_ARGUMENTS = 12;
+const MAX_DISPLAYED_ARGUMENTS = 12;
 
 /** A command for display, without secrets and of limited length. */
-export function shownCommand(command: RedisCommand): string {
-  const shown = maskCommand(
-    command.slice(0, MAX_ARGUMENTS).map((word) => (word === PASSWORD ? MASK : word || '""')),
+export function formatRepairCommand(command: RedisCommand): string {
+  const masked = maskCommand(
+    command
+      .slice(0, MAX_DISPLAYED_ARGUMENTS)
+      .map((arg) => (arg === PASSWORD_PLACEHOLDER ? MASK : arg || '""')),
   );
-  const more = command.length - MAX_ARGUMENTS;
-  return more > 0 ? `${shown} … +${more}` : shown;
+  const omittedCount = command.length - MAX_DISPLAYED_ARGUMENTS;
+  return omittedCount > 0 ? `${masked} … +${omittedCount}` : masked;
 }
 
 /** The commands of a step, for display. */
-export function shownStep(step: RepairStep): readonly string[] {
+export function formatStepCommands(step: RepairStep): readonly string[] {
   if ('shown' in step) return step.shown;
   switch (step.kind) {
     case 'command':
       return [
-        ...[...step.commands, ...(step.withPassword ?? [])].map(shownCommand),
+        ...[...step.commands, ...(step.withPassword ?? [])].map(formatRepairCommand),
         ...(step.savesTo ? [`sed -i … ${step.savesTo}`] : []),
       ];
     case 'returnKeys':
@@ -240,19 +252,19 @@ export function shownStep(step: RepairStep): readonly string[] {
       return ['MIGRATE …', 'CLUSTER SETSLOT …'];
     case 'recreate':
       return [
-        ...step.before.map(shownCommand),
+        ...step.before.map(formatRepairCommand),
         `docker stop ${step.node.name}`,
-        `docker create ${recreated(step.change)} …`,
+        `docker create ${dockerCreateArgsFor(step.change)} …`,
         'docker start',
       ];
     case 'join': {
-      const address = step.address === undefined ? '' : `--ip ${step.address} `;
-      return [`docker network connect ${address}${step.network} ${step.node.name}`];
+      const ipOption = step.address === undefined ? '' : `--ip ${step.address} `;
+      return [`docker network connect ${ipOption}${step.network} ${step.node.name}`];
     }
     case 'renewCertificates':
       return [
         `docker cp … ${step.node.name}:/data/${TLS_FOLDER}`,
-        ...(step.how === 'reload' ? [shownCommand(READ_CERTIFICATES)] : []),
+        ...(step.how === 'reload' ? [formatRepairCommand(RELOAD_CERTIFICATES_COMMAND)] : []),
         ...(step.how === 'restart' ? [`docker restart ${step.node.name}`] : []),
       ];
     case 'renewSentinelId':
@@ -262,7 +274,7 @@ export function shownStep(step: RepairStep): readonly string[] {
   }
 }
 
-function recreated(change: ContainerChange): string {
+function dockerCreateArgsFor(change: ContainerChange): string {
   switch (change.kind) {
     case 'sentinelFile':
       return '--volume …:/data … redis-sentinel /data/sentinel.conf';
@@ -271,12 +283,12 @@ function recreated(change: ContainerChange): string {
     case 'fixedAddress':
       return '--ip …';
     case 'modules':
-      return `--entrypoint sh … -c '${removeBundled(change.modules.from, change.modules.configFile)}; exec "$@"'`;
+      return `--entrypoint sh … -c '${removeBundledModulesCommand(change.modules.from, change.modules.configFile)}; exec "$@"'`;
     case 'publish':
       return '--publish 127.0.0.1:…';
   }
 }
 
 /** The volume that a recreated container gets. The id of the old one makes its name unique. */
-export const volumeNameFor = (node: NodeSnapshot): string =>
-  `${containerOf(node).name}-${shortContainerId(containerOf(node).id)}`;
+export const recreatedVolumeName = (node: NodeSnapshot): string =>
+  `${requireContainer(node).name}-${shortContainerId(requireContainer(node).id)}`;

@@ -1,41 +1,41 @@
-import { isBelow } from '../../../core/model/observed/evidence';
+import { isWithinPath } from '../../../core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
-import { failingOver } from '../../../topologies/failover/plan-failover';
-import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
+import { findFailingOverSentinel } from '../../../topologies/failover/plan-failover';
+import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import type { RepairStep } from './repair-step';
-import { responds } from './step-condition';
+import { nodeResponds } from './step-condition';
 
 /** Restarts all but the first of these sentinels without the id in their files. No command changes a sentinel's id. */
 export function planRenewSentinelIds(
   repair: RepairOf<'renewSentinelIds'>,
   snapshot: TopologySnapshot,
-): Planned {
-  const busy = failingOver(snapshot);
-  if (busy !== undefined)
-    return noRepair(text('{0} is failing over: wait until the failover has finished', busy));
+): RepairPlanResult {
+  const failingOverName = findFailingOverSentinel(snapshot);
+  if (failingOverName !== undefined)
+    return refuseRepair(text('{0} is failing over: wait until the failover has finished', failingOverName));
   const sentinels = snapshot.nodes.filter(({ id }) => repair.sentinels.includes(id));
   const steps: RepairStep[] = [];
   for (const node of sentinels.slice(1)) {
     const path = node.evidence?.file?.path;
     if (path === undefined || !canRestart(node) || !hasOwnFile(node, path, sentinels))
-      return noRepair(
+      return refuseRepair(
         text(
           'Give each sentinel a configuration file of its own, without the line “sentinel myid”, and restart them.',
         ),
       );
     if (node.evidence?.getsIdAtStart)
-      return noRepair(
+      return refuseRepair(
         text(
           '{0} gets this id again at every start. Remove “sentinel myid” from the file or command that the sentinels start from, and create their containers again.',
           node.name,
         ),
       );
     const what = text('{0} restarts with a new id', node.name);
-    steps.push({ kind: 'renewSentinelId', what, node: nodeRef(node), path, until: responds(node) });
+    steps.push({ kind: 'renewSentinelId', what, node: nodeRef(node), path, until: nodeResponds(node) });
   }
-  return plan(repair, steps, [text('Each node is unavailable while it restarts.')]);
+  return createRepairPlan(repair, steps, [text('Each node is unavailable while it restarts.')]);
 }
 
 const canRestart = ({ evidence }: NodeSnapshot): boolean =>
@@ -44,9 +44,9 @@ const canRestart = ({ evidence }: NodeSnapshot): boolean =>
 /** A file that is mounted from the host is the user's to edit, and one on a shared volume would get one id again. */
 function hasOwnFile(node: NodeSnapshot, path: string, sentinels: readonly NodeSnapshot[]): boolean {
   const mountsOf = ({ evidence }: NodeSnapshot) =>
-    evidence?.container?.mounts.filter(({ destination }) => isBelow(path, destination)) ?? [];
-  const shared = sentinels.filter((other) => other !== node).flatMap(mountsOf);
+    evidence?.container?.mounts.filter(({ destination }) => isWithinPath(path, destination)) ?? [];
+  const otherMounts = sentinels.filter((other) => other !== node).flatMap(mountsOf);
   return mountsOf(node).every(
-    ({ type, source }) => type === 'volume' && !shared.some((m) => m.source === source),
+    ({ type, source }) => type === 'volume' && !otherMounts.some((m) => m.source === source),
   );
 }

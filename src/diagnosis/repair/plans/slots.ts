@@ -3,33 +3,45 @@ import {
   countSlots,
   formatSlots,
   includesSlot,
-  rangesOf,
+  intersectSlots,
   SLOT_COUNT,
-  slotsInBoth,
-  slotsWithout,
+  subtractSlots,
+  toSlotRanges,
 } from '../../../core/model/slot-ranges';
-import { openSlots, strandedOn } from '../../../core/model/slots/slot-owners';
+import { openSlots, strandedKeysOn } from '../../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { wakeSteps } from './by-hand';
-import { type Clustered, clusteredIn, clusterMasters } from './cluster';
-import { type NoRepair, noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import type { EndMovesStep, RepairStep } from './repair-step';
-import { type KeyCounts, settleSlots, slotsToCount } from './settle-slots';
+import { startOrUnpauseSteps } from './by-hand';
+import { type AddressedClusterMember, clusterMasters, sortedClusterMembersIn } from './cluster';
+import {
+  createRepairPlan,
+  type RepairOf,
+  type RepairPlanResult,
+  type RepairRefusal,
+  refuseRepair,
+} from './repair-plan';
+import type { EndMigrationsStep, RepairStep } from './repair-step';
+import { type KeyCounts, slotOwnershipSteps, slotsToCount } from './settle-slots';
 
 type SlotRepair = RepairOf<'coverSlots' | 'closeSlots' | 'agreeOnSlots'>;
 
 /** Why slots cannot be assigned right now, regardless of their keys; undefined if they can. */
-export function slotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): NoRepair | undefined {
+export function findSlotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): RepairRefusal | undefined {
   const slots = slotsToCount(repair, snapshot);
   if (slots.length === 0)
-    return noRepair(repair.kind === 'coverSlots' ? text('All slots are served.') : text('No slot is open.'));
-  const obstacle = ownershipObstacle(snapshot, slots);
+    return refuseRepair(
+      repair.kind === 'coverSlots' ? text('All slots are served.') : text('No slot is open.'),
+    );
+  const obstacle = findOwnershipObstacle(snapshot, slots);
   if (!obstacle) return undefined;
   const next = text(
     'First start that node, fail over to its replica, or make the other nodes forget that node.',
   );
-  return noRepair(obstacle, repair.kind === 'coverSlots' ? next : undefined, wakeSteps(snapshot.nodes));
+  return refuseRepair(
+    obstacle,
+    repair.kind === 'coverSlots' ? next : undefined,
+    startOrUnpauseSteps(snapshot.nodes),
+  );
 }
 
 /**
@@ -37,16 +49,20 @@ export function slotsRefusal(repair: SlotRepair, snapshot: TopologySnapshot): No
  * with most of its keys keeps it and receives the others' keys. A slot without a claimant goes to the master with most
  * of its keys, and empty ones are distributed evenly.
  */
-export function planSlotOwners(repair: SlotRepair, snapshot: TopologySnapshot, keys: KeyCounts): Planned {
-  const refused = slotsRefusal(repair, snapshot);
-  if (refused) return refused;
-  const owners = ownersFor(slotsToCount(repair, snapshot), clusterMasters(snapshot), keys);
-  const steps = settleSlots(snapshot, owners, keys);
-  if (steps.length === 0) return noRepair(text('The nodes already agree who owns these slots.'));
+export function planSlotOwners(
+  repair: SlotRepair,
+  snapshot: TopologySnapshot,
+  keyCounts: KeyCounts,
+): RepairPlanResult {
+  const refusal = findSlotsRefusal(repair, snapshot);
+  if (refusal) return refusal;
+  const owners = chooseOwners(slotsToCount(repair, snapshot), clusterMasters(snapshot), keyCounts);
+  const steps = slotOwnershipSteps(snapshot, owners, keyCounts);
+  if (steps.length === 0) return refuseRepair(text('The nodes already agree who owns these slots.'));
   const cost = text(
     'Until a key has been moved back to the master that owns its slot, clients see the key as missing.',
   );
-  return plan(repair, steps, steps.some(({ kind }) => kind === 'returnKeys') ? [cost] : []);
+  return createRepairPlan(repair, steps, steps.some(({ kind }) => kind === 'returnKeys') ? [cost] : []);
 }
 
 /**
@@ -56,55 +72,70 @@ export function planSlotOwners(repair: SlotRepair, snapshot: TopologySnapshot, k
 export function planCloseSlots(
   repair: RepairOf<'closeSlots'>,
   snapshot: TopologySnapshot,
-  keys: KeyCounts,
-): Planned {
-  const refused = slotsRefusal(repair, snapshot);
-  if (refused) return refused;
+  keyCounts: KeyCounts,
+): RepairPlanResult {
+  const refusal = findSlotsRefusal(repair, snapshot);
+  if (refusal) return refusal;
   const slots = slotsToCount(repair, snapshot);
   const masters = clusterMasters(snapshot);
-  const sources = slots.map((slot) => plainSource(slot, masters, keys));
+  const sources = slots.map((slot) => findMigrationSource(slot, masters, keyCounts));
   const [source] = sources;
   if (source && sources.every((s) => s !== undefined)) {
-    const shown = formatSlots(rangesOf(slots));
-    const ending = (how: EndMovesStep['how'], what: Text) =>
-      plan(repair, [{ kind: 'endMoves', what, node: source.place, how }]);
-    const finish = ending('finish', text('Slots {0} finish migrating to their target nodes', shown));
-    const undo = ending('undo', text('Slots {0} return to their owners', shown));
+    const slotList = formatSlots(toSlotRanges(slots));
+    const planEnding = (how: EndMigrationsStep['how'], what: Text) =>
+      createRepairPlan(repair, [{ kind: 'endMoves', what, node: source.ref, how }]);
+    const finishPlan = planEnding(
+      'finish',
+      text('Slots {0} finish migrating to their target nodes', slotList),
+    );
+    const undoPlan = planEnding('undo', text('Slots {0} return to their owners', slotList));
     return {
       kind: 'choose',
       question: text('These slots are partly migrated. Finish or undo the migration?'),
-      ways: [
-        { name: 'finish', label: text('Finish: complete the migration'), plan: finish },
-        { name: 'undo', label: text('Undo: return the slots to their owners'), plan: undo },
+      strategies: [
+        { name: 'finish', label: text('Finish: complete the migration'), plan: finishPlan },
+        { name: 'undo', label: text('Undo: return the slots to their owners'), plan: undoPlan },
       ],
     };
   }
-  return planSlotOwners(repair, snapshot, keys);
+  return planSlotOwners(repair, snapshot, keyCounts);
 }
 
 /**
  * The owner of a slot that is in a regular migration: it is the only claimant and migrates the slot to one node, which
  * is importing it or already has some of its keys.
  */
-function plainSource(slot: number, masters: readonly Clustered[], keys: KeyCounts): Clustered | undefined {
-  const [owner, ...more] = claimants(slot, masters);
-  const going = owner?.view.open.find((o) => o.slot === slot && o.kind === 'migrating')?.peerId;
-  const [target, ...others] = masters.filter(
-    (m) =>
-      m.view.open.some((o) => o.slot === slot && o.kind === 'importing') ||
-      (m !== owner && (keys.get(m.node.id)?.get(slot) ?? 0) > 0),
+function findMigrationSource(
+  slot: number,
+  masters: readonly AddressedClusterMember[],
+  keyCounts: KeyCounts,
+): AddressedClusterMember | undefined {
+  const [owner, ...otherClaimants] = claimantsOf(slot, masters);
+  const targetId = owner?.view.open.find((o) => o.slot === slot && o.kind === 'migrating')?.peerId;
+  const [target, ...otherTargets] = masters.filter(
+    (master) =>
+      master.view.open.some((o) => o.slot === slot && o.kind === 'importing') ||
+      (master !== owner && (keyCounts.get(master.node.id)?.get(slot) ?? 0) > 0),
   );
-  const plain = more.length === 0 && others.length === 0 && going !== undefined && target?.self.id === going;
-  return plain ? owner : undefined;
+  const isRegularMigration =
+    otherClaimants.length === 0 &&
+    otherTargets.length === 0 &&
+    targetId !== undefined &&
+    target?.self.id === targetId;
+  return isRegularMigration ? owner : undefined;
 }
 
 /** The master with most keys of a slot, the first one on a tie; undefined if none has any. */
-function keyHolder(slot: number, among: readonly Clustered[], keys: KeyCounts): Clustered | undefined {
-  const countOn = ({ node }: Clustered): number => keys.get(node.id)?.get(slot) ?? 0;
-  return among.filter((one) => countOn(one) > 0).sort((a, b) => countOn(b) - countOn(a))[0];
+function masterWithMostKeys(
+  slot: number,
+  candidates: readonly AddressedClusterMember[],
+  keyCounts: KeyCounts,
+): AddressedClusterMember | undefined {
+  const countOn = ({ node }: AddressedClusterMember): number => keyCounts.get(node.id)?.get(slot) ?? 0;
+  return candidates.filter((one) => countOn(one) > 0).sort((a, b) => countOn(b) - countOn(a))[0];
 }
 
-const claimants = (slot: number, masters: readonly Clustered[]): Clustered[] =>
+const claimantsOf = (slot: number, masters: readonly AddressedClusterMember[]): AddressedClusterMember[] =>
   masters.filter((m) => includesSlot(m.self.slots, slot));
 
 /**
@@ -112,26 +143,29 @@ const claimants = (slot: number, masters: readonly Clustered[]): Clustered[] =>
  * master with most of its keys. Slots without keys are distributed evenly.
  * @returns cluster ids
  */
-function ownersFor(
+function chooseOwners(
   slots: readonly number[],
-  masters: readonly Clustered[],
-  keys: KeyCounts,
+  masters: readonly AddressedClusterMember[],
+  keyCounts: KeyCounts,
 ): Map<number, string> {
   const owners = new Map<number, string>();
-  const claimed = new Set<number>();
+  const claimedSlots = new Set<number>();
   for (const slot of slots) {
-    const among = claimants(slot, masters);
-    const owner = keyHolder(slot, among, keys) ?? among[0] ?? keyHolder(slot, masters, keys);
+    const slotClaimants = claimantsOf(slot, masters);
+    const owner =
+      masterWithMostKeys(slot, slotClaimants, keyCounts) ??
+      slotClaimants[0] ??
+      masterWithMostKeys(slot, masters, keyCounts);
     if (owner) owners.set(slot, owner.self.id);
-    if (among.length > 0) claimed.add(slot);
+    if (slotClaimants.length > 0) claimedSlots.add(slot);
   }
-  const given = [...owners].filter(([slot]) => !claimed.has(slot)).map(([, id]) => id);
-  const shares = masters.map((m) => ({
-    id: m.self.id,
-    has: countSlots(m.self.slots) + given.filter((id) => id === m.self.id).length,
+  const newOwnerIds = [...owners].filter(([slot]) => !claimedSlots.has(slot)).map(([, id]) => id);
+  const shares = masters.map((master) => ({
+    id: master.self.id,
+    slotCount: countSlots(master.self.slots) + newOwnerIds.filter((id) => id === master.self.id).length,
   }));
-  const empty = slots.filter((s) => !owners.has(s));
-  for (const [slot, id] of shareOut(empty, shares)) owners.set(slot, id);
+  const emptySlots = slots.filter((s) => !owners.has(s));
+  for (const [slot, id] of distributeSlots(emptySlots, shares)) owners.set(slot, id);
   return owners;
 }
 
@@ -139,22 +173,22 @@ function ownersFor(
  * Why these slots must not be assigned right now: a silent node may own them and hold their keys, or masters that do
  * not know each other may belong to two different clusters.
  */
-function ownershipObstacle(snapshot: TopologySnapshot, slots: readonly number[]): Text | undefined {
+function findOwnershipObstacle(snapshot: TopologySnapshot, slots: readonly number[]): Text | undefined {
   const masters = clusterMasters(snapshot);
   if (masters.length === 0) return text('No master is responding');
   for (const { node, view } of masters) {
-    const unknown = masters.find(({ self }) => !peersById(view).has(self.id));
-    if (unknown)
+    const unknownMaster = masters.find(({ self }) => !peersById(view).has(self.id));
+    if (unknownMaster)
       return text(
         '{0} does not know node {1}: connect them with CLUSTER MEET first',
         node.name,
-        unknown.node.name,
+        unknownMaster.node.name,
       );
   }
-  const answering = new Set(clusteredIn(snapshot).map((c) => c.self.id));
-  for (const { node, view } of clusteredIn(snapshot)) {
+  const respondingIds = new Set(sortedClusterMembersIn(snapshot).map((c) => c.self.id));
+  for (const { node, view } of sortedClusterMembersIn(snapshot)) {
     for (const peer of view.peers) {
-      if (answering.has(peer.id) || peer.slots.length === 0) continue;
+      if (respondingIds.has(peer.id) || peer.slots.length === 0) continue;
       if (slots.some((slot) => includesSlot(peer.slots, slot)))
         return text(
           '{0} reports that some of these slots belong to {1}, which is not responding and may hold their keys',
@@ -166,10 +200,10 @@ function ownershipObstacle(snapshot: TopologySnapshot, slots: readonly number[])
   return undefined;
 }
 
-interface Share {
+interface SlotShare {
   readonly id: string;
   /** How many slots it already has. */
-  readonly has: number;
+  readonly slotCount: number;
 }
 
 /**
@@ -178,87 +212,100 @@ interface Share {
  * @param slots in ascending order
  * @returns the master's id for each slot
  */
-export function shareOut(slots: readonly number[], masters: readonly Share[]): Map<number, string> {
-  const level = waterLevel(slots.length, masters);
+export function distributeSlots(
+  slots: readonly number[],
+  masters: readonly SlotShare[],
+): Map<number, string> {
+  const level = highestEvenLevel(slots.length, masters);
   // The remainder that cannot be divided evenly goes to the last ones.
-  const remainder = slots.length - costOf(level, masters);
-  const favored = masters
-    .filter(({ has }) => has <= level)
+  const remainder = slots.length - slotsNeededFor(level, masters);
+  const mastersWithExtraSlot = masters
+    .filter(({ slotCount }) => slotCount <= level)
     .reverse()
     .slice(0, remainder);
   const owners = new Map<number, string>();
   for (const master of masters) {
-    const need = Math.max(0, level - master.has) + (favored.includes(master) ? 1 : 0);
-    for (const slot of slots.slice(owners.size, owners.size + need)) owners.set(slot, master.id);
+    const neededCount =
+      Math.max(0, level - master.slotCount) + (mastersWithExtraSlot.includes(master) ? 1 : 0);
+    for (const slot of slots.slice(owners.size, owners.size + neededCount)) owners.set(slot, master.id);
   }
   return owners;
 }
 
 /** How many slots it takes to raise all masters that are below a share to it. */
-const costOf = (level: number, masters: readonly Share[]): number =>
-  masters.reduce((sum, { has }) => sum + Math.max(0, level - has), 0);
+const slotsNeededFor = (level: number, masters: readonly SlotShare[]): number =>
+  masters.reduce((sum, { slotCount }) => sum + Math.max(0, level - slotCount), 0);
 
 /** The highest share to which `count` slots can raise all masters that are below it. */
-function waterLevel(count: number, masters: readonly Share[]): number {
+function highestEvenLevel(count: number, masters: readonly SlotShare[]): number {
   let low = 0;
   let high = SLOT_COUNT;
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
-    if (costOf(middle, masters) <= count) low = middle;
+    if (slotsNeededFor(middle, masters) <= count) low = middle;
     else high = middle - 1;
   }
   return low;
 }
 
 /** Sends the keys that a master has in slots of other masters to them. No slot changes its owner. */
-export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: TopologySnapshot): Planned {
+export function planReturnKeys(repair: RepairOf<'returnKeys'>, snapshot: TopologySnapshot): RepairPlanResult {
   const masters = clusterMasters(snapshot);
   const holder = masters.find(({ node }) => node.id === repair.node);
-  const stranded = holder && strandedOn(holder.node);
-  if (!holder || !stranded) return noRepair(text('This problem no longer exists.'));
-  const counts = stranded.slots;
+  const strandedKeys = holder && strandedKeysOn(holder.node);
+  if (!holder || !strandedKeys) return refuseRepair(text('This problem no longer exists.'));
+  const counts = strandedKeys.slots;
   const slots = counts
-    ? rangesOf(counts.map(({ slot }) => slot))
-    : slotsWithout([[0, SLOT_COUNT - 1]], holder.self.slots);
+    ? toSlotRanges(counts.map(({ slot }) => slot))
+    : subtractSlots([[0, SLOT_COUNT - 1]], holder.self.slots);
   // An owner that is migrating a slot accepts no keys for it.
-  const open = slotsInBoth(rangesOf(openSlots(snapshot)), slots);
-  if (open.length > 0) return noRepair(text('The open slots {0} must be closed first.', formatSlots(open)));
+  const blockedSlots = intersectSlots(toSlotRanges(openSlots(snapshot)), slots);
+  if (blockedSlots.length > 0)
+    return refuseRepair(text('The open slots {0} must be closed first.', formatSlots(blockedSlots)));
   const shares = masters
-    .map((owner) => ({ owner, owned: slotsInBoth(slots, owner.self.slots) }))
-    .filter(({ owned }) => owned.length > 0);
-  const unserved = shares.reduce((left, { owned }) => slotsWithout(left, owned), slots);
+    .map((owner) => ({ owner, owned: intersectSlots(slots, owner.self.slots) }))
+    .filter(({ owned: ownedSlots }) => ownedSlots.length > 0);
+  const unserved = shares.reduce(
+    (remaining, { owned: ownedSlots }) => subtractSlots(remaining, ownedSlots),
+    slots,
+  );
   if (unserved.length > 0)
-    return noRepair(
+    return refuseRepair(
       text('No responding master owns slots {0}.', formatSlots(unserved)),
       undefined,
-      wakeSteps(snapshot.nodes),
+      startOrUnpauseSteps(snapshot.nodes),
     );
   // Keys that are sent to a master which is about to lose their slot would be deleted there.
-  const doubted = shares.flatMap(({ owner, owned }) =>
-    clusteredIn(snapshot).flatMap(({ view }) =>
-      slotsWithout(owned, view.peers.find(({ id }) => id === owner.self.id)?.slots ?? []),
+  const disputedSlots = shares.flatMap(({ owner, owned: ownedSlots }) =>
+    sortedClusterMembersIn(snapshot).flatMap(({ view }) =>
+      subtractSlots(ownedSlots, view.peers.find(({ id }) => id === owner.self.id)?.slots ?? []),
     ),
   );
-  if (doubted.length > 0)
-    return noRepair(text('The nodes must first agree on the owner of slots {0}.', formatSlots(doubted, 1)));
-  const steps = shares.map(({ owner, owned }): RepairStep => {
-    const keys = counts?.reduce((sum, one) => sum + (includesSlot(owned, one.slot) ? one.keys : 0), 0);
+  if (disputedSlots.length > 0)
+    return refuseRepair(
+      text('The nodes must first agree on the owner of slots {0}.', formatSlots(disputedSlots, 1)),
+    );
+  const steps = shares.map(({ owner, owned: ownedSlots }): RepairStep => {
+    const keyCount = counts?.reduce(
+      (sum, one) => sum + (includesSlot(ownedSlots, one.slot) ? one.keys : 0),
+      0,
+    );
     return {
       kind: 'returnKeys',
       what:
-        keys === undefined
+        keyCount === undefined
           ? text(
               '{0} looks for keys that belong to {1}, and transfers them',
               holder.node.name,
               owner.node.name,
             )
-          : text('{0} transfers {1} keys to {2}', holder.node.name, keys, owner.node.name),
-      node: holder.place,
-      owner: owner.place,
-      slots: owned,
-      areHidden: keys === undefined,
+          : text('{0} transfers {1} keys to {2}', holder.node.name, keyCount, owner.node.name),
+      node: holder.ref,
+      owner: owner.ref,
+      slots: ownedSlots,
+      areHidden: keyCount === undefined,
     };
   });
-  const givesUp = [text('A key that a client has deleted in the meantime reappears.')];
-  return { ...plan(repair, steps, givesUp), routine: givesUp };
+  const costs = [text('A key that a client has deleted in the meantime reappears.')];
+  return { ...createRepairPlan(repair, steps, costs), routineCosts: costs };
 }

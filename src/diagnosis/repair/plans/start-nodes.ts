@@ -1,111 +1,120 @@
 import { startableNodes } from '../../../core/model/capabilities';
 import type { Repair } from '../../../core/model/rules/remedy';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { holderName } from '../../../core/model/spec';
+import { networkHolderName } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
-import { keysOf, masterOf, observedRole } from '../../../core/model/topology';
+import { keyCountOf, masterOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { nodeByRef, nodeRef } from '../../../topologies/failover/failover-plan';
-import { failingOver, promotions, shardFor } from '../../../topologies/failover/plan-failover';
-import { promotedFirst } from '../../../topologies/start-stop/newest-copy/decision';
-import { lossByFollowing } from './discarded-data';
-import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
+import {
+  findFailingOverSentinel,
+  planPromotions,
+  shardFor,
+} from '../../../topologies/failover/plan-failover';
+import { promotedFirstMessage } from '../../../topologies/start-stop/newest-copy/decision';
+import { whyFollowingLosesData } from './discarded-data';
+import { createRepairPlan, type RepairOf, type RepairPlanResult, refuseRepair } from './repair-plan';
 import { promoteStep, type RepairStep } from './repair-step';
-import { followStep, masterPasswordSteps } from './replication';
-import { responds } from './step-condition';
+import { masterPasswordSteps, replicaOfStep } from './replication';
+import { nodeResponds } from './step-condition';
 
 /**
  * Starts stopped nodes, or unpauses paused ones. A master that would come back with less data than its replicas would
  * make them discard theirs, so one of them is promoted first.
- * @param outdated ids of the stopped nodes whose files lack recent writes
+ * @param outdatedNodeIds ids of the stopped nodes whose files lack recent writes
  */
-export function planWake(
+export function planStartNodes(
   repair: RepairOf<'startNodes' | 'unpauseNodes'>,
   snapshot: TopologySnapshot,
-  outdated: readonly string[],
-): Planned {
-  const how = repair.kind === 'startNodes' ? 'start' : 'unpause';
+  outdatedNodeIds: readonly string[],
+): RepairPlanResult {
+  const action = repair.kind === 'startNodes' ? 'start' : 'unpause';
   const nodes = snapshot.nodes.filter((n) => repair.nodes.includes(n.id));
-  const gone = nodes.find((n) => !n.container);
-  if (gone) return noRepair(text('{0} does not run in a container on this engine', gone.name));
-  const asleep = nodes.filter((n) => n.container?.state === (how === 'start' ? 'exited' : 'paused'));
-  if (asleep.length === 0) return noRepair(text('None of these nodes is stopped.'));
-  const demotions = asleep.flatMap((node) => (outdated.includes(node.id) && demotion(node, snapshot)) || []);
-  const busy = demotions.length > 0 ? failingOver(snapshot) : undefined;
-  if (busy !== undefined)
-    return noRepair(text('{0} is failing over: wait until the failover has finished', busy));
-  const others = asleep.filter((node) => !demotions.some((one) => one.node === node));
-  return plan(
+  const nodeWithoutContainer = nodes.find((n) => !n.container);
+  if (nodeWithoutContainer)
+    return refuseRepair(text('{0} does not run in a container on this engine', nodeWithoutContainer.name));
+  const nodesToStart = nodes.filter((n) => n.container?.state === (action === 'start' ? 'exited' : 'paused'));
+  if (nodesToStart.length === 0) return refuseRepair(text('None of these nodes is stopped.'));
+  const demotions = nodesToStart.flatMap(
+    (node) => (outdatedNodeIds.includes(node.id) && planDemotion(node, snapshot)) || [],
+  );
+  const failingOverName = demotions.length > 0 ? findFailingOverSentinel(snapshot) : undefined;
+  if (failingOverName !== undefined)
+    return refuseRepair(text('{0} is failing over: wait until the failover has finished', failingOverName));
+  const otherNodes = nodesToStart.filter((node) => !demotions.some((one) => one.node === node));
+  return createRepairPlan(
     repair,
-    [...demotions.flatMap(({ steps }) => steps), ...others.map((node) => wakeStep(node, how))],
-    demotions.flatMap(({ givesUp }) => givesUp),
+    [...demotions.flatMap(({ steps }) => steps), ...otherNodes.map((node) => startStep(node, action))],
+    demotions.flatMap(({ costs }) => costs),
   );
 }
 
 /** Creates what was removed from a topology. Which node starts first is decided once their files can be read. */
-export function planRebuild(repair: Repair, snapshot: TopologySnapshot): Planned {
+export function planRebuild(repair: Repair, snapshot: TopologySnapshot): RepairPlanResult {
   const { name, missing } = snapshot;
   const nodes = startableNodes(snapshot);
-  const [first] = nodes;
-  if (!missing || !first) return noRepair(text('This problem no longer exists.'));
-  const containers = [
+  const [firstNode] = nodes;
+  if (!missing || !firstNode) return refuseRepair(text('This problem no longer exists.'));
+  const containerNames = [
     ...nodes.flatMap(({ container }) => container?.name ?? []),
     ...missing.nodes.map(({ remains }) => remains.containerName),
   ];
-  const shown = [
+  const commandLines = [
     ...(missing.network ? [`docker network create ${name}`] : []),
-    ...(missing.holder ? [`docker create --name ${holderName(name)} …`] : []),
+    ...(missing.holder ? [`docker create --name ${networkHolderName(name)} …`] : []),
     ...missing.nodes.map(
       ({ remains }) => `docker create --name ${remains.containerName} --volume ${remains.volumeName}:/data …`,
     ),
-    `docker start ${containers.join(' ')}`,
+    `docker start ${containerNames.join(' ')}`,
   ];
-  return plan(repair, [{ kind: 'rebuild', what: text('Rebuilding {0}', name), node: nodeRef(first), shown }]);
+  return createRepairPlan(repair, [
+    { kind: 'rebuild', what: text('Rebuilding {0}', name), node: nodeRef(firstNode), shown: commandLines },
+  ]);
 }
 
-const wakeStep = (node: NodeSnapshot, how: 'start' | 'unpause'): RepairStep => ({
+const startStep = (node: NodeSnapshot, action: 'start' | 'unpause'): RepairStep => ({
   kind: 'start',
-  how,
-  what: how === 'start' ? text('Starting {0}', node.name) : text('Unpausing {0}', node.name),
+  how: action,
+  what: action === 'start' ? text('Starting {0}', node.name) : text('Unpausing {0}', node.name),
   node: nodeRef(node),
-  until: responds(node),
+  until: nodeResponds(node),
 });
 
 interface Demotion {
   readonly node: NodeSnapshot;
   readonly steps: readonly RepairStep[];
-  readonly givesUp: readonly Text[];
+  readonly costs: readonly Text[];
 }
 
 /** Brings a stopped master back as a replica; undefined if no replica of it has data to lose. */
-function demotion(node: NodeSnapshot, snapshot: TopologySnapshot): Demotion | undefined {
+function planDemotion(node: NodeSnapshot, snapshot: TopologySnapshot): Demotion | undefined {
   const replica = snapshot.nodes.find(
-    (n) => keysOf(n) > 0 && observedRole(n) === 'replica' && masterOf(n, snapshot) === node,
+    (n) => keyCountOf(n) > 0 && observedRole(n) === 'replica' && masterOf(n, snapshot) === node,
   );
   const shard = replica && shardFor(snapshot, replica.id);
-  const [promotion] = shard && !shard.master ? promotions(snapshot, shard, undefined) : [];
-  const master = promotion && nodeByRef(snapshot, promotion.to);
-  if (!promotion || !master) return undefined;
+  const [promotion] = shard && !shard.master ? planPromotions(snapshot, shard, undefined) : [];
+  const newMaster = promotion && nodeByRef(snapshot, promotion.to);
+  if (!promotion || !newMaster) return undefined;
   const steps = [
     { ...promoteStep('takeOver', promotion), isForStart: true as const },
-    wakeStep(node, 'start'),
+    startStep(node, 'start'),
   ];
-  const givesUp = [promotedFirst(node.name, master.name), ...promotion.givesUp];
+  const costs = [promotedFirstMessage(node.name, newMaster.name), ...promotion.losses];
   // Sentinels and cluster nodes turn a master that returns into a replica by themselves, and redirect its clients.
-  if (snapshot.shape !== 'replication') return { node, steps, givesUp };
-  const follow: RepairStep = {
-    ...followStep(node, promotion.to),
+  if (snapshot.shape !== 'replication') return { node, steps, costs };
+  const followNewMaster: RepairStep = {
+    ...replicaOfStep(node, promotion.to),
     // Without a configuration file, it starts as a master, and clients may have written to it since.
-    unless: (now) => lossByFollowing(node.id, master.id, now),
+    unless: (latest) => whyFollowingLosesData(node.id, newMaster.id, latest),
   };
   return {
     node,
-    steps: [...steps, ...masterPasswordSteps(node, master), follow],
-    givesUp: [
-      ...givesUp,
+    steps: [...steps, ...masterPasswordSteps(node, newMaster), followNewMaster],
+    costs: [
+      ...costs,
       text(
         'Clients must then write to {0}. Use {1} to make {2} master again.',
-        master.name,
+        newMaster.name,
         userAction('failover'),
         node.name,
       ),

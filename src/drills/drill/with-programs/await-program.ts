@@ -4,9 +4,9 @@ import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { dataNodes, observedRole } from '../../../core/model/topology';
-import { rest, waitWhile } from '../../../core/wait';
+import { cancelableDelay, waitWhile } from '../../../core/wait';
 import { NotYet, waitUntil } from '../../../topologies/nodes/wait';
-import { connectedPrograms, connectionCount, directClientNames } from '../../programs/connected-programs';
+import { connectionCount, directClientNames, listConnectedPrograms } from '../../programs/connected-programs';
 import type { ProgramTraffic } from '../../programs/forwarded/program-traffic';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { ProgramObserver } from '../../programs/observe-programs';
@@ -16,14 +16,14 @@ import { type DrillDeadline, steadyWaitEnd } from '../deadline';
 import type { DrillTimes } from './drill-programs';
 
 /** Time for a program that has begun to work to open its other connections, ms. */
-const STARTING_MS = 2000;
+const CONNECTION_GRACE_MS = 2000;
 
 /** How long a program may take to send its first command, unless the whole drill has a time limit. ms */
-export const firstCommandMs = (deadline: DrillDeadline | undefined): number =>
+export const firstCommandTimeoutMs = (deadline: DrillDeadline | undefined): number =>
   deadline ? Number.POSITIVE_INFINITY : 60_000;
 
 /** Where a program is expected to connect. */
-interface Destination {
+interface ProgramDestination {
   readonly monitor: Application['monitor'];
   readonly topology: TopologySnapshot;
   /** What passes through us, if the program was given such addresses. It may still dial the nodes. */
@@ -31,31 +31,41 @@ interface Destination {
 }
 
 /** How many connections other programs had before the awaited one was started. Their work says nothing about it. */
-interface ProgramsBefore extends Destination {
-  readonly listed: readonly ConnectedProgram[];
-  readonly forwarded: ReadonlyMap<ProgramTraffic, number>;
+interface ProgramBaseline extends ProgramDestination {
+  readonly listedPrograms: readonly ConnectedProgram[];
+  readonly forwardedConnectionCounts: ReadonlyMap<ProgramTraffic, number>;
 }
 
 /** To be called before a program is started. */
-export async function programsBefore({ monitor, topology, traffic }: Destination): Promise<ProgramsBefore> {
-  const listed = await connectedPrograms(monitor, dataNodes(topology).filter(observedRole));
-  const forwarded = new Map(traffic?.programs.map((program) => [program, program.connections.size]));
-  return { monitor, topology, traffic, listed, forwarded };
+export async function readProgramBaseline({
+  monitor,
+  topology,
+  traffic,
+}: ProgramDestination): Promise<ProgramBaseline> {
+  const listedPrograms = await listConnectedPrograms(monitor, dataNodes(topology).filter(observedRole));
+  const forwardedConnectionCounts = new Map(
+    traffic?.programs.map((program) => [program, program.connections.size]),
+  );
+  return { monitor, topology, traffic, listedPrograms, forwardedConnectionCounts };
 }
 
 /** How many connections the nodes listed for a program before the awaited one was started. */
-export function connectionsBefore({ listed }: ProgramsBefore, program: ProgramIdentity): number {
-  const isSame = (one: ConnectedProgram): boolean =>
+export function connectionsInBaseline({ listedPrograms }: ProgramBaseline, program: ProgramIdentity): number {
+  const isSameProgram = (one: ConnectedProgram): boolean =>
     one.isLibraryUnknown ? mayBeSameProgram(one, program) : programKey(one) === programKey(program);
-  return listed.filter(isSame).reduce((sum, one) => sum + connectionCount(one), 0);
+  return listedPrograms.filter(isSameProgram).reduce((sum, one) => sum + connectionCount(one), 0);
 }
 
 /** Whether a program has connected since `before`. Without `traffic`, only connections that are still open show. */
-export async function hasConnected(before: ProgramsBefore): Promise<boolean> {
-  const now = await programsBefore(before);
+export async function hasProgramConnected(baseline: ProgramBaseline): Promise<boolean> {
+  const current = await readProgramBaseline(baseline);
   return (
-    [...now.forwarded.keys()].some((one) => !before.forwarded.has(one)) ||
-    now.listed.some((one) => connectionsBefore(now, one) > connectionsBefore(before, one))
+    [...current.forwardedConnectionCounts.keys()].some(
+      (one) => !baseline.forwardedConnectionCounts.has(one),
+    ) ||
+    current.listedPrograms.some(
+      (one) => connectionsInBaseline(current, one) > connectionsInBaseline(baseline, one),
+    )
   );
 }
 
@@ -73,29 +83,31 @@ export interface StartingProgram {
  * @param next what the user can do if none does in time
  * @throws Failure if none does in time; Cancelled
  */
-export async function awaitProgram(
-  before: ProgramsBefore,
+export async function waitForProgram(
+  baseline: ProgramBaseline,
   next: Text,
   { signal, step, deadline }: OperationContext & DrillTimes,
 ): Promise<StartingProgram> {
-  const { monitor, topology, traffic } = before;
+  const { monitor, topology, traffic } = baseline;
   const { id, name, nodes } = topology;
   const what = text('Waiting for your program to use {0}', name);
   const observer = new ProgramObserver(monitor, id);
   const worksDirectly = async (): Promise<boolean> => {
-    const working = observer
-      .since(Date.now())
-      .filter((one) => wasObserved(one) && one.connections > connectionsBefore(before, one));
-    if (!traffic || working.length === 0) return working.length > 0;
-    const direct = await directClientNames(monitor, topology, traffic);
-    return working.some((program) => direct.has(program.name));
+    const workingPrograms = observer
+      .impactsSince(Date.now())
+      .filter((one) => wasObserved(one) && one.connections > connectionsInBaseline(baseline, one));
+    if (!traffic || workingPrograms.length === 0) return workingPrograms.length > 0;
+    const directNames = await directClientNames(monitor, topology, traffic);
+    return workingPrograms.some((program) => directNames.has(program.name));
   };
   const worksForwarded = (): boolean =>
-    traffic?.isSteady(
+    traffic?.hasSteadyProgram(
       Date.now(),
-      traffic.programs.filter((one) => one.connections.size > (before.forwarded.get(one) ?? -1)),
+      traffic.programs.filter(
+        (one) => one.connections.size > (baseline.forwardedConnectionCounts.get(one) ?? -1),
+      ),
     ) ?? false;
-  const test = async (): Promise<true | NotYet> =>
+  const checkProgramWorks = async (): Promise<true | NotYet> =>
     worksForwarded() ||
     (await worksDirectly()) ||
     new NotYet(
@@ -103,9 +115,9 @@ export async function awaitProgram(
         ? 'it sends commands too seldom, or they are refused'
         : 'it has not sent a command that reads, writes or subscribes',
     );
-  const isSteady = (): boolean => traffic?.isSteady(Date.now()) || observer.isSteady();
-  const awaitSteady = async (): Promise<string | undefined> => {
-    await rest(STARTING_MS, signal);
+  const isSteady = (): boolean => traffic?.hasSteadyProgram(Date.now()) || observer.hasSteadyProgram();
+  const waitUntilSteady = async (): Promise<string | undefined> => {
+    await cancelableDelay(CONNECTION_GRACE_MS, signal);
     // A program may read its settings long before it begins to work. The verdict says so if it never does.
     const now = Date.now();
     await waitWhile(() => !isSteady(), {
@@ -113,16 +125,23 @@ export async function awaitProgram(
       everyMs: 100,
       signal,
     });
-    const used = [...(traffic?.nodesInUse(Date.now()) ?? []), ...observer.nodesInUse()];
-    return used.find((one) => nodes.some((node) => node.name === one && observedRole(node) === 'master'));
+    const usedNodes = [...(traffic?.nodesInUse(Date.now()) ?? []), ...observer.nodesInUse()];
+    return usedNodes.find((one) =>
+      nodes.some((node) => node.name === one && observedRole(node) === 'master'),
+    );
   };
   try {
     step(what);
     await observer.start();
-    await waitUntil(what, test, { signal, timeoutMs: firstCommandMs(deadline), everyMs: 100, next });
+    await waitUntil(what, checkProgramWorks, {
+      signal,
+      timeoutMs: firstCommandTimeoutMs(deadline),
+      everyMs: 100,
+      next,
+    });
   } catch (error) {
     observer.stop();
     throw error;
   }
-  return { steady: awaitSteady().finally(() => observer.stop()) };
+  return { steady: waitUntilSteady().finally(() => observer.stop()) };
 }

@@ -1,5 +1,5 @@
 import type { Application } from '../../../core/application';
-import { hostPort } from '../../../core/model/connection-info';
+import { formatHostPort } from '../../../core/model/connection-info';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { refusalCounts } from '../../../core/model/parse/client-list';
 import { parseInfo } from '../../../core/model/parse/info';
@@ -9,15 +9,15 @@ import { dataNodes, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 
-type Variables = Readonly<Record<string, string>>;
+type EnvVariables = Readonly<Record<string, string>>;
 
-const JAVA = /^(?:javaw?|mvnw?|gradlew?)\b/i;
-const CONTAINER = /^(?:docker|podman)\b/i;
+const JAVA_COMMAND_PATTERN = /^(?:javaw?|mvnw?|gradlew?)\b/i;
+const CONTAINER_COMMAND_PATTERN = /^(?:docker|podman)\b/i;
 
 /** Never the URL itself, which may hold a password. */
-function whereToConnect(variables: Variables): Text {
+function describeAddress(variables: EnvVariables): Text {
   const { REDIS_HOST = '', REDIS_PORT, REDIS_SENTINELS, REDIS_SENTINEL_MASTER = '' } = variables;
-  const address = hostPort({ host: REDIS_HOST, port: Number(REDIS_PORT) });
+  const address = formatHostPort({ host: REDIS_HOST, port: Number(REDIS_PORT) });
   if (REDIS_SENTINELS)
     return text(
       'Your program has to ask the sentinels at {0} (REDIS_SENTINELS) for the master {1} (REDIS_SENTINEL_MASTER), which is now at {2} (REDIS_URL).',
@@ -33,7 +33,7 @@ function whereToConnect(variables: Variables): Text {
     : text('Your program has to connect to {0}, the address in the variable REDIS_URL.', address);
 }
 
-function whereContainersConnect({ REDIS_CONTAINER_URL }: Variables): Text {
+function describeContainerAddress({ REDIS_CONTAINER_URL }: EnvVariables): Text {
   return REDIS_CONTAINER_URL
     ? text(
         'From a container, the address is {0}: pass it the variable REDIS_CONTAINER_URL.',
@@ -48,18 +48,18 @@ function whereContainersConnect({ REDIS_CONTAINER_URL }: Variables): Text {
  * Tells a program that has not connected where to do so.
  * @param command its label @param variables those that it was started with
  */
-export function connectionHint(command: string, variables: Variables): Text {
-  const where = whereToConnect(variables);
-  const more = CONTAINER.test(command)
-    ? whereContainersConnect(variables)
-    : JAVA.test(command) &&
+export function connectionHint(command: string, variables: EnvVariables): Text {
+  const addressHint = describeAddress(variables);
+  const extraHint = CONTAINER_COMMAND_PATTERN.test(command)
+    ? describeContainerAddress(variables)
+    : JAVA_COMMAND_PATTERN.test(command) &&
       !variables.SPRING_DATA_REDIS_URL &&
       text('Spring Boot reads other variables, which “redis-topology-lab run --spring” sets.');
-  return (more && joinTexts([where, more], ' ')) || where;
+  return (extraHint && joinTexts([addressHint, extraHint], ' ')) || addressHint;
 }
 
 /** Most programs have connected by then, and the user has not yet waited long. ms */
-const HINT_AFTER_MS = 7000;
+const HINT_DELAY_MS = 7000;
 
 /** How to help a program that does not connect. */
 export interface ConnectionHelp {
@@ -86,9 +86,10 @@ export async function withConnectionHint<T>(
   let isOver = false;
   const timer = setTimeout(async () => {
     if (await isConnected()) return;
-    const where = await hint();
-    if (!isOver) warn(text('Still waiting: no connection from {0} has been seen yet. {1}', command, where));
-  }, HINT_AFTER_MS);
+    const addressHint = await hint();
+    if (!isOver)
+      warn(text('Still waiting: no connection from {0} has been seen yet. {1}', command, addressHint));
+  }, HINT_DELAY_MS);
   try {
     return await waiting.finally(() => {
       isOver = true;
@@ -99,35 +100,35 @@ export async function withConnectionHint<T>(
     if (!(error instanceof Failure || isOutOfTime) || (await isConnected())) throw error;
     const { what, why, next, remedies } =
       error instanceof Failure ? error : new Failure(text('Time ran out before the drill began'));
-    const unseen = text('No connection from {0} was seen. {1}', command, await hint());
+    const noConnectionHint = text('No connection from {0} was seen. {1}', command, await hint());
     throw new Failure(what, {
       why,
-      next: joinTexts([...(next ? [next] : []), unseen], ' '),
+      next: joinTexts([...(next ? [next] : []), noConnectionHint], ' '),
       remedies,
       cause: error,
     });
   }
 }
 
-const EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** A cluster client has long followed a redirection after this many looks. */
-const LOOKS = 4;
+const POLLS_UNTIL_CERTAIN = 4;
 
-const NEEDS_CLUSTER_CLIENT = text(
+const CLUSTER_CLIENT_ADVICE = text(
   'Use a cluster client, which follows MOVED to the master of each key. {0} has the code for your library.',
   userAction('connectionCode'),
 );
 
 /** Notices a starting program that talks to a cluster as if it were one server. */
-export class PlainClientWatch {
-  readonly #seen = new AbortController();
+export class NonClusterClientDetector {
+  readonly #detection = new AbortController();
   /** Aborted once that is certain. */
-  readonly seen: AbortSignal = this.#seen.signal;
+  readonly detected: AbortSignal = this.#detection.signal;
   #timer: NodeJS.Timeout | undefined;
-  #before = 0;
-  #last = 0;
-  #looks = 0;
+  #countAtStart = 0;
+  #lastCount = 0;
+  #consecutivePolls = 0;
 
   constructor(
     private readonly app: Application,
@@ -138,8 +139,8 @@ export class PlainClientWatch {
   /** To be called before the program is started. */
   async start(): Promise<void> {
     if (this.topology.shape !== 'cluster') return;
-    this.#before = await this.#count();
-    this.#timer = setInterval(() => void this.#look(), EVERY_MS);
+    this.#countAtStart = await this.#countRedirections();
+    this.#timer = setInterval(() => void this.#poll(), POLL_INTERVAL_MS);
   }
 
   /** The servers' counts do not tell whether a program follows, so they say nothing about one that works. */
@@ -153,34 +154,34 @@ export class PlainClientWatch {
   }
 
   /** Why the program has not got going; undefined if it is not because of redirections. */
-  async failure(command: string): Promise<Failure | undefined> {
-    const count = this.#timer ? (await this.#count()) - this.#before : 0;
+  async findFailure(command: string): Promise<Failure | undefined> {
+    const count = this.#timer ? (await this.#countRedirections()) - this.#countAtStart : 0;
     if (count <= 0) return undefined;
     return new Failure(text('{0} gets MOVED errors from the cluster, and does not follow them', command), {
-      next: NEEDS_CLUSTER_CLIENT,
+      next: CLUSTER_CLIENT_ADVICE,
     });
   }
 
-  async #look(): Promise<void> {
-    const count = (await this.#count()) - this.#before;
-    const goesOn = this.traffic ? count > 0 : count > this.#last;
-    this.#looks = goesOn ? this.#looks + 1 : 0;
-    this.#last = count;
-    if (this.#timer && this.#looks >= LOOKS) this.#seen.abort();
+  async #poll(): Promise<void> {
+    const count = (await this.#countRedirections()) - this.#countAtStart;
+    const isStillRedirected = this.traffic ? count > 0 : count > this.#lastCount;
+    this.#consecutivePolls = isStillRedirected ? this.#consecutivePolls + 1 : 0;
+    this.#lastCount = count;
+    if (this.#timer && this.#consecutivePolls >= POLLS_UNTIL_CERTAIN) this.#detection.abort();
   }
 
   /** How many redirections were not followed, or without forwarders, how many there were. Never rejects. */
-  async #count(): Promise<number> {
+  async #countRedirections(): Promise<number> {
     if (!this.traffic) return this.#countOnServers();
     const { programs, connections } = this.traffic;
-    const moved = programs.flatMap(({ refusals }) =>
+    const movedErrors = programs.flatMap(({ refusals }) =>
       [...refusals.values()].filter(({ code }) => code === 'MOVED'),
     );
-    const used = new Set([
-      ...[...moved, ...connections].map(({ node }) => node),
+    const usedNodes = new Set([
+      ...[...movedErrors, ...connections].map(({ node }) => node),
       ...programs.flatMap(({ workloads }) => [...workloads.values()].flatMap(({ node }) => node ?? [])),
     ]);
-    return used.size === 1 ? moved.reduce((sum, { times }) => sum + times, 0) : 0;
+    return usedNodes.size === 1 ? movedErrors.reduce((sum, { times }) => sum + times, 0) : 0;
   }
 
   async #countOnServers(): Promise<number> {

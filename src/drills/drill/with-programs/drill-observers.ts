@@ -1,33 +1,42 @@
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { observedRole } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
-import { disconnects, silences } from '../../faults/faults';
+import { faultDisconnects, faultSilences } from '../../faults/faults';
 import { directClientNames } from '../../programs/connected-programs';
 import type { ProgramEvidence } from '../../programs/evidence';
-import { forwardedEvidence, releasePrograms } from '../../programs/forwarded/forwarded-evidence';
+import { endFaultForPrograms, forwardedEvidence } from '../../programs/forwarded/forwarded-evidence';
 import { forwardedPositions, type ProgramPosition } from '../../programs/forwarded/program-positions';
 import type { TrafficLog } from '../../programs/forwarded/traffic-log';
 import { readKeyState } from '../../programs/forwarding';
-import type { KeyPlace, KeyState } from '../../programs/locks/watched-lock';
+import type { KeyLocation, KeyState } from '../../programs/locks/watched-lock';
 import type { MasterEndpoint } from '../../programs/master-endpoint';
-import { AWAY_MS, CALM_MS, ProgramObserver } from '../../programs/observe-programs';
-import type { OldConnections } from '../../programs/old-connections';
+import {
+  PROGRAM_SILENCE_TOLERANCE_MS,
+  ProgramObserver,
+  RECOVERY_STABLE_DURATION_MS,
+} from '../../programs/observe-programs';
+import type { OldConnectionsMode } from '../../programs/old-connections';
 import { wasObserved } from '../../programs/program-impact';
 import type { DrillPlan } from '../plan-drill';
-import { type DrillObserver, DrillPrograms, type DrillTimes, type WatchedFault } from './drill-programs';
+import {
+  type DrillObserver,
+  DrillProgramWatcher,
+  type DrillTimes,
+  type WatchedFault,
+} from './drill-programs';
 
 /** The programs whose connections pass through us during a drill. */
 export class ForwardedPrograms implements DrillObserver {
-  readonly calmMs = 0;
+  readonly stableMs = 0;
 
   constructor(
     private readonly traffic: TrafficLog,
     private readonly via: 'endpoint' | 'forwarder',
     protected readonly plan: WatchedFault,
-    private readonly readKey: (place: KeyPlace) => Promise<KeyState | undefined>,
+    private readonly readKey: (location: KeyLocation) => Promise<KeyState | undefined>,
   ) {}
 
-  get hasTakenOver(): boolean {
+  get hasFailedOver(): boolean {
     return this.traffic.recoveredAt <= Date.now();
   }
 
@@ -40,29 +49,31 @@ export class ForwardedPrograms implements DrillObserver {
     const now = Date.now();
     return (
       traffic.hasLateWork(now) ||
-      traffic.programs.some((one) => one.connections.size > 0 && !traffic.isSteady(now, [one]))
+      traffic.programs.some((one) => one.connections.size > 0 && !traffic.hasSteadyProgram(now, [one]))
     );
   }
 
-  needsWatching(): boolean {
+  needsLongerBaseline(): boolean {
     const { traffic } = this;
     const now = Date.now();
-    return traffic.programs.some((one) => traffic.isSteady(now, [one]) && one.trackers.needsWatching(now));
+    return traffic.programs.some(
+      (one) => traffic.hasSteadyProgram(now, [one]) && one.trackers.needsLongerBaseline(now),
+    );
   }
 
   async beforeFault(): Promise<void> {
     this.traffic.beginFault(this.plan.victim.name, Date.now(), this.plan.fault);
   }
 
-  beforeUndoing(wereHeld: boolean): void {
-    releasePrograms(this.traffic, Date.now(), wereHeld);
+  beforeUndoing(hadTimeToMove: boolean): void {
+    endFaultForPrograms(this.traffic, Date.now(), hadTimeToMove);
   }
 
   async beforeJudging(): Promise<void> {
-    const overdue = this.traffic.locks.watched.filter((lock) => lock.isOverdue(Date.now()));
+    const overdueLocks = this.traffic.locks.watchedLocks.filter((lock) => lock.isOverdue(Date.now()));
     await Promise.all(
-      overdue.map(async (lock) => {
-        lock.observed = await this.readKey(lock.place);
+      overdueLocks.map(async (lock) => {
+        lock.keyState = await this.readKey(lock.location);
       }),
     );
   }
@@ -82,7 +93,7 @@ export class ForwardedPrograms implements DrillObserver {
 export interface DrilledEndpoint {
   readonly endpoint: MasterEndpoint;
   /** For this drill only. */
-  readonly oldConnections?: OldConnections;
+  readonly oldConnections?: OldConnectionsMode;
   /** Aborted when the program has exited, so that there is nothing to wait for. */
   readonly exited?: AbortSignal;
 }
@@ -90,29 +101,32 @@ export interface DrilledEndpoint {
 /** The programs that use an endpoint during a drill, which decides what happens to their old connections. */
 export class EndpointPrograms extends ForwardedPrograms {
   readonly #endpoint: MasterEndpoint;
-  readonly #oldConnections: { readonly usual: OldConnections; readonly drilled: OldConnections };
+  readonly #oldConnections: {
+    readonly original: OldConnectionsMode;
+    readonly duringDrill: OldConnectionsMode;
+  };
 
   constructor({ endpoint, oldConnections = endpoint.oldConnections }: DrilledEndpoint, plan: WatchedFault) {
-    super(endpoint.traffic, 'endpoint', plan, (place) => endpoint.readKey(place));
+    super(endpoint.traffic, 'endpoint', plan, (location) => endpoint.readKey(location));
     this.#endpoint = endpoint;
-    this.#oldConnections = { usual: endpoint.oldConnections, drilled: oldConnections };
+    this.#oldConnections = { original: endpoint.oldConnections, duringDrill: oldConnections };
   }
 
   override beforeFault(): Promise<void> {
-    this.#endpoint.oldConnections = this.#oldConnections.drilled;
-    this.#endpoint.victim = this.plan.victim.name;
+    this.#endpoint.oldConnections = this.#oldConnections.duringDrill;
+    this.#endpoint.faultedNode = this.plan.victim.name;
     return super.beforeFault();
   }
 
   override stop(): void {
-    this.#endpoint.oldConnections = this.#oldConnections.usual;
-    this.#endpoint.victim = undefined;
+    this.#endpoint.oldConnections = this.#oldConnections.original;
+    this.#endpoint.faultedNode = undefined;
   }
 }
 
 /** The user's programs during a drill, as the nodes list them. */
 class SampledPrograms extends ProgramObserver implements DrillObserver {
-  readonly calmMs = CALM_MS;
+  readonly stableMs = RECOVERY_STABLE_DURATION_MS;
   /** Those that the fault affects. */
   readonly #masters: readonly NodeSnapshot[];
   #faultAt: number | undefined;
@@ -124,30 +138,35 @@ class SampledPrograms extends ProgramObserver implements DrillObserver {
     private readonly plan: DrillPlan,
     names?: ReadonlySet<string>,
   ) {
-    super(monitor, id, { isDisconnecting: disconnects(plan.fault), followsCommands: true, names });
-    const affected = [plan.victim.id, ...plan.neighbors];
-    this.#masters = nodes.filter((node) => affected.includes(node.id) && observedRole(node) === 'master');
+    super(monitor, id, { isDisconnecting: faultDisconnects(plan.fault), followsCommands: true, names });
+    const affectedIds = [plan.victim.id, ...plan.neighbors];
+    this.#masters = nodes.filter((node) => affectedIds.includes(node.id) && observedRole(node) === 'master');
   }
 
   hasIdlePrograms(): boolean {
-    return !this.since(Date.now()).every(wasObserved);
+    return !this.impactsSince(Date.now()).every(wasObserved);
   }
 
   async beforeFault(): Promise<void> {
     const { rescue, fault } = this.plan;
-    if (rescue.kind === 'failover' && silences(fault)) await this.expectSilence(this.#masters);
+    if (rescue.kind === 'failover' && faultSilences(fault)) await this.expectSilence(this.#masters);
     this.#faultAt = Date.now();
-    this.faultBegins(this.#masters.map(({ name }) => name));
+    this.beginFault(this.#masters.map(({ name }) => name));
   }
 
-  beforeUndoing(wereHeld: boolean): void {
-    this.faultEnds(this.#faultAt ?? Date.now(), wereHeld);
+  beforeUndoing(hadTimeToMove: boolean): void {
+    this.endFault(this.#faultAt ?? Date.now(), hadTimeToMove);
   }
 
-  evidence(isWary: boolean): ProgramEvidence[] {
-    const all = this.evidenceSince(this.#faultAt ?? Date.now(), isWary ? AWAY_MS : undefined);
+  evidence(countsShortPauses: boolean): ProgramEvidence[] {
+    const allEvidence = this.evidenceSince(
+      this.#faultAt ?? Date.now(),
+      countsShortPauses ? PROGRAM_SILENCE_TOLERANCE_MS : undefined,
+    );
     // Only a master that continues can still answer.
-    return silences(this.plan.fault) ? all : all.map((one) => ({ ...one, isLingering: false }));
+    return faultSilences(this.plan.fault)
+      ? allEvidence
+      : allEvidence.map((one) => ({ ...one, isLingering: false }));
   }
 
   positions(): ProgramPosition[] {
@@ -170,21 +189,21 @@ export function watchDrilledPrograms(
   monitor: ServerAccess,
   topology: TopologySnapshot,
   plan: DrillPlan,
-  through: DrilledPrograms = {},
+  sources: DrilledPrograms = {},
   { deadline, watchMs }: DrillTimes = {},
-): DrillPrograms {
-  const options = { deadline, watchMs, exited: through.exited };
-  const traffic = 'endpoint' in through ? through.endpoint.traffic : through.traffic;
-  if (!traffic) return new DrillPrograms(new SampledPrograms(monitor, topology, plan), plan, options);
-  const forwarded =
-    'endpoint' in through
-      ? new EndpointPrograms(through, plan)
-      : new ForwardedPrograms(traffic, 'forwarder', plan, (place) =>
-          readKeyState(monitor, topology.id, place),
+): DrillProgramWatcher {
+  const options = { deadline, watchMs, exited: sources.exited };
+  const traffic = 'endpoint' in sources ? sources.endpoint.traffic : sources.traffic;
+  if (!traffic) return new DrillProgramWatcher(new SampledPrograms(monitor, topology, plan), plan, options);
+  const forwardedPrograms =
+    'endpoint' in sources
+      ? new EndpointPrograms(sources, plan)
+      : new ForwardedPrograms(traffic, 'forwarder', plan, (location) =>
+          readKeyState(monitor, topology.id, location),
         );
-  const findOthers = async (): Promise<SampledPrograms | undefined> => {
+  const findDirectPrograms = async (): Promise<SampledPrograms | undefined> => {
     const names = await directClientNames(monitor, topology, traffic);
     return names.size > 0 ? new SampledPrograms(monitor, topology, plan, names) : undefined;
   };
-  return new DrillPrograms(forwarded, plan, { ...options, findOthers });
+  return new DrillProgramWatcher(forwardedPrograms, plan, { ...options, findOthers: findDirectPrograms });
 }

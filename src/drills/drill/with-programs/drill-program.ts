@@ -3,44 +3,44 @@ import { Cancelled, Failure, throwIfCancelled } from '../../../core/model/failur
 import type { DrillReport } from '../../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import type { OperationContext } from '../../../core/model/operation-context';
-import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
+import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { onlyMaster } from '../../../core/model/topology';
 import { faultNamed } from '../../faults/fault-options';
 import type { BackgroundProgram } from '../../programs/child-program';
-import type { ForwardedNodes } from '../../programs/forward-nodes';
-import { NOTICED_MS } from '../../programs/program-impact';
-import { type FinishRun, proposeDrill } from '../drill';
+import type { ForwardedAccess } from '../../programs/forward-nodes';
+import { MIN_NOTICEABLE_OUTAGE_MS } from '../../programs/program-impact';
+import { type AddProgramRun, proposeDrill } from '../drill';
 import type { DrillWork } from '../run-drill';
-import { runningDrills, trackedBy } from '../running-drills';
+import { runningDrills, withDrillTracker } from '../running-drills';
 import {
-  awaitProgram,
-  connectionsBefore,
-  firstCommandMs,
-  hasConnected,
-  programsBefore,
+  connectionsInBaseline,
+  firstCommandTimeoutMs,
+  hasProgramConnected,
+  readProgramBaseline,
   type StartingProgram,
+  waitForProgram,
 } from './await-program';
-import { type ConnectionHelp, PlainClientWatch, withConnectionHint } from './connection-hint';
+import { type ConnectionHelp, NonClusterClientDetector, withConnectionHint } from './connection-hint';
 import type { DrilledEndpoint, DrilledPrograms } from './drill-observers';
 import { markStillRunning } from './program-figures';
-import { RequestLoad, type RequestOptions } from './request-load';
+import { RequestLoad, type RequestLoadOptions } from './request-load';
 
 /** How long an offered URL may take to answer. Its server has said that it listens. ms */
-const OFFERED_URL_MS = 10_000;
+const OFFERED_URL_TIMEOUT_MS = 10_000;
 
 /** A program that is started for a drill. */
 export interface ProgramToDrill extends ConnectionHelp {
   /** Starts it with the addresses of `front`. @throws Failure */
   start(): Promise<BackgroundProgram>;
   /** What it is told to connect to instead of the nodes, if anything. */
-  readonly front: DrilledEndpoint | ForwardedNodes | undefined;
+  readonly proxy: DrilledEndpoint | ForwardedAccess | undefined;
   /** The title of its framework in the catalog, if the user has told us. */
   readonly builtWith?: string | undefined;
   /** Where it gets requests, if it is a web server. */
   readonly url: URL | undefined;
-  readonly requestOptions?: RequestOptions;
+  readonly requestOptions?: RequestLoadOptions;
   /** How to give a URL, for a program that does nothing without one. */
   readonly urlAdvice: Text;
   /** Asks for a URL while a program without one is idle. Undefined: go on waiting. @param until withdraws the question */
@@ -55,7 +55,7 @@ export type ProgramWork = OperationContext & Pick<DrillWork, 'deadline' | 'watch
 interface WorkingProgram extends StartingProgram {
   readonly through: DrilledPrograms;
   /** Waits for its last requests, and says how it is doing. */
-  readonly finish: FinishRun;
+  readonly finish: AddProgramRun;
 }
 
 /**
@@ -67,59 +67,59 @@ export async function withWorkingProgram<T>(
   topology: TopologySnapshot,
   program: ProgramToDrill,
   work: ProgramWork,
-  act: (program: WorkingProgram) => Promise<T>,
+  use: (program: WorkingProgram) => Promise<T>,
 ): Promise<T> {
-  const { command, start, front, url, urlAdvice, builtWith } = program;
-  const isEndpoint = front && 'endpoint' in front;
-  const traffic = isEndpoint ? front.endpoint.traffic : front?.forwarders.traffic;
-  traffic?.forgetEnded(Date.now());
-  const before = await programsBefore({ monitor: app.monitor, topology, traffic });
+  const { command, start, proxy, url, urlAdvice, builtWith } = program;
+  const isEndpoint = proxy && 'endpoint' in proxy;
+  const traffic = isEndpoint ? proxy.endpoint.traffic : proxy?.forwarders.traffic;
+  traffic?.forgetEndedPrograms(Date.now());
+  const baseline = await readProgramBaseline({ monitor: app.monitor, topology, traffic });
   throwIfCancelled(work.signal);
-  const plainClient = new PlainClientWatch(app, topology, traffic);
-  await plainClient.start();
+  const detector = new NonClusterClientDetector(app, topology, traffic);
+  await detector.start();
   const { exited, stop } = await start().catch((error: unknown) => {
-    plainClient.stop();
+    detector.stop();
     throw error;
   });
   let load = url && new RequestLoad(url, program.requestOptions);
-  const awaitWork = async (): Promise<StartingProgram> => {
-    const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, plainClient.seen]) };
+  const waitForWork = async (): Promise<StartingProgram> => {
+    const untilExit = { ...work, signal: AbortSignal.any([work.signal, exited, detector.detected]) };
     if (!load) {
-      const wait = (ended: AbortSignal): Promise<StartingProgram> =>
-        awaitProgram(before, urlAdvice, { ...work, signal: AbortSignal.any([untilExit.signal, ended]) });
-      const first = await workOrUrl(wait, program);
-      if (!(first instanceof URL)) return first;
-      load = new RequestLoad(first, program.requestOptions);
+      const waitUnlessAborted = (ended: AbortSignal): Promise<StartingProgram> =>
+        waitForProgram(baseline, urlAdvice, { ...work, signal: AbortSignal.any([untilExit.signal, ended]) });
+      const programOrUrl = await waitForWorkOrUrl(waitUnlessAborted, program);
+      if (!(programOrUrl instanceof URL)) return programOrUrl;
+      load = new RequestLoad(programOrUrl, program.requestOptions);
     }
-    await load.start(url ? firstCommandMs(work.deadline) : OFFERED_URL_MS, untilExit);
-    return awaitProgram(before, text('Choose a URL that makes your program use Redis.'), untilExit);
+    await load.start(url ? firstCommandTimeoutMs(work.deadline) : OFFERED_URL_TIMEOUT_MS, untilExit);
+    return waitForProgram(baseline, text('Choose a URL that makes your program use Redis.'), untilExit);
   };
   let wasCanceled = false;
-  const finish: FinishRun = async (result) => {
+  const finish: AddProgramRun = async (result) => {
     wasCanceled = work.signal.aborted;
-    const early = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
+    const earlyRecoverySignal = result.demotedEarly ? AbortSignal.any([work.signal, exited]) : undefined;
     const { at, lastedMs } = result;
     const hasHung = lastedMs !== undefined && result.programs?.some(({ hung }) => hung);
     const requests = wasCanceled
       ? undefined
-      : await load?.finish(at, early, hasHung ? at + lastedMs : undefined);
+      : await load?.finish(at, earlyRecoverySignal, hasHung ? at + lastedMs : undefined);
     const exitCode = exited.aborted ? Number(exited.reason) : undefined;
     const run = { command, requests, exitCode, ...(wasCanceled && { canceled: true }) };
-    const withRequests = (one: ProgramImpact): ProgramImpact =>
-      requests?.endedLimited ? withRateLimit(one, requests.summary.longestOutageMs) : one;
-    const programs = result.programs?.map((one) =>
-      one.command || connectionsBefore(before, one) === 0
-        ? { ...withRequests(markStillRunning(one, run)), ...(builtWith && { builtWith }) }
-        : one,
+    const withRequests = (impact: ProgramImpact): ProgramImpact =>
+      requests?.endedLimited ? withRateLimit(impact, requests.summary.longestOutageMs) : impact;
+    const programs = result.programs?.map((impact) =>
+      impact.command || connectionsInBaseline(baseline, impact) === 0
+        ? { ...withRequests(markStillRunning(impact, run)), ...(builtWith && { builtWith }) }
+        : impact,
     );
     return { ...result, programs, run };
   };
   let unusable: { readonly isIdle: boolean } | undefined;
   const explainExit = async (error: unknown): Promise<never> => {
     if (work.signal.aborted) throw error;
-    const redirected = await plainClient.failure(command);
-    unusable = { isIdle: !redirected && !exited.aborted };
-    if (redirected || !exited.aborted) throw redirected ?? error;
+    const redirectionFailure = await detector.findFailure(command);
+    unusable = { isIdle: !redirectionFailure && !exited.aborted };
+    if (redirectionFailure || !exited.aborted) throw redirectionFailure ?? error;
     throw new Failure(text('{0} exited with code {1} before the drill began', command, exited.reason), {
       next: text(
         'A drill needs a program that keeps running and using the topology until the program is told to stop.',
@@ -128,46 +128,46 @@ export async function withWorkingProgram<T>(
   };
   try {
     const isConnected = async (): Promise<boolean> =>
-      (await plainClient.failure(command)) !== undefined || hasConnected(before);
-    const waiting = awaitWork().catch(explainExit);
+      (await detector.findFailure(command)) !== undefined || hasProgramConnected(baseline);
+    const waiting = waitForWork().catch(explainExit);
     const starting = await withConnectionHint(waiting, program, isConnected, work.signal);
-    plainClient.noteWorking();
-    const steady = starting.steady.catch(explainExit).finally(() => plainClient.stop());
+    detector.noteWorking();
+    const steady = starting.steady.catch(explainExit).finally(() => detector.stop());
     // It may reject before `act` awaits it, or after `act` has failed for a reason of its own.
     steady.catch(() => {});
-    const through = isEndpoint ? { ...front, exited } : { traffic, exited };
-    const result = await act({ steady, finish, through });
+    const through = isEndpoint ? { ...proxy, exited } : { traffic, exited };
+    const result = await use({ steady, finish, through });
     // A program that was given no time to come back cannot be judged.
     if (wasCanceled) throw new Cancelled();
     return result;
   } finally {
     // Before it is stopped, which would look like an exit of its own.
     if (unusable) program.noteUnusable?.(unusable.isIdle);
-    plainClient.stop();
+    detector.stop();
     load?.stop();
     await stop();
   }
 }
 
 /** Waits for a program to work by itself, or for the user to give it a URL, and ends whichever is left. */
-async function workOrUrl(
+async function waitForWorkOrUrl(
   wait: (ended: AbortSignal) => Promise<StartingProgram>,
   { offerUrl }: ProgramToDrill,
 ): Promise<StartingProgram | URL> {
-  const waiting = new AbortController();
-  const asking = new AbortController();
-  const working = wait(waiting.signal);
+  const waitController = new AbortController();
+  const offerController = new AbortController();
+  const working = wait(waitController.signal);
   if (!offerUrl) return working;
-  const answered = offerUrl(asking.signal).then<StartingProgram | URL>((url) => url ?? working);
-  const first = await Promise.race([working, answered]).finally(() => asking.abort());
-  if (first instanceof URL) {
-    waiting.abort();
+  const offeredUrl = offerUrl(offerController.signal).then<StartingProgram | URL>((url) => url ?? working);
+  const programOrUrl = await Promise.race([working, offeredUrl]).finally(() => offerController.abort());
+  if (programOrUrl instanceof URL) {
+    waitController.abort();
     await Promise.allSettled([working.then(({ steady }) => steady)]);
   }
-  return first;
+  return programOrUrl;
 }
 
-interface ProgramDrill {
+interface ProgramDrillOptions {
   readonly fault: string;
   readonly holdMs?: number;
   /** The master to break, whether or not the program uses it. */
@@ -179,31 +179,32 @@ export async function drillProgram(
   app: Application,
   topology: TopologySnapshot,
   program: ProgramToDrill,
-  { fault, holdMs, victim }: ProgramDrill,
+  { fault, holdMs, victim }: ProgramDrillOptions,
   operation: ProgramWork,
   report?: (line: Text) => void,
 ): Promise<DrillReport> {
-  if (runningDrills.of(topology.id))
+  if (runningDrills.get(topology.id))
     throw new Failure(text('A failure drill on {0} is already running', topology.name), {
       remedies: ['retry'],
     });
-  const begun = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
-  return runningDrills.track(topology.id, begun, (tracker) => {
-    const work = trackedBy(tracker, operation);
+  const initialState = { stage: 'starting', fault: faultNamed(fault), command: program.command } as const;
+  return runningDrills.track(topology.id, initialState, (tracker) => {
+    const work = withDrillTracker(tracker, operation);
     return withWorkingProgram(app, topology, program, work, async ({ steady, through, finish }) => {
       // The drill can prepare itself already, unless it has to choose a master or would sample the program's start.
-      const used = onlyMaster(topology) && program.front ? undefined : await steady;
-      const node = victim ?? used;
+      const usedMaster = onlyMaster(topology) && program.proxy ? undefined : await steady;
+      const node = victim ?? usedMaster;
       const proposal = await proposeDrill(app, topology, { node, fault, holdMs, finish }, through);
-      const starting = { ...work, programStarted: steady };
-      return proposal.run(starting, report);
+      const drillWork = { ...work, programStarted: steady };
+      return proposal.run(drillWork, report);
     });
   });
 }
 
 /** Consumers and subscribers wait whether or not there are requests. */
-const needsNoRequest = (work: string): boolean =>
-  /^[PS]?SUBSCRIBE\b/.test(work) || KNOWN_WAITING.has(work.replace(/ .*/, '').toLowerCase());
+const needsNoRequest = (workLabel: string): boolean =>
+  /^[PS]?SUBSCRIBE\b/.test(workLabel) ||
+  KNOWN_BLOCKING_COMMANDS.has(workLabel.replace(/ .*/, '').toLowerCase());
 
 /**
  * A server that turns our requests away has no reason to do their work, so its absence proves nothing. Errors, hangs and
@@ -214,7 +215,7 @@ export function withRateLimit(program: ProgramImpact, outageMs: number): Program
   const { ending, missingWork = [], hasExited, hung, stuckLocks } = program;
   const hasOtherCause = ending === 'refused' || ending === 'silent' || hasExited || hung || stuckLocks;
   if (hasOtherCause || missingWork.length === 0 || missingWork.some(needsNoRequest)) return program;
-  const silentMs = outageMs >= NOTICED_MS ? outageMs : 0;
+  const silentMs = outageMs >= MIN_NOTICEABLE_OUTAGE_MS ? outageMs : 0;
   return {
     ...program,
     ...(program.outcome === 'gone' && { outcome: silentMs > 0 ? 'back' : 'unaffected', silentMs, fromMs: 0 }),

@@ -2,29 +2,29 @@ import { stripVTControlCharacters } from 'node:util';
 import { parseRequestUrl } from './request-load';
 
 /** A server that listens on one of these is reached as `localhost`. */
-const EVERY_ADDRESS = ['0.0.0.0', '[::]'];
+const WILDCARD_HOSTS = ['0.0.0.0', '[::]'];
 
-const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
+const LOOPBACK_PATTERN = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 /** How much of an unfinished line is kept: a progress bar may never end its line. */
-const MAX_LINE = 2000;
+const MAX_LINE_LENGTH = 2000;
 
 /** The first URL in a line that leads to this machine. Others are links, for example to a framework's manual. */
 function localUrlIn(line: string): URL | undefined {
-  for (const [word] of stripVTControlCharacters(line).matchAll(/https?:\/\/[!#-&(-;=?-_a-~]+/g)) {
-    const url = parseRequestUrl(word.replace(/[.,;:!)]+$/, ''));
-    if (url && EVERY_ADDRESS.includes(url.hostname)) url.hostname = 'localhost';
-    if (url && LOOPBACK.test(url.hostname)) return url;
+  for (const [candidate] of stripVTControlCharacters(line).matchAll(/https?:\/\/[!#-&(-;=?-_a-~]+/g)) {
+    const url = parseRequestUrl(candidate.replace(/[.,;:!)]+$/, ''));
+    if (url && WILDCARD_HOSTS.includes(url.hostname)) url.hostname = 'localhost';
+    if (url && LOOPBACK_PATTERN.test(url.hostname)) return url;
   }
   return undefined;
 }
 
 /** Returns a reader for one output of a program, which reports the local URLs in it. A line may arrive in pieces. */
-export function printedUrlReader(found: (url: URL) => void): (output: string) => void {
+export function printedUrlReader(onUrl: (url: URL) => void): (output: string) => void {
   let unfinished = '';
   return (output) => {
     const lines = (unfinished + output).split(/[\r\n]/);
-    unfinished = (lines.pop() ?? '').slice(-MAX_LINE);
-    for (const url of lines.flatMap((line) => localUrlIn(line) ?? [])) found(url);
+    unfinished = (lines.pop() ?? '').slice(-MAX_LINE_LENGTH);
+    for (const url of lines.flatMap((line) => localUrlIn(line) ?? [])) onUrl(url);
   };
 }

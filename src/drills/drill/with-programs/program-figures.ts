@@ -1,18 +1,18 @@
-import { exactDuration, formatCount, formatDuration } from '../../../core/model/format';
-import type { DrillResult, ProgramRun, Requests } from '../../../core/model/observed/drill-report';
+import { formatCount, formatDuration, formatExactDuration } from '../../../core/model/format';
+import type { DrillOutcome, ProgramRun, RequestReport } from '../../../core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import {
-  countRange,
-  NOTICED_MS,
+  compareImpactsWorstFirst,
+  formatCountRange,
+  MIN_NOTICEABLE_OUTAGE_MS,
   programVerdict,
   wasObserved,
-  worstFirst,
 } from '../../programs/program-impact';
-import { programsOutcome } from '../../programs/programs-outcome';
+import { summarizePrograms } from '../../programs/programs-outcome';
 
 /** A request that takes this long is slow. ms */
-export const SLOW_REQUEST_MS = 1000;
+export const REQUEST_LATENCY_TOLERANCE_MS = 1000;
 
 /** Notes on a program that this run started whether the run is still going, so that its advice does not guess. */
 export const markStillRunning = (program: ProgramImpact, { command, exitCode }: ProgramRun): ProgramImpact =>
@@ -30,11 +30,11 @@ const runProblems = ({ command, exitCode, requests }: ProgramRun): Text[] => [
 export function headlineSentences(programs: readonly ProgramImpact[], run: ProgramRun | undefined): Text[] {
   const problems = run ? runProblems(run) : [];
   return programs.some((one) => programVerdict(one) === 'failed')
-    ? [programsOutcome(programs), ...problems]
-    : [...problems, programsOutcome(programs)];
+    ? [summarizePrograms(programs), ...problems]
+    : [...problems, summarizePrograms(programs)];
 }
 
-export function describeRequests({ url, summary }: Requests): Text {
+export function describeRequests({ url, summary }: RequestReport): Text {
   const { sent, failed, slow, longestOutageMs, limited } = summary;
   const counts = text(
     'Of {0} requests to {1}, {2} failed and {3} took more than {4}.',
@@ -42,9 +42,9 @@ export function describeRequests({ url, summary }: Requests): Text {
     url,
     formatCount(failed),
     formatCount(slow),
-    exactDuration(SLOW_REQUEST_MS),
+    formatExactDuration(REQUEST_LATENCY_TOLERANCE_MS),
   );
-  const more = [
+  const details = [
     ...(longestOutageMs > 0
       ? [text('The longest wait for a successful request was {0}.', formatDuration(longestOutageMs))]
       : []),
@@ -57,61 +57,61 @@ export function describeRequests({ url, summary }: Requests): Text {
         ]
       : []),
   ];
-  return (more.length > 0 && joinTexts([counts, ...more], ' ')) || counts;
+  return (details.length > 0 && joinTexts([counts, ...details], ' ')) || counts;
 }
 
 /** The programs about which a drill says something, the worst first. */
-export const judgedPrograms = ({ programs = [] }: Pick<DrillResult, 'programs'>): ProgramImpact[] =>
-  programs.filter(wasObserved).sort(worstFirst);
+export const judgedPrograms = ({ programs = [] }: Pick<DrillOutcome, 'programs'>): ProgramImpact[] =>
+  programs.filter(wasObserved).sort(compareImpactsWorstFirst);
 
-export type Grade = 'passed' | 'failed' | 'unknown';
+export type DrillGrade = 'passed' | 'failed' | 'unknown';
 
-export const GRADE_WORDS: Readonly<Record<Grade, Text>> = {
+export const GRADE_LABELS: Readonly<Record<DrillGrade, Text>> = {
   passed: text('Passed'),
   failed: text('Failed'),
   unknown: text('Not proven'),
 };
 
 /** Whether the user's programs got through a drill. They only pass if the topology has recovered too. */
-export function programsGrade(drill: DrillResult): Grade {
+export function programsGrade(drill: DrillOutcome): DrillGrade {
   const verdicts = judgedPrograms(drill).map(programVerdict);
   if (verdicts.includes('failed') || (drill.run && runProblems(drill.run).length > 0)) return 'failed';
-  const isOpen =
+  const isUnproven =
     verdicts.length === 0 || verdicts.includes('unknown') || drill.trouble || drill.run?.canceled;
-  return isOpen ? 'unknown' : 'passed';
+  return isUnproven ? 'unknown' : 'passed';
 }
 
-export const programsHeadline = (drill: Pick<DrillResult, 'programs' | 'run'>): Text =>
-  joinTexts(headlineSentences(drill.programs ?? [], drill.run), ' ') ?? programsOutcome([]);
+export const programsHeadline = (drill: Pick<DrillOutcome, 'programs' | 'run'>): Text =>
+  joinTexts(headlineSentences(drill.programs ?? [], drill.run), ' ') ?? summarizePrograms([]);
 
 /** The longest interruption of any program, ms. */
-export const longestInterruption = (drill: DrillResult): number =>
+export const longestInterruptionMs = (drill: DrillOutcome): number =>
   Math.max(0, ...judgedPrograms(drill).map(({ silentMs }) => silentMs));
 
 /** If a program had not come back, its interruption is only known to be longer than what was seen. */
-export function interruptionFigure(drill: DrillResult): Text {
+export function describeInterruption(drill: DrillOutcome): Text {
   const programs = judgedPrograms(drill);
-  const longest = longestInterruption(drill);
+  const longest = longestInterruptionMs(drill);
   if (programs.some(({ outcome }) => outcome === 'gone'))
     return text('more than {0}', formatDuration(longest));
   if (longest > 0) return text('{0}', formatDuration(longest));
   return text(
     'less than {0}',
-    formatDuration(Math.max(...programs.map(({ pauseMs = NOTICED_MS }) => pauseMs))),
+    formatDuration(Math.max(...programs.map(({ pauseMs = MIN_NOTICEABLE_OUTAGE_MS }) => pauseMs))),
   );
 }
 
 /** The writes that all programs lost together. */
-export function lossFigure(drill: DrillResult): Text {
+export function describeLostWrites(drill: DrillOutcome): Text {
   const programs = judgedPrograms(drill);
   const certain = programs.reduce((sum, { lostWrites = 0 }) => sum + lostWrites, 0);
   const possible = programs.reduce((sum, { possiblyLostWrites = 0 }) => sum + possiblyLostWrites, 0);
   if (programs.every(({ lostWrites }) => lostWrites !== undefined))
-    return text('{0}', countRange(certain, possible));
+    return text('{0}', formatCountRange(certain, possible));
   return certain > 0 ? text('{0} or more', formatCount(certain)) : text('unknown');
 }
 
-export function failedRequestsFigure({ run }: DrillResult): Text | undefined {
+export function describeFailedRequests({ run }: DrillOutcome): Text | undefined {
   const summary = run?.requests?.summary;
   return summary && text('{0} of {1}', formatCount(summary.failed), formatCount(summary.sent));
 }

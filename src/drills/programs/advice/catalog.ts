@@ -58,49 +58,58 @@ export const CLIENT_LIBRARIES: readonly ClientLibrary[] = [
 ];
 
 /** What a program is built with. Old servers and many libraries do not tell, and its advice is then general. */
-export interface Recognized {
+export interface RecognizedStack {
   readonly library: ClientLibrary | undefined;
   readonly framework: Framework | undefined;
   /** Frameworks that it may be instead, because their traffic looks the same. */
   readonly lookalikes: readonly Framework[];
 }
 
-function fits(
-  { reportsAs, signs }: Pick<CatalogEntry, 'reportsAs' | 'signs'>,
+function matchesEntry(
+  { libNamePattern, extraPatterns }: Pick<CatalogEntry, 'libNamePattern' | 'extraPatterns'>,
   program: ProgramImpact,
   work: readonly string[],
 ): boolean {
   const { name, command = '', library } = program;
-  if (!reportsAs.test(library)) return false;
-  return !signs || signs.name?.test(name || command) === true || work.some((one) => signs.command?.test(one));
+  if (!libNamePattern.test(library)) return false;
+  return (
+    !extraPatterns ||
+    extraPatterns.name?.test(name || command) === true ||
+    work.some((one) => extraPatterns.command?.test(one))
+  );
 }
 
-export function recognize(program: ProgramImpact): Recognized {
+export function recognizeStack(program: ProgramImpact): RecognizedStack {
   const { name, work = [], clients = [], missingWork = [], lostCommands = [], waited = [] } = program;
-  const lost = lostCommands.map(({ command }) => command);
-  const all = [...work, ...clients.flatMap((client) => client.work), ...missingWork, ...lost];
-  const stuck = waited.flatMap((one) => (one.on === 'oldMaster' && one.work) || []);
+  const lostWork = lostCommands.map(({ command }) => command);
+  const allWork = [...work, ...clients.flatMap((client) => client.work), ...missingWork, ...lostWork];
+  const stuckWork = waited.flatMap((one) => (one.on === 'oldMaster' && one.work) || []);
   // The process may have another client of the same library, of which the framework knows nothing.
-  const own = stuck.length > 0 ? stuck : all;
-  const mayBe = ({ maybe }: Framework): boolean => maybe !== undefined && fits(maybe, program, own);
-  const isProven = ({ proof }: Framework): boolean =>
-    !proof || own.length === 0 || [...all, ...stuck].some((one) => proof.test(one));
-  const [framework, ...alike] = FRAMEWORKS.filter(
-    (one) => (fits(one, program, own) && isProven(one)) || (one.title === program.builtWith && mayBe(one)),
+  const relevantWork = stuckWork.length > 0 ? stuckWork : allWork;
+  const mayMatch = ({ ambiguousMatch }: Framework): boolean =>
+    ambiguousMatch !== undefined && matchesEntry(ambiguousMatch, program, relevantWork);
+  const isProven = ({ uniqueCommand }: Framework): boolean =>
+    !uniqueCommand ||
+    relevantWork.length === 0 ||
+    [...allWork, ...stuckWork].some((one) => uniqueCommand.test(one));
+  const [framework, ...otherMatches] = FRAMEWORKS.filter(
+    (one) =>
+      (matchesEntry(one, program, relevantWork) && isProven(one)) ||
+      (one.title === program.builtWith && mayMatch(one)),
   );
   const library =
-    CLIENT_LIBRARIES.find((one) => fits(one, program, all)) ??
+    CLIENT_LIBRARIES.find((one) => matchesEntry(one, program, allWork)) ??
     framework?.client ??
     (program.library === '' && bullQueueOf(name) ? IOREDIS : undefined);
   const lookalikes = framework
-    ? alike.filter(({ signs }) => signs === framework.signs)
-    : FRAMEWORKS.filter((one) => mayBe(one) || fits(one, program, own));
+    ? otherMatches.filter(({ extraPatterns }) => extraPatterns === framework.extraPatterns)
+    : FRAMEWORKS.filter((one) => mayMatch(one) || matchesEntry(one, program, relevantWork));
   return { library, framework, lookalikes };
 }
 
 /** The title of the framework or else the library of a program, if it has only one. */
-export function builtWith(program: ProgramImpact): string | undefined {
-  const { framework, library } = recognize(program);
+export function stackTitleOf(program: ProgramImpact): string | undefined {
+  const { framework, library } = recognizeStack(program);
   if (framework) return framework.title;
-  return library?.signs || (program.clients?.length ?? 0) > 1 ? undefined : library?.title;
+  return library?.extraPatterns || (program.clients?.length ?? 0) > 1 ? undefined : library?.title;
 }

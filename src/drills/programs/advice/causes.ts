@@ -1,69 +1,85 @@
 import { formatCount } from '../../../core/model/format';
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
-import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
+import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { fitsPattern } from '../../../core/model/slots/key-names';
 import type { Shape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
-import { countRange, workList } from '../program-impact';
+import type { AdviceStep, ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
+import { formatCountRange, formatWorkList } from '../program-impact';
 import type { AdvisedClient } from './failed-clients';
-import { oldMasterFixes, otherWaits, reasons, TRACKS_IN_VAIN, tracksMaster } from './waiting-advice';
+import {
+  explanationFixes,
+  nonClientWaitFixes,
+  oldMasterFixes,
+  TRACKS_MASTER_BUT_STUCK_REASON,
+  tracksMaster,
+} from './waiting-advice';
 
 /** Why a program failed, with the code of its client library that cures it. */
-export function fixesOf(client: AdvisedClient): Fix[] {
+export function findClientFixes(client: AdvisedClient): AdviceStep[] {
   const { program, library } = client;
   const { ending, refusals, node } = program;
   const code =
     ending === 'refused' ? refusals.findLast((one) => one.node === node && !one.doubtful)?.code : undefined;
-  const facts = [...losses(program), ...locks(program), ...otherWaits(program), ...tooQuiet(program)];
-  if (ending === 'disconnected') return [...facts, disconnected(client)];
-  if (code === 'READONLY' || code === 'MOVED') return [...facts, ...crashed(client), ...misdirected(client)];
-  const leaving = oldMasterFixes(client);
+  const generalFixes = [
+    ...lostCommandFixes(program),
+    ...stuckLockFixes(program),
+    ...nonClientWaitFixes(program),
+    ...idleProgramFixes(program),
+  ];
+  if (ending === 'disconnected') return [...generalFixes, disconnectionFix(client)];
+  if (code === 'READONLY' || code === 'MOVED')
+    return [...generalFixes, ...crashFixes(client), ...wrongNodeFixes(client)];
+  const masterFixes = oldMasterFixes(client);
   // The advice of `forgottenState` is a guess. If there is code for a certain cause, the guess is shown only as a detail.
-  const isDetail = leaving.some(({ line }) => line);
+  const isDetail = masterFixes.some(({ line }) => line);
   return [
-    ...facts,
-    ...leaving,
-    ...(ending === 'stopped' ? (program.stuckLocks ? behindLock(program) : [stopped(program)]) : []),
-    ...(code ? [refused(code, node ?? '?', library)] : []),
-    ...(program.stuckLocks ? [] : forgottenState(program, code)).map((fix) => ({ ...fix, isDetail })),
+    ...generalFixes,
+    ...masterFixes,
+    ...(ending === 'stopped'
+      ? program.stuckLocks
+        ? workBehindLockFixes(program)
+        : [stoppedWorkFix(program)]
+      : []),
+    ...(code ? [refusalFix(code, node ?? '?', library)] : []),
+    ...(program.stuckLocks ? [] : connectionStateFixes(program, code)).map((fix) => ({ ...fix, isDetail })),
   ];
 }
 
-function locks({ stuckLocks = [] }: ProgramImpact): Fix[] {
-  const blocked = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? key : [])).join(', ');
-  const held = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? [] : key)).join(', ');
-  return reasons(
-    blocked &&
+function stuckLockFixes({ stuckLocks = [] }: ProgramImpact): AdviceStep[] {
+  const blockedKeys = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? key : [])).join(', ');
+  const heldKeys = stuckLocks.flatMap(({ key, state }) => (state === 'blocked' ? [] : key)).join(', ');
+  return explanationFixes(
+    blockedKeys &&
       text(
         'the lock {0} was left behind: the fault lost an unlock, or the reply that granted the lock. Retry a failed unlock, and give the lock a short expiry that its holder renews while it works.',
-        blocked,
+        blockedKeys,
       ),
-    held &&
+    heldKeys &&
       text(
         'the lock {0} is no longer released. If it is reentrant, a lost unlock or a repeated lock command leaves its holder with one hold too many. After the outermost unlock, even a failed one, unlock until the holder no longer has it.',
-        held,
+        heldKeys,
       ),
   );
 }
 
 /** The traffic does not show which work a lock guards. */
-function behindLock({ missingWork = [], stuckLocks = [] }: ProgramImpact): Fix[] {
-  const others = missingWork.filter(
+function workBehindLockFixes({ missingWork = [], stuckLocks = [] }: ProgramImpact): AdviceStep[] {
+  const otherWork = missingWork.filter(
     (work) => !stuckLocks.some(({ key }) => fitsPattern(key, work.split(' ')[1] ?? '')),
   );
-  return reasons(
-    others.length > 0 &&
+  return explanationFixes(
+    otherWork.length > 0 &&
       text(
         'it also no longer sends {0}. If that work does not need the lock, check whether its task still runs.',
-        others.join(', '),
+        otherWork.join(', '),
       ),
   );
 }
 
 /** Other programs that happen to be idle were not meant to be judged. */
-const tooQuiet = ({ outcome, stillRunning }: ProgramImpact): Fix[] =>
-  reasons(
+const idleProgramFixes = ({ outcome, stillRunning }: ProgramImpact): AdviceStep[] =>
+  explanationFixes(
     outcome === 'idle' &&
       stillRunning &&
       text(
@@ -71,23 +87,23 @@ const tooQuiet = ({ outcome, stillRunning }: ProgramImpact): Fix[] =>
       ),
   );
 
-function misdirected(client: AdvisedClient): Fix[] {
+function wrongNodeFixes(client: AdvisedClient): AdviceStep[] {
   const { program, library, shape } = client;
-  if (program.via === 'endpoint') return [staysOnReplica(library)];
+  if (program.via === 'endpoint') return [readOnlyFix(library)];
   // Say a healthy node holds a search that needs all shards. CLUSTER SLOTS waits behind it on the same connection,
   // so the client cannot learn of the new master.
   if (shape === 'cluster' && program.waited?.some(({ on }) => on === 'healthyNode')) return [];
-  if (tracksMaster(program, shape)) return [{ why: TRACKS_IN_VAIN }];
+  if (tracksMaster(program, shape)) return [{ why: TRACKS_MASTER_BUT_STUCK_REASON }];
   // This library keeps its connection after a timeout.
   // So even as a Sentinel or cluster client, it needs more code to leave a frozen master.
-  const needsMore = library?.keepsConnection && shape !== 'replication';
-  const first = fixedAddress(library, shape);
-  const more = needsMore ? oldMasterFixes(client) : [];
-  return [first, ...more.map((fix) => ({ ...fix, failure: fix.failure && first.failure }))];
+  const needsMore = library?.keepsConnectionOnTimeout && shape !== 'replication';
+  const addressFix = fixedAddressFix(library, shape);
+  const timeoutFixes = needsMore ? oldMasterFixes(client) : [];
+  return [addressFix, ...timeoutFixes.map((fix) => ({ ...fix, failure: fix.failure && addressFix.failure }))];
 }
 
-function refused(code: string, node: string, library: ClientLibrary | undefined): Fix {
-  if (code !== 'NOSCRIPT') return { why: whyRefused(code, node) };
+function refusalFix(code: string, node: string, library: ClientLibrary | undefined): AdviceStep {
+  if (code !== 'NOSCRIPT') return { why: explainRefusal(code, node) };
   return {
     why: text('the new master does not have the program’s script.'),
     how: library?.script ? undefined : text('Send the script again after a NOSCRIPT error.'),
@@ -96,7 +112,7 @@ function refused(code: string, node: string, library: ClientLibrary | undefined)
   };
 }
 
-function whyRefused(code: string, node: string): Text {
+function explainRefusal(code: string, node: string): Text {
   if (code === 'NOPERM')
     return text(
       'its ACL user has fewer permissions on {0}. Users are not replicated, so define them identically on every node.',
@@ -113,7 +129,7 @@ function whyRefused(code: string, node: string): Text {
       'it does not find its stream or consumer group on {0} (NOGROUP). If the failure lost them, create them again after that error, with XGROUP CREATE and MKSTREAM.',
       node,
     );
-  return SERVER_STATES.has(code)
+  return SERVER_STATE_ERRORS.has(code)
     ? text(
         '{0} refuses its commands with {1}, which is caused by the state of the server. Check the findings of the topology.',
         node,
@@ -126,7 +142,7 @@ function whyRefused(code: string, node: string): Text {
       );
 }
 
-const SERVER_STATES = new Set([
+const SERVER_STATE_ERRORS = new Set([
   'BUSY',
   'CLUSTERDOWN',
   'LOADING',
@@ -137,21 +153,21 @@ const SERVER_STATES = new Set([
   'TRYAGAIN',
 ]);
 
-const CACHED_READ = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
+const CACHEABLE_READ_PATTERN = /^(?:M?GET|HM?GET|HGETALL|JSON\.GET)\b/;
 
 /** Work can also be missing because a new connection lacks what the program had set on the old one. */
-function forgottenState(
+function connectionStateFixes(
   { missingWork = [], changedWork = [], ending, cutShort, suspectedError }: ProgramImpact,
   code: string | undefined,
-): Fix[] {
+): AdviceStep[] {
   if (missingWork.length === 0 || cutShort || ending === 'silent') return [];
-  const elsewhere = missingWork.filter((work) => / \(database \d+\)$/.test(work));
-  return reasons(
-    elsewhere.length > 0 &&
+  const workInOtherDatabases = missingWork.filter((work) => / \(database \d+\)$/.test(work));
+  return explanationFixes(
+    workInOtherDatabases.length > 0 &&
       (code === undefined || ['NOGROUP', 'WRONGTYPE', 'ERR'].includes(code)) &&
       text(
         '{0} may have continued in database 0, where every new connection starts. If the program sends SELECT itself, put the database into the client’s options or URL instead.',
-        workList(elsewhere),
+        formatWorkList(workInOtherDatabases),
       ),
     ending === 'stopped' &&
       suspectedError !== undefined &&
@@ -161,19 +177,19 @@ function forgottenState(
         'CONFIG SET is not replicated, so the new master may not send keyspace notifications. Set notify-keyspace-events on every node.',
       ),
     ending !== 'refused' &&
-      missingWork.every((work) => CACHED_READ.test(work)) &&
+      missingWork.every((work) => CACHEABLE_READ_PATTERN.test(work)) &&
       text(
         'if it caches {0} with CLIENT TRACKING, it may be serving stale values. After each reconnect, empty the cache and turn tracking on again.',
-        workList(missingWork),
+        formatWorkList(missingWork),
       ),
   );
 }
 
 /** A refusal may just have been the last reply before a closed connection ended the program. */
-const crashed = (client: AdvisedClient): Fix[] =>
-  client.program.hasExited && client.library?.reconnect ? [disconnected(client)] : [];
+const crashFixes = (client: AdvisedClient): AdviceStep[] =>
+  client.program.hasExited && client.library?.reconnect ? [disconnectionFix(client)] : [];
 
-function disconnected({ program: { via, stillRunning }, library }: AdvisedClient): Fix {
+function disconnectionFix({ program: { via, stillRunning }, library }: AdvisedClient): AdviceStep {
   if (via === 'endpoint')
     return {
       why: stillRunning
@@ -202,26 +218,28 @@ function disconnected({ program: { via, stillRunning }, library }: AdvisedClient
 }
 
 /** Which commands a program lost, so that heartbeats can be told from jobs. */
-function losses({ lostCommands = [] }: ProgramImpact): Fix[] {
+function lostCommandFixes({ lostCommands = [] }: ProgramImpact): AdviceStep[] {
   const lost = joinTexts(
     lostCommands
       .filter(({ certain }) => certain > 0)
-      .map(({ command, certain, possible }) => text('{0} × {1}', countRange(certain, possible), command)),
+      .map(({ command, certain, possible }) =>
+        text('{0} × {1}', formatCountRange(certain, possible), command),
+      ),
     ', ',
   );
-  const doubtful = joinTexts(
+  const possiblyLost = joinTexts(
     lostCommands
       .filter(({ certain }) => certain === 0)
       .map(({ command, possible }) => text('up to {0} × {1}', formatCount(possible), command)),
     ', ',
   );
-  return reasons(
+  return explanationFixes(
     lost && text('the old master acknowledged and then dropped {0}.', lost),
-    doubtful && text('the old master may have acknowledged and then dropped {0}.', doubtful),
+    possiblyLost && text('the old master may have acknowledged and then dropped {0}.', possiblyLost),
   ).map((fix) => ({ ...fix, isDetail: true }));
 }
 
-function staysOnReplica(library: ClientLibrary | undefined): Fix {
+function readOnlyFix(library: ClientLibrary | undefined): AdviceStep {
   const line = library?.endpoint?.readOnly ?? library?.endpoint?.onReadOnly;
   return {
     why: text('it keeps its connection to the old master, which is a replica now.'),
@@ -231,15 +249,18 @@ function staysOnReplica(library: ClientLibrary | undefined): Fix {
   };
 }
 
-function stopped({ refusals, missingWork = [] }: ProgramImpact): Fix {
+function stoppedWorkFix({ refusals, missingWork = [] }: ProgramImpact): AdviceStep {
   // Other work may have met READONLY later, and got over it.
-  const isConsumer = missingWork.some((work) => KNOWN_WAITING.has(work.replace(/ .*/, '').toLowerCase()));
-  const last = (isConsumer && refusals.findLast(({ code }) => code === 'UNBLOCKED')) || refusals.at(-1);
-  if (last && !last.doubtful && ['UNBLOCKED', 'READONLY'].includes(last.code))
+  const isConsumer = missingWork.some((work) =>
+    KNOWN_BLOCKING_COMMANDS.has(work.replace(/ .*/, '').toLowerCase()),
+  );
+  const lastRefusal =
+    (isConsumer && refusals.findLast(({ code }) => code === 'UNBLOCKED')) || refusals.at(-1);
+  if (lastRefusal && !lastRefusal.doubtful && ['UNBLOCKED', 'READONLY'].includes(lastRefusal.code))
     return {
       why: text(
         'it has stopped after the error {0}. Treat that like a lost connection, and reconnect.',
-        last.code,
+        lastRefusal.code,
       ),
       failure: 'stopped',
     };
@@ -247,7 +268,7 @@ function stopped({ refusals, missingWork = [] }: ProgramImpact): Fix {
     return {
       why: text(
         'it has not sent {0} again. Subscribe to all channels after each reconnect.',
-        workList(missingWork),
+        formatWorkList(missingWork),
       ),
     };
   return {
@@ -256,7 +277,7 @@ function stopped({ refusals, missingWork = [] }: ProgramImpact): Fix {
       missingWork.length > 0
         ? text(
             'the part of the program that sends {0} has stopped; only its log can tell why. If an error ended it, catch that in its loop or task, retry, and let its client reconnect.',
-            workList(missingWork),
+            formatWorkList(missingWork),
           )
         : text(
             'a part of the program has stopped. Catch connection errors where the program waits for data, and retry.',
@@ -264,14 +285,14 @@ function stopped({ refusals, missingWork = [] }: ProgramImpact): Fix {
   };
 }
 
-function fixedAddress(library: ClientLibrary | undefined, shape: Shape): Fix {
+function fixedAddressFix(library: ClientLibrary | undefined, shape: Shape): AdviceStep {
   if (shape === 'replication')
     return {
       why: text(
         'it uses a fixed address. Without sentinels, nothing tells programs which node is master now.',
       ),
     };
-  const line = library?.follow[shape];
+  const line = library?.followMaster[shape];
   return shape === 'sentinel'
     ? {
         why: text('it uses the fixed address of the old master.'),

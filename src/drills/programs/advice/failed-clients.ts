@@ -13,17 +13,18 @@ export interface AdvisedClient {
  * A process may use several client libraries, of which only one has failed.
  * @returns the program once for each of those that failed, with only the work of that one
  */
-export function failedClients(program: ProgramImpact): ProgramImpact[] {
+export function splitByFailedClient(program: ProgramImpact): ProgramImpact[] {
   const { clients = [] } = program;
   if (clients.length < 2) return [program];
-  const all = clients.map((client) => withOnly(client, program));
-  const leftBehind = all.filter(({ waited = [], lostWrites }) => waited.length > 0 || lostWrites);
+  const perClient = clients.map((client) => narrowToClient(client, program));
+  const stuckOrLossy = perClient.filter(({ waited = [], lostWrites }) => waited.length > 0 || lostWrites);
   // Work is also missing if its task waits for another client.
-  const failed = leftBehind.length > 0 ? leftBehind : all.filter(({ missingWork = [] }) => missingWork[0]);
+  const failed =
+    stuckOrLossy.length > 0 ? stuckOrLossy : perClient.filter(({ missingWork = [] }) => missingWork[0]);
   return failed.length > 0 ? failed : [program];
 }
 
-function withOnly(client: ClientWork, program: ProgramImpact): ProgramImpact {
+function narrowToClient(client: ClientWork, program: ProgramImpact): ProgramImpact {
   const { library, work, closesAfterMs } = client;
   const lostCommands = program.lostCommands?.filter(({ command }) =>
     work.some((one) => one === command || one.startsWith(`${command} (database`)),

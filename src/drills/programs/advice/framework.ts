@@ -2,16 +2,19 @@ import type { ProgramImpact } from '../../../core/model/observed/program-impact'
 import type { Shape } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import type {
+  AdviceStep,
   CatalogEntry,
   ClientLibrary,
-  Fix,
 } from '../../../topologies/connection-code/libraries/client-library';
-import { type FailureKind, isSilence } from '../../../topologies/connection-code/libraries/failure-kinds';
+import {
+  type FailureKind,
+  isSilentMasterFailure,
+} from '../../../topologies/connection-code/libraries/failure-kinds';
 import { type AdvisedClient, longestWaitSeconds } from './failed-clients';
-import { OLD_MASTER_SILENT, silenceOf } from './waiting-advice';
+import { OLD_MASTER_SILENT_REASON, silentMasterFailureOf } from './waiting-advice';
 
 /** One setting of a framework, and where it goes. */
-export interface CureStep {
+export interface FrameworkSetting {
   readonly how: Text;
   /** Gets the longest wait of the program's blocking commands in seconds, or 0. Without it, no cure is known. */
   readonly line?: (waitSeconds: number) => string;
@@ -30,52 +33,57 @@ export interface Framework extends CatalogEntry {
   /** The client that it uses, if that does not introduce itself. */
   readonly client?: ClientLibrary;
   /** If the program creates that client itself: which one it is. The client's code then serves where `cures` has none. */
-  readonly clientPlace?: Text;
+  readonly clientInstruction?: Text;
   /** Traffic that may be its own, or that of its plain client. Such a program gets the advice for both. */
-  readonly maybe?: Pick<CatalogEntry, 'reportsAs' | 'signs'>;
+  readonly ambiguousMatch?: Pick<CatalogEntry, 'libNamePattern' | 'extraPatterns'>;
   /** If another library has the same signs: a command that only this one sends. Without it, it is only a lookalike. */
-  readonly proof?: RegExp;
+  readonly uniqueCommand?: RegExp;
   /** Whether its cures for a silent master also serve its subscriptions. */
-  readonly subscribes?: boolean;
-  readonly cures: Readonly<Partial<Record<FailureKind, CureStep | readonly CureStep[]>>>;
+  readonly curesSubscriptions?: boolean;
+  readonly cures: Readonly<Partial<Record<FailureKind, FrameworkSetting | readonly FrameworkSetting[]>>>;
 }
 
 /** The framework's own settings for the failures that these fixes of its client address. */
 export function frameworkFixes(
   framework: Framework,
-  forClient: readonly Fix[],
+  clientFixes: readonly AdviceStep[],
   { program, shape }: AdvisedClient,
-): { readonly own: Fix[]; readonly uncured: Fix[] } {
-  const stepsFor = (failure: FailureKind | undefined): readonly CureStep[] => {
+): { readonly settings: AdviceStep[]; readonly uncured: AdviceStep[] } {
+  const settingsFor = (failure: FailureKind | undefined): readonly FrameworkSetting[] => {
     const steps = [(failure && framework.cures[failure]) ?? []].flat();
     return steps.filter(({ isNeeded }) => isNeeded?.(program, shape) ?? true);
   };
   /** Under which failure the framework lists the cure for one of its client's. */
-  const failureOf = ({ failure }: Fix): FailureKind | undefined => {
-    const isPartOfSilence = failure === 'blocking' || (failure === 'subscription' && framework.subscribes);
-    return isPartOfSilence ? silenceOf(program, shape) : failure;
+  const frameworkFailureOf = ({ failure }: AdviceStep): FailureKind | undefined => {
+    const isPartOfSilence =
+      failure === 'blocking' || (failure === 'subscription' && framework.curesSubscriptions);
+    return isPartOfSilence ? silentMasterFailureOf(program, shape) : failure;
   };
   const waitSeconds = longestWaitSeconds(program);
-  const own = [...new Set(forClient.map(failureOf))].flatMap((failure) => {
-    const why = isSilence(failure)
-      ? OLD_MASTER_SILENT
-      : forClient.find((fix) => fix.failure === failure)?.why;
-    return stepsFor(failure).map(({ how, line }, i) => ({
+  const settings = [...new Set(clientFixes.map(frameworkFailureOf))].flatMap((failure) => {
+    const why = isSilentMasterFailure(failure)
+      ? OLD_MASTER_SILENT_REASON
+      : clientFixes.find((fix) => fix.failure === failure)?.why;
+    return settingsFor(failure).map(({ how, line }, i) => ({
       why: i === 0 ? why : undefined,
       how,
       line: line?.(waitSeconds),
       failure,
     }));
   });
-  return { own, uncured: forClient.filter((fix) => stepsFor(failureOf(fix)).length === 0) };
+  return {
+    settings,
+    uncured: clientFixes.filter((fix) => settingsFor(frameworkFailureOf(fix)).length === 0),
+  };
 }
 
 /** Code for a client is of no use to a program that does not create it. */
-export function withoutClientCode({ title }: Framework, fixes: readonly Fix[]): Fix[] {
-  const how = text('No setting of {0} is known to cure this.', title);
-  const firstOfFailure = (fix: Fix): boolean => fixes.find(({ failure }) => failure === fix.failure) === fix;
-  return fixes.flatMap((fix): Fix[] => {
+export function withoutClientCode({ title }: Framework, fixes: readonly AdviceStep[]): AdviceStep[] {
+  const instruction = text('No setting of {0} is known to cure this.', title);
+  const isFirstForFailure = (fix: AdviceStep): boolean =>
+    fixes.find(({ failure }) => failure === fix.failure) === fix;
+  return fixes.flatMap((fix): AdviceStep[] => {
     if (!fix.failure || !fix.line) return [fix];
-    return firstOfFailure(fix) ? [{ why: fix.why, how }] : [];
+    return isFirstForFailure(fix) ? [{ why: fix.why, how: instruction }] : [];
   });
 }

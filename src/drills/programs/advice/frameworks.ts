@@ -10,56 +10,56 @@ import type { Framework } from './framework';
 const BULLMQ_WAIT_SECONDS = 10;
 
 /** A worker gets UNBLOCKED first, after which it would rest for 15 s. */
-const BULLMQ_RECONNECTS = {
+const BULLMQ_RECONNECT_SETTING = {
   how: text('Add this to the “connection” of each worker and queue.'),
   line: () => 'reconnectOnError: (error) => /^(READONLY|UNBLOCKED)/.test(error.message) && 2',
 };
 
 export const BULLMQ: Framework = {
   title: 'BullMQ',
-  reportsAs: /^(?:$|ioredis)/i,
-  signs: { name: /^bull:/, command: /^\S+ \{?bull\b/ },
+  libNamePattern: /^(?:$|ioredis)/i,
+  extraPatterns: { name: /^bull:/, command: /^\S+ \{?bull\b/ },
   // Bull has the same prefix and client names, but other options.
-  proof: /^BZPOPMIN\b|:(?:marker|meta|events)(?: |$)/,
+  uniqueCommand: /^BZPOPMIN\b|:(?:marker|meta|events)(?: |$)/,
   tested: { version: '6.9', cures: ['silentEndpoint', 'readOnly', 'stopped'] },
   client: IOREDIS,
-  clientPlace: text('Give BullMQ an ioredis client as “connection”, with maxRetriesPerRequest: null.'),
+  clientInstruction: text('Give BullMQ an ioredis client as “connection”, with maxRetriesPerRequest: null.'),
   cures: {
     silentEndpoint: {
       how: text(
         'Add this to the “connection” of each worker and queue. With a shorter timeout, a worker fails whenever it waits for a job. Drill it with {0}.',
         '--hold 60s',
       ),
-      line: (wait) => `socketTimeout: ${(Math.max(wait, BULLMQ_WAIT_SECONDS) + 2) * 1000}`,
+      line: (waitSeconds) => `socketTimeout: ${(Math.max(waitSeconds, BULLMQ_WAIT_SECONDS) + 2) * 1000}`,
     },
-    readOnly: BULLMQ_RECONNECTS,
-    stopped: BULLMQ_RECONNECTS,
+    readOnly: BULLMQ_RECONNECT_SETTING,
+    stopped: BULLMQ_RECONNECT_SETTING,
   },
 };
 
 export const SOCKET_IO: Framework = {
   title: 'Socket.IO',
-  reportsAs: /^(?:ioredis|node-redis)/i,
-  signs: { command: /^\S+ socket\.io/ },
+  libNamePattern: /^(?:ioredis|node-redis)/i,
+  extraPatterns: { command: /^\S+ socket\.io/ },
   tested: { version: '4.8', cures: ['subscription'] },
-  clientPlace: text('For Socket.IO, change the clients that you pass to createAdapter.'),
+  clientInstruction: text('For Socket.IO, change the clients that you pass to createAdapter.'),
   cures: {},
 };
 
 export const EXPRESS_SESSION: Framework = {
   title: 'express-session',
-  reportsAs: /^(?:ioredis|node-redis)/i,
-  signs: { command: /^\S+ sess:/ },
+  libNamePattern: /^(?:ioredis|node-redis)/i,
+  extraPatterns: { command: /^\S+ sess:/ },
   tested: { version: '1.19', cures: ['silentEndpoint', 'readOnly'] },
   client: NODE_REDIS,
-  clientPlace: text('For express-session, change the client that you pass to RedisStore.'),
+  clientInstruction: text('For express-session, change the client that you pass to RedisStore.'),
   cures: {},
 };
 
 export const PHP_SESSIONS: Framework = {
   title: 'PHP sessions',
-  reportsAs: /^$/,
-  signs: { command: /^\S+ PHPREDIS_SESSION/ },
+  libNamePattern: /^$/,
+  extraPatterns: { command: /^\S+ PHPREDIS_SESSION/ },
   tested: { version: 'with phpredis 5.3', cures: ['silentEndpoint'], survives: ['readOnly'] },
   cures: {
     silentEndpoint: {
@@ -71,10 +71,10 @@ export const PHP_SESSIONS: Framework = {
 
 /** Both caches put `:1:` between their prefix and a key, and each ignores or rejects the other's spelling. */
 const DJANGO_CACHE = {
-  reportsAs: /^(?:$|redis-py)/i,
-  signs: { command: /^\S+ :(?:\d+|\*):/ },
+  libNamePattern: /^(?:$|redis-py)/i,
+  extraPatterns: { command: /^\S+ :(?:\d+|\*):/ },
   // With a KEY_PREFIX, they look like user:42:cart.
-  maybe: { reportsAs: /^redis-py/i, signs: { command: /^M?[GS]ET [\w-]+:\*:/ } },
+  ambiguousMatch: { libNamePattern: /^redis-py/i, extraPatterns: { command: /^M?[GS]ET [\w-]+:\*:/ } },
   client: REDIS_PY,
 };
 
@@ -85,7 +85,7 @@ export const DJANGO: Framework = {
   cures: {
     silentEndpoint: {
       how: text('If the BACKEND in CACHES is Django’s own, add this to that cache.'),
-      line: (wait) => `"OPTIONS": {"socket_timeout": ${wait + 2}}`,
+      line: (waitSeconds) => `"OPTIONS": {"socket_timeout": ${waitSeconds + 2}}`,
     },
     readOnly: {
       how: text('If the BACKEND in CACHES is Django’s own, import redis, and add this to that cache.'),
@@ -101,7 +101,7 @@ export const DJANGO_REDIS: Framework = {
   cures: {
     silentEndpoint: {
       how: text('Add this to the cache in CACHES.'),
-      line: (wait) => `"OPTIONS": {"SOCKET_TIMEOUT": ${wait + 2}}`,
+      line: (waitSeconds) => `"OPTIONS": {"SOCKET_TIMEOUT": ${waitSeconds + 2}}`,
     },
     readOnly: {
       how: text('Import redis, and add this to the cache in CACHES.'),
@@ -112,13 +112,16 @@ export const DJANGO_REDIS: Framework = {
 
 export const SIDEKIQ: Framework = {
   title: 'Sidekiq',
-  reportsAs: /^(?:$|redis-client|redis-rb)/i,
-  signs: { name: /sidekiq/i, command: /^(?:BRPOP|LPUSH) queue:(?:default|critical|high|low|mailers)$/ },
+  libNamePattern: /^(?:$|redis-client|redis-rb)/i,
+  extraPatterns: {
+    name: /sidekiq/i,
+    command: /^(?:BRPOP|LPUSH) queue:(?:default|critical|high|low|mailers)$/,
+  },
   tested: { version: '7.3', cures: ['silentEndpoint', 'fixedSentinel'], survives: ['readOnly'] },
   cures: {
     silentEndpoint: {
       how: text('Set this timeout in Sidekiq.configure_server and configure_client.'),
-      line: (wait) => `config.redis = { timeout: ${Math.max(wait, 2) + 1} }`,
+      line: (waitSeconds) => `config.redis = { timeout: ${Math.max(waitSeconds, 2) + 1} }`,
     },
     fixedSentinel: {
       how: text('Set this in Sidekiq.configure_server and configure_client.'),
@@ -127,60 +130,60 @@ export const SIDEKIQ: Framework = {
   },
 };
 
-const CELERY_HANGS = {
+const CELERY_NO_CURE = {
   how: text(
     'No cure is known: a Celery worker hangs even with socket_timeout. Restart it when “celery inspect ping” fails.',
   ),
 };
 
-const CELERY_RETRIES = {
+const CELERY_RETRY_SETTING = {
   how: text('Add this where you configure the Celery app.'),
   line: () => 'app.conf.broker_channel_error_retry = True',
 };
 
 export const CELERY: Framework = {
   title: 'Celery',
-  reportsAs: /^(?:$|redis-py)/i,
-  signs: { name: /celery/i, command: /^BRPOP celery|celery\.pidbox|celeryev|_kombu/ },
+  libNamePattern: /^(?:$|redis-py)/i,
+  extraPatterns: { name: /celery/i, command: /^BRPOP celery|celery\.pidbox|celeryev|_kombu/ },
   tested: { version: '5.7', cures: ['stopped'] },
   client: REDIS_PY,
-  subscribes: true,
-  cures: { silentEndpoint: CELERY_HANGS, silentSentinel: CELERY_HANGS, stopped: CELERY_RETRIES },
+  curesSubscriptions: true,
+  cures: { silentEndpoint: CELERY_NO_CURE, silentSentinel: CELERY_NO_CURE, stopped: CELERY_RETRY_SETTING },
 };
 
 /** RQ waits 15 s less than this for a job, and sets its own socket timeout 10 s above that wait. */
-const RQ_WORKER = 'while true; do rq worker --worker-ttl 16; sleep 1; done';
+const RQ_WORKER_COMMAND = 'while true; do rq worker --worker-ttl 16; sleep 1; done';
 
-const RQ_HOW = text(
+const RQ_WORKER_INSTRUCTION = text(
   'Start the worker like this, with your own arguments. It can exit when Redis fails, so your supervisor must always restart it. RQ overrides socket_timeout.',
 );
 
-const RQ_RESTARTS = { how: RQ_HOW, line: () => RQ_WORKER };
+const RQ_RESTART_SETTING = { how: RQ_WORKER_INSTRUCTION, line: () => RQ_WORKER_COMMAND };
 
 /** A job runs in a process with a connection of its own. That one times out first, and then the worker's. */
-const RQ_TIMES_OUT = {
+const RQ_TIMEOUT_SETTING = {
   how: text(
     '{0} During a job, the worker needs two timeouts to recover, so drill it with {1}.',
-    RQ_HOW,
+    RQ_WORKER_INSTRUCTION,
     '--hold 30s',
   ),
-  line: () => RQ_WORKER,
+  line: () => RQ_WORKER_COMMAND,
 };
 
-const RQ_STAYS_SUBSCRIBED = {
+const RQ_SUBSCRIPTION_NO_CURE = {
   how: text('No cure is known: an RQ worker misses commands such as stop-job until it is restarted.'),
 };
 
 export const RQ: Framework = {
   title: 'RQ',
-  reportsAs: /^(?:$|redis-py)/i,
-  signs: { command: /^(?:BL\w+|[PS]?SUBSCRIBE) rq:/ },
+  libNamePattern: /^(?:$|redis-py)/i,
+  extraPatterns: { command: /^(?:BL\w+|[PS]?SUBSCRIBE) rq:/ },
   tested: { version: '3.1', cures: ['silentEndpoint', 'stopped'] },
   client: REDIS_PY,
   cures: {
-    silentEndpoint: RQ_TIMES_OUT,
-    subscription: RQ_STAYS_SUBSCRIBED,
-    stopped: RQ_RESTARTS,
-    exit: RQ_RESTARTS,
+    silentEndpoint: RQ_TIMEOUT_SETTING,
+    subscription: RQ_SUBSCRIPTION_NO_CURE,
+    stopped: RQ_RESTART_SETTING,
+    exit: RQ_RESTART_SETTING,
   },
 };

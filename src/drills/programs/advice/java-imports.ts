@@ -1,7 +1,7 @@
 // The catalog's lines have no imports, because connection code puts them into the middle of its own statements.
 import { JEDIS, LETTUCE, REDISSON } from '../../../topologies/connection-code/libraries/java-libraries';
 
-const CLASSES: Readonly<Record<string, readonly string[]>> = {
+const CLASSES_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   [JEDIS.title]: [
     'redis.clients.jedis.RedisClusterClient',
     'redis.clients.jedis.RedisSentinelClient',
@@ -31,7 +31,9 @@ const CLASSES: Readonly<Record<string, readonly string[]>> = {
 
 /** Code for the library with this title, after the imports that it needs if it is a Java client. */
 export function withJavaImports(title: string, code: string): string {
-  const words = new Set(code.match(/\w+/g));
-  const used = (CLASSES[title] ?? []).filter((name) => words.has(name.slice(name.lastIndexOf('.') + 1)));
-  return [...used.map((name) => `import ${name};`), code].join('\n');
+  const identifiers = new Set(code.match(/\w+/g));
+  const usedClasses = (CLASSES_BY_LIBRARY[title] ?? []).filter((name) =>
+    identifiers.has(name.slice(name.lastIndexOf('.') + 1)),
+  );
+  return [...usedClasses.map((name) => `import ${name};`), code].join('\n');
 }

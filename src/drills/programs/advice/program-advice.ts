@@ -3,22 +3,22 @@ import type { Shape } from '../../../core/model/spec';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { distinctBy } from '../../../core/model/util/collections';
 import {
+  type AdviceStep,
   type CatalogEntry,
   type ClientLibrary,
-  type Fix,
-  remarksOn,
+  remarksForCode,
 } from '../../../topologies/connection-code/libraries/client-library';
-import { isUnnamed, programTitle } from '../program-impact';
-import { type Recognized, recognize } from './catalog';
-import { fixesOf } from './causes';
-import { type AdvisedClient, failedClients, longestWaitSeconds } from './failed-clients';
+import { isUnnamedProgram, programTitle } from '../program-impact';
+import { type RecognizedStack, recognizeStack } from './catalog';
+import { findClientFixes } from './causes';
+import { type AdvisedClient, longestWaitSeconds, splitByFailedClient } from './failed-clients';
 import { type Framework, frameworkFixes, withoutClientCode } from './framework';
 import { withJavaImports } from './java-imports';
 import { SPRING_BOOT } from './spring-boot-advice';
-import { clientOnlyRemarks, indirectFixes, prefixRemarks } from './unknown-framework';
+import { clientOnlyRemarks, indirectFixes, keyPrefixRemarks } from './unknown-framework';
 
 /** What to change in a program. */
-export interface Advice {
+export interface ProgramAdvice {
   readonly what: Text;
   /** The same for a short report, in which it follows the program's other advice. Undefined for a detail. */
   readonly brief: Text | undefined;
@@ -27,31 +27,37 @@ export interface Advice {
 }
 
 /** A fix with all that has to be said about its code. */
-interface Step extends Pick<Fix, 'why' | 'line' | 'isDetail'> {
+interface ProgramAdviceStep extends Pick<AdviceStep, 'why' | 'line' | 'isDetail'> {
   readonly sentences: readonly Text[];
   /** The title of the library or framework that the code is for. */
   readonly title?: string | undefined;
 }
 
 /** What fixes the failures of one program. */
-export function adviceFor(
+export function adviceForProgram(
   program: ProgramImpact,
   shape: Shape,
-  others: readonly ProgramImpact[] = [program],
-): Advice[] {
-  const title = programTitle(program, others);
-  const all = failedClients(program).flatMap((client) => stepsFor(client, shape, recognize(client)));
-  const steps = distinctBy(all, (step) => JSON.stringify(step));
-  const cause = steps.find(({ why, isDetail }) => why && !isDetail);
+  allPrograms: readonly ProgramImpact[] = [program],
+): ProgramAdvice[] {
+  const title = programTitle(program, allPrograms);
+  const allSteps = splitByFailedClient(program).flatMap((client) =>
+    adviceStepsFor(client, shape, recognizeStack(client)),
+  );
+  const steps = distinctBy(allSteps, (step) => JSON.stringify(step));
+  const mainCause = steps.find(({ why, isDetail }) => why && !isDetail);
   return steps.map((step, i) => {
     const { why, sentences, line, isDetail } = step;
-    const isNew = why && !steps.slice(0, i).some((earlier) => earlier.why === why);
-    const words = (...first: Text[]): Text => joinTexts([...first, ...sentences], ' ') ?? text('{0}', title);
-    const whole = why && (isNew || sentences.length === 0) ? text('{0}: {1}', title, words(why)) : words();
+    const isNewReason = why && !steps.slice(0, i).some((earlier) => earlier.why === why);
+    const joinSentences = (...first: Text[]): Text =>
+      joinTexts([...first, ...sentences], ' ') ?? text('{0}', title);
+    const fullText =
+      why && (isNewReason || sentences.length === 0)
+        ? text('{0}: {1}', title, joinSentences(why))
+        : joinSentences();
     // Further code follows from the first cause.
-    const brief = step === cause || !line ? whole : words();
+    const brief = step === mainCause || !line ? fullText : joinSentences();
     return {
-      what: whole,
+      what: fullText,
       brief: isDetail ? undefined : brief,
       code: step.title && line ? [{ library: step.title, line: withJavaImports(step.title, line) }] : [],
     };
@@ -59,93 +65,102 @@ export function adviceFor(
 }
 
 /** The advice for a program that is built with these entries of the catalog. */
-export function stepsFor(
+export function adviceStepsFor(
   program: ProgramImpact,
   shape: Shape,
-  { library, framework, lookalikes }: Recognized,
-): Step[] {
+  { library, framework, lookalikes }: RecognizedStack,
+): ProgramAdviceStep[] {
   const client = { program, library, shape };
-  const fixes = fixesOf(client);
-  const alternatives = lookalikes.flatMap((other) => {
-    const { own } = frameworkFixes(other, fixes, client);
+  const fixes = findClientFixes(client);
+  const alternatives = lookalikes.flatMap((lookalike) => {
+    const { settings } = frameworkFixes(lookalike, fixes, client);
     // What follows its code says what that code does not cure.
-    const first = own.findIndex(({ line }) => line);
-    const steps = first < 0 ? [] : own.slice(first).filter(({ line, why }) => line || !why);
-    const instead = text('With {0}, do this instead.', other.title);
+    const firstCodeIndex = settings.findIndex(({ line }) => line);
+    const steps =
+      firstCodeIndex < 0 ? [] : settings.slice(firstCodeIndex).filter(({ line, why }) => line || !why);
+    const insteadSentence = text('With {0}, do this instead.', lookalike.title);
     return steps.map((fix, i) => {
-      const step = frameworkStep({ ...fix, why: undefined }, other);
-      return { ...step, sentences: [...(i === 0 ? [instead] : []), ...step.sentences] };
+      const step = frameworkStep({ ...fix, why: undefined }, lookalike);
+      return { ...step, sentences: [...(i === 0 ? [insteadSentence] : []), ...step.sentences] };
     });
   });
   // Spring Boot creates Jedis's pool too, which leaves no place for Jedis's own code.
   if (!framework && program.builtWith === SPRING_BOOT.title && library?.title === 'Jedis')
     return clientSteps(withoutClientCode(SPRING_BOOT, fixes), client);
   if (!framework) return [...stepsWithoutFramework(fixes, client), ...alternatives];
-  const { own, uncured } = frameworkFixes(framework, fixes, client);
-  const { clientPlace } = framework;
-  const rest = clientSteps(clientPlace ? uncured : withoutClientCode(framework, uncured), client);
-  const first = rest.find(({ line }) => line);
-  const placed = rest.map((step) =>
-    step === first && clientPlace ? { ...step, sentences: [clientPlace, ...step.sentences] } : step,
+  const { settings: own, uncured } = frameworkFixes(framework, fixes, client);
+  const { clientInstruction } = framework;
+  const uncuredSteps = clientSteps(
+    clientInstruction ? uncured : withoutClientCode(framework, uncured),
+    client,
+  );
+  const firstWithCode = uncuredSteps.find(({ line }) => line);
+  const stepsWithInstruction = uncuredSteps.map((step) =>
+    step === firstWithCode && clientInstruction
+      ? { ...step, sentences: [clientInstruction, ...step.sentences] }
+      : step,
   );
   const isCured = own.some(({ line }) => line);
   return [
     ...own.map((fix) => frameworkStep(fix, framework)),
     ...alternatives,
-    ...placed.map((step) => (isCured && !step.line ? { ...step, isDetail: true } : step)),
+    ...stepsWithInstruction.map((step) => (isCured && !step.line ? { ...step, isDetail: true } : step)),
   ];
 }
 
-const frameworkStep = (fix: Fix, framework: Framework): Step => ({
+const frameworkStep = (fix: AdviceStep, framework: Framework): ProgramAdviceStep => ({
   why: fix.why,
   line: fix.line,
   title: framework.title,
-  sentences: [...(fix.how ? [fix.how] : []), ...(fix.line ? untested(fix, framework) : [])],
+  sentences: [...(fix.how ? [fix.how] : []), ...(fix.line ? untestedRemarks(fix, framework) : [])],
 });
 
-function stepsWithoutFramework(fixes: readonly Fix[], client: AdvisedClient): Step[] {
+function stepsWithoutFramework(fixes: readonly AdviceStep[], client: AdvisedClient): ProgramAdviceStep[] {
   const { program, library } = client;
   const indirect = indirectFixes(fixes, client);
   // They replace only the option, which comes first. Further code is needed either way.
-  const [, further] = fixes.filter(({ line }) => line);
-  const at = further ? fixes.indexOf(further) : fixes.length;
-  const steps = clientSteps([...fixes.slice(0, at), ...indirect, ...fixes.slice(at)], client);
-  const first = steps.find(({ line }) => line) ?? steps.find(({ sentences }) => sentences.length > 0);
+  const [, secondCodeFix] = fixes.filter(({ line }) => line);
+  const insertIndex = secondCodeFix ? fixes.indexOf(secondCodeFix) : fixes.length;
+  const steps = clientSteps(
+    [...fixes.slice(0, insertIndex), ...indirect, ...fixes.slice(insertIndex)],
+    client,
+  );
+  const leadStep = steps.find(({ line }) => line) ?? steps.find(({ sentences }) => sentences.length > 0);
   const remarks = [
-    ...(library && first?.line ? clientOnlyRemarks(library, indirect) : []),
-    ...prefixRemarks(program),
+    ...(library && leadStep?.line ? clientOnlyRemarks(library, indirect) : []),
+    ...keyPrefixRemarks(program),
   ];
   return steps.map((step) =>
-    step === first ? { ...step, sentences: [...step.sentences, ...remarks] } : step,
+    step === leadStep ? { ...step, sentences: [...step.sentences, ...remarks] } : step,
   );
 }
 
-function clientSteps(fixes: readonly Fix[], { program, library }: AdvisedClient): Step[] {
-  const first = fixes.find(({ line }) => line);
-  return fixes.flatMap((fix): Step[] => {
+function clientSteps(fixes: readonly AdviceStep[], { program, library }: AdvisedClient): ProgramAdviceStep[] {
+  const firstWithCode = fixes.find(({ line }) => line);
+  return fixes.flatMap((fix): ProgramAdviceStep[] => {
     const { why, how, line, failure, isDetail } = fix;
     if (!library || !line) {
       const hasNoCode =
         library && how && failure && !fixes.some((one) => one.failure === failure && one.line);
-      const unknown = hasNoCode && why ? [text('No code for {0} is known.', library.title)] : [];
-      return [{ why, isDetail, sentences: [...(how ? [how] : []), ...unknown] }];
+      const noCodeSentences = hasNoCode && why ? [text('No code for {0} is known.', library.title)] : [];
+      return [{ why, isDetail, sentences: [...(how ? [how] : []), ...noCodeSentences] }];
     }
-    const { title, signs, places, caveats, supplements = [] } = library;
+    const { title, extraPatterns, placements, caveats, supplements = [] } = library;
     const sentences = [
       // An entry that was recognized only by names or commands may be the wrong one.
-      ...(signs && fix === first ? [text('It seems to use {0}.', title)] : []),
-      remarksOn(line, places)[0] ?? how ?? usualPlace(fix, library),
-      ...remarksOn(line, caveats),
-      ...untested(fix, library),
+      ...(extraPatterns && fix === firstWithCode ? [text('It seems to use {0}.', title)] : []),
+      remarksForCode(line, placements)[0] ?? how ?? defaultInstruction(fix, library),
+      ...remarksForCode(line, caveats),
+      ...untestedRemarks(fix, library),
     ];
-    const more = supplements
-      .filter(({ word }) => line.includes(word) && failure !== 'subscription')
+    const supplementSteps = supplements
+      .filter(({ keyword }) => line.includes(keyword) && failure !== 'subscription')
       .map((one) => ({ title, line: one.line(longestWaitSeconds(program)), sentences: [one.how] }));
-    return [{ why, line, title, sentences }, ...more];
+    return [{ why, line, title, sentences }, ...supplementSteps];
   });
 }
 
-function usualPlace({ line, failure }: Fix, { endpoint }: ClientLibrary): Text {
+function defaultInstruction({ line, failure }: AdviceStep, { endpoint }: ClientLibrary): Text {
   if (line === endpoint?.onTimeout || line === endpoint?.onReadOnly)
     return text('Add this where the program catches errors from commands.');
   if (failure === 'script') return text('Call the script like this.');
@@ -154,33 +169,40 @@ function usualPlace({ line, failure }: Fix, { endpoint }: ClientLibrary): Text {
     : text('Add this to the options of its client.');
 }
 
-const untested = ({ failure }: Fix, { title, tested }: CatalogEntry): Text[] =>
+const untestedRemarks = ({ failure }: AdviceStep, { title, tested }: CatalogEntry): Text[] =>
   failure && tested?.cures.includes(failure) ? [] : [text('This was not tested with {0}.', title)];
 
-const detailsLast = (a: Advice, b: Advice): number => Number(!a.brief) - Number(!b.brief);
+const compareDetailsLast = (a: ProgramAdvice, b: ProgramAdvice): number =>
+  Number(!a.brief) - Number(!b.brief);
 
 /** What fixes the failures of all programs, and how to tell the programs apart. */
-export function programAdvice(programs: readonly ProgramImpact[], shape: Shape): Advice[] {
-  const unnamed = programs.filter(isUnnamed);
-  const options = new Set(unnamed.map((one) => recognize(one).library?.name ?? 'CLIENT SETNAME'));
-  const naming = text(
+export function adviceForPrograms(programs: readonly ProgramImpact[], shape: Shape): ProgramAdvice[] {
+  const unnamed = programs.filter(isUnnamedProgram);
+  const nameOptions = new Set(unnamed.map((one) => recognizeStack(one).library?.name ?? 'CLIENT SETNAME'));
+  const namingAdvice = text(
     'Give your programs a name, so that you can tell them apart here and in CLIENT LIST. Set it with: {0}',
-    [...options].join(', '),
+    [...nameOptions].join(', '),
   );
-  const all = programs.map((program) => adviceFor(program, shape, programs).sort(detailsLast));
-  const codeOf = (advice: readonly Advice[]): string => advice.flatMap(codeLines).join('\n');
+  const advicePerProgram = programs.map((program) =>
+    adviceForProgram(program, shape, programs).sort(compareDetailsLast),
+  );
+  const codeOf = (advice: readonly ProgramAdvice[]): string => advice.flatMap(adviceCodeLines).join('\n');
   return [
     ...programs.flatMap((program, i) => {
-      const advice = all[i] ?? [];
+      const advice = advicePerProgram[i] ?? [];
       const isRepeated =
-        codeOf(advice) !== '' && all.slice(0, i).some((one) => codeOf(one) === codeOf(advice));
+        codeOf(advice) !== '' && advicePerProgram.slice(0, i).some((one) => codeOf(one) === codeOf(advice));
       if (!isRepeated) return advice;
-      const same = text('{0}: it needs the same change.', programTitle(program, programs));
-      return [{ what: same, brief: same, code: [] }, ...advice.filter(({ code }) => code.length === 0)];
+      const sameChangeMessage = text('{0}: it needs the same change.', programTitle(program, programs));
+      return [
+        { what: sameChangeMessage, brief: sameChangeMessage, code: [] },
+        ...advice.filter(({ code }) => code.length === 0),
+      ];
     }),
-    ...(unnamed.length > 0 ? [{ what: naming, brief: undefined, code: [] }] : []),
+    ...(unnamed.length > 0 ? [{ what: namingAdvice, brief: undefined, code: [] }] : []),
   ];
 }
 
 /** Advice as lines of plain text. */
-export const codeLines = ({ code }: Advice): string[] => code.flatMap(({ line }) => line.split('\n'));
+export const adviceCodeLines = ({ code }: ProgramAdvice): string[] =>
+  code.flatMap(({ line }) => line.split('\n'));

@@ -4,16 +4,16 @@ import type { ProgramImpact } from '../../../core/model/observed/program-impact'
 import { text } from '../../../core/model/text';
 import {
   LETTUCE,
-  masterWatchdog,
   SPRING_WATCHDOG,
+  springMasterWatchdogBean,
   springProperties,
-  watchdog,
+  springWatchdogBean,
 } from '../../../topologies/connection-code/libraries/java-libraries';
-import type { CureStep, Framework } from './framework';
+import type { Framework, FrameworkSetting } from './framework';
 import { tracksMaster } from './waiting-advice';
 
 /** No property moves a subscription: Spring Data calls connectPubSub, whatever the ReadFrom is. */
-const SUBSCRIPTION_WATCHDOG = watchdog(
+const SUBSCRIPTION_WATCHDOG = springWatchdogBean(
   'redisSubscriptionWatchdog',
   `for (var socket : sockets) {
                 if (socket.pipeline().get(io.lettuce.core.pubsub.PubSubCommandHandler.class) == null) continue;
@@ -25,73 +25,76 @@ const SUBSCRIPTION_WATCHDOG = watchdog(
             }`,
 );
 
-const ADD_BEAN = text('Add this bean, which reopens all connections, pooled ones too.');
+const ADD_BEAN_INSTRUCTION = text('Add this bean, which reopens all connections, pooled ones too.');
 
 /** @param lines for Lettuce. The timeout is always among them: without it, Lettuce waits 60 s for a frozen node */
-const properties = (...lines: string[]): CureStep => ({
+const propertiesSetting = (...lines: string[]): FrameworkSetting => ({
   // Older versions ignore read-from without a word.
-  how: lines.includes(LETTUCE.leave.sentinel)
+  how: lines.includes(LETTUCE.leaveOldMaster.sentinel)
     ? text('Set this in application.properties. Before Boot 3.5, or in your own factory, call readFrom.')
     : text('Set this in application.properties, or in your own factory bean.'),
-  line: (wait) =>
-    [...lines, LETTUCE.blocking.timeout(Math.max(1, wait))].flatMap(springProperties).join('\n'),
+  line: (waitSeconds) =>
+    [...lines, LETTUCE.blocking.timeout(Math.max(1, waitSeconds))].flatMap(springProperties).join('\n'),
 });
 
-const sends =
+const sendsCommand =
   (command: RegExp) =>
   ({ work = [], clients = [] }: ProgramImpact): boolean =>
     [...work, ...clients.flatMap((client) => client.work)].some((one) => command.test(one));
 
-const subscribes = sends(/^P?SUBSCRIBE/);
+const sendsSubscribe = sendsCommand(/^P?SUBSCRIBE/);
 
 /** Listeners and indexed sessions connect while the application starts, and an error then ends it. */
-const MIND_THE_START: CureStep = {
+const STARTUP_TIMEOUT_CAVEAT: FrameworkSetting = {
   how: text('The timeout also limits connecting: raise it if a busy JVM then fails to start.'),
-  isNeeded: subscribes,
+  isNeeded: sendsSubscribe,
 };
 
-const SUBSCRIBE_AGAIN: CureStep = {
+const RESUBSCRIBE_SETTING: FrameworkSetting = {
   how: text('Add this bean, which subscribes again. Messages sent until then are lost.'),
   line: () => SUBSCRIPTION_WATCHDOG,
 };
 
 /** In a cluster, chance decides whether a subscription is on the node that fails. */
-const hasSparedSubscription = (program: ProgramImpact): boolean =>
-  subscribes(program) &&
+const hasUnaffectedSubscription = (program: ProgramImpact): boolean =>
+  sendsSubscribe(program) &&
   program.waited?.some(({ kind, on }) => kind === 'subscription' && on === 'oldMaster') === false;
 
 /** Spring sends CONFIG SET only when it starts, and a replica does not inherit the setting. */
-const KEEP_KEY_EVENTS: CureStep = {
+const KEYSPACE_EVENTS_SETTING: FrameworkSetting = {
   how: text('The bean does not turn on key events: set notify-keyspace-events on every server.'),
-  isNeeded: sends(/^P?SUBSCRIBE (?:__key|spring:session)/),
+  isNeeded: sendsCommand(/^P?SUBSCRIBE (?:__key|spring:session)/),
 };
 
-const KEEP_LISTENING: CureStep = {
+const STREAM_LISTENER_SETTING: FrameworkSetting = {
   how: text('Register each stream listener with a StreamReadRequest that has this, or an error ends it.'),
   line: () => '.cancelOnError(error -> false)',
-  isNeeded: sends(/^XREAD/),
+  isNeeded: sendsCommand(/^XREAD/),
 };
 
-const stepsToLeave = (way: 'sentinel' | 'cluster'): CureStep[] => [
-  { ...properties(LETTUCE.leave[way]), isNeeded: (program, shape) => !tracksMaster(program, shape) },
-  { ...properties(), isNeeded: tracksMaster },
-  MIND_THE_START,
-  KEEP_LISTENING,
+const settingsToLeaveOldMaster = (topologyShape: 'sentinel' | 'cluster'): FrameworkSetting[] => [
+  {
+    ...propertiesSetting(LETTUCE.leaveOldMaster[topologyShape]),
+    isNeeded: (program, shape) => !tracksMaster(program, shape),
+  },
+  { ...propertiesSetting(), isNeeded: tracksMaster },
+  STARTUP_TIMEOUT_CAVEAT,
+  STREAM_LISTENER_SETTING,
 ];
 
-const stepsToFollow = (way: 'sentinel' | 'cluster'): CureStep[] => [
-  properties(LETTUCE.follow[way], LETTUCE.leave[way]),
-  MIND_THE_START,
-  { ...SUBSCRIBE_AGAIN, isNeeded: subscribes },
-  KEEP_KEY_EVENTS,
-  KEEP_LISTENING,
+const settingsToFollowMaster = (topologyShape: 'sentinel' | 'cluster'): FrameworkSetting[] => [
+  propertiesSetting(LETTUCE.followMaster[topologyShape], LETTUCE.leaveOldMaster[topologyShape]),
+  STARTUP_TIMEOUT_CAVEAT,
+  { ...RESUBSCRIBE_SETTING, isNeeded: sendsSubscribe },
+  KEYSPACE_EVENTS_SETTING,
+  STREAM_LISTENER_SETTING,
 ];
 
 export const SPRING_BOOT: Framework = {
   title: 'Spring Boot',
-  reportsAs: /^lettuce\(.*spring/i,
+  libNamePattern: /^lettuce\(.*spring/i,
   // Version 3 never names itself, and version 4 does not under Sentinel.
-  maybe: { reportsAs: /^lettuce/i },
+  ambiguousMatch: { libNamePattern: /^lettuce/i },
   tested: {
     version: '3.5 and 4.2',
     cures: [
@@ -108,17 +111,24 @@ export const SPRING_BOOT: Framework = {
   client: LETTUCE,
   cures: {
     silentEndpoint: [
-      properties(),
-      MIND_THE_START,
-      { how: ADD_BEAN, line: () => masterWatchdog('redis.ping();') },
-      KEEP_LISTENING,
+      propertiesSetting(),
+      STARTUP_TIMEOUT_CAVEAT,
+      { how: ADD_BEAN_INSTRUCTION, line: () => springMasterWatchdogBean('redis.ping();') },
+      STREAM_LISTENER_SETTING,
     ],
-    subscription: [SUBSCRIBE_AGAIN, KEEP_KEY_EVENTS],
-    readOnly: [{ how: ADD_BEAN, line: () => SPRING_WATCHDOG }, KEEP_KEY_EVENTS, KEEP_LISTENING],
-    silentSentinel: stepsToLeave('sentinel'),
-    silentCluster: [...stepsToLeave('cluster'), { ...SUBSCRIBE_AGAIN, isNeeded: hasSparedSubscription }],
-    fixedSentinel: stepsToFollow('sentinel'),
-    fixedCluster: stepsToFollow('cluster'),
-    stopped: [KEEP_LISTENING],
+    subscription: [RESUBSCRIBE_SETTING, KEYSPACE_EVENTS_SETTING],
+    readOnly: [
+      { how: ADD_BEAN_INSTRUCTION, line: () => SPRING_WATCHDOG },
+      KEYSPACE_EVENTS_SETTING,
+      STREAM_LISTENER_SETTING,
+    ],
+    silentSentinel: settingsToLeaveOldMaster('sentinel'),
+    silentCluster: [
+      ...settingsToLeaveOldMaster('cluster'),
+      { ...RESUBSCRIBE_SETTING, isNeeded: hasUnaffectedSubscription },
+    ],
+    fixedSentinel: settingsToFollowMaster('sentinel'),
+    fixedCluster: settingsToFollowMaster('cluster'),
+    stopped: [STREAM_LISTENER_SETTING],
   },
 };

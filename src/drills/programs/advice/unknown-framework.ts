@@ -2,21 +2,24 @@
 
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { type Text, text } from '../../../core/model/text';
-import type { ClientLibrary, Fix } from '../../../topologies/connection-code/libraries/client-library';
+import type { AdviceStep, ClientLibrary } from '../../../topologies/connection-code/libraries/client-library';
 import type { AdvisedClient } from './failed-clients';
 
 /** The forms of the advised options that reach the client through most libraries. One of them is enough. */
-export function indirectFixes(fixes: readonly Fix[], { program, library }: AdvisedClient): Fix[] {
+export function indirectFixes(
+  fixes: readonly AdviceStep[],
+  { program, library }: AdvisedClient,
+): AdviceStep[] {
   // They all connect to one address, and must not replace a client for sentinels or a cluster.
   if (program.via !== 'endpoint') return [];
-  return (library?.indirect ?? []).flatMap(({ carries, how, line }) => {
-    const option = fixes.find((fix) => fix.line && carries.test(fix.line));
+  return (library?.indirectOptions ?? []).flatMap(({ optionPattern, how, line }) => {
+    const option = fixes.find((fix) => fix.line && optionPattern.test(fix.line));
     return option?.line ? [{ how, line: line(option.line), failure: option.failure }] : [];
   });
 }
 
 /** Says how far the code for a client can be trusted. */
-export const clientOnlyRemarks = ({ title }: ClientLibrary, indirect: readonly Fix[]): Text[] => [
+export const clientOnlyRemarks = ({ title }: ClientLibrary, indirect: readonly AdviceStep[]): Text[] => [
   text('This is for {0} itself: a library that creates the client may ignore or reject it.', title),
   ...(indirect.length > 0 ? [] : [text('If it takes a ready-made client, pass it your own.')]),
 ];
@@ -27,20 +30,20 @@ const SCRIPT_PREFIX = /^(?:EVAL|FCALL)\w* \{?([a-z][\w-]+)(?:[:.}/ ]|$)/i;
 const QUEUE_PREFIX = /^(?:\w*(?:PUSH|POP|LMOVE)\w*|XADD|XREAD\w*) \{?([a-z][\w-]+)\}?[:./]/i;
 
 /** These say what a key holds, not whose it is. */
-const COMMON_WORD =
+const GENERIC_KEY_PREFIX =
   /^(?:app|cache|counter|event|job|lock|message|order|queue|rate[_-]?(?:limit)?|session|stream|task|user)s?$/i;
 
 /**
  * Names the namespace of the scripts and queues that have failed, if they have just one. Programs mostly leave such work
  * to a library, whereas the prefix of an ordinary key is usually their own.
  */
-export function prefixRemarks({ waited = [], missingWork = [], work = [] }: ProgramImpact): Text[] {
-  const failed = [...waited.flatMap((one) => one.work ?? []), ...missingWork];
-  const [prefix, other] = new Set(
-    (failed.length > 0 ? failed : work)
+export function keyPrefixRemarks({ waited = [], missingWork = [], work = [] }: ProgramImpact): Text[] {
+  const failedWork = [...waited.flatMap((one) => one.work ?? []), ...missingWork];
+  const [prefix, secondPrefix] = new Set(
+    (failedWork.length > 0 ? failedWork : work)
       .flatMap((one) => (SCRIPT_PREFIX.exec(one) ?? QUEUE_PREFIX.exec(one))?.[1] ?? [])
-      .filter((word) => !COMMON_WORD.test(word)),
+      .filter((word) => !GENERIC_KEY_PREFIX.test(word)),
   );
-  if (!prefix || other) return [];
+  if (!prefix || secondPrefix) return [];
   return [text('The key prefix “{0}” may belong to a library whose settings are not known.', prefix)];
 }

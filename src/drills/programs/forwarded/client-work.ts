@@ -6,9 +6,9 @@ import { commandPattern } from './pattern-trackers';
 /** Client libraries that are told apart in one program. */
 const MAX_LIBRARIES = 10;
 /** Command patterns, such as `GET user:*`, kept for each library. Random keys would add new ones without end. */
-const MAX_WORK = 50;
+const MAX_COMMAND_PATTERNS = 50;
 
-class Seen {
+class LibraryUsage {
   readonly work = new Set<string>();
   readonly endlessWork = new Set<string>();
   longestWaitMs = 0;
@@ -16,48 +16,50 @@ class Seen {
 }
 
 /** Notes which client library carries which work of a program, so that advice goes to the one that has failed. */
-export class ClientLibraries {
-  readonly #seen = new Map<string, Seen>();
+export class ClientWorkTracker {
+  readonly #usageByLibrary = new Map<string, LibraryUsage>();
 
   /** @param work a command and key pattern */
   add(library: string, work: string): void {
-    const seen = this.#of(library);
-    if (seen && seen.work.size < MAX_WORK) seen.work.add(work);
+    const usage = this.#usageOf(library);
+    if (usage && usage.work.size < MAX_COMMAND_PATTERNS) usage.work.add(work);
   }
 
   /** Takes in a blocking command or a subscription, which may never get a reply. */
   addWaiting(library: string, command: ForwardedCommand): void {
-    const seen = this.#of(library);
+    const usage = this.#usageOf(library);
     const work = commandPattern(command);
     const { blockMs } = command;
     this.add(library, work);
-    if (!seen || blockMs === undefined) return;
-    seen.longestWaitMs = Math.max(seen.longestWaitMs, blockMs);
-    if (blockMs === 0 && seen.endlessWork.size < MAX_WORK) seen.endlessWork.add(work);
+    if (!usage || blockMs === undefined) return;
+    usage.longestWaitMs = Math.max(usage.longestWaitMs, blockMs);
+    if (blockMs === 0 && usage.endlessWork.size < MAX_COMMAND_PATTERNS) usage.endlessWork.add(work);
   }
 
   /** It has closed a connection on which an ordinary command had waited this long. */
   addTimeout(library: string, ms: number): void {
-    const seen = this.#of(library);
-    if (seen) seen.closesAfterMs ??= ms;
+    const usage = this.#usageOf(library);
+    if (usage) usage.closesAfterMs ??= ms;
   }
 
   beginFault(): void {
-    for (const seen of this.#seen.values()) seen.closesAfterMs = undefined;
+    for (const usage of this.#usageByLibrary.values()) usage.closesAfterMs = undefined;
   }
 
-  get all(): ClientWork[] {
-    return [...this.#seen].map(([library, { work, endlessWork, longestWaitMs, closesAfterMs }]) => ({
-      library,
-      work: [...work],
-      ...(closesAfterMs !== undefined && { closesAfterMs }),
-      ...(longestWaitMs > 0 && { longestWaitMs }),
-      ...(endlessWork.size > 0 && { endlessWork: [...endlessWork] }),
-    }));
+  get clients(): ClientWork[] {
+    return [...this.#usageByLibrary].map(
+      ([library, { work, endlessWork, longestWaitMs, closesAfterMs }]) => ({
+        library,
+        work: [...work],
+        ...(closesAfterMs !== undefined && { closesAfterMs }),
+        ...(longestWaitMs > 0 && { longestWaitMs }),
+        ...(endlessWork.size > 0 && { endlessWork: [...endlessWork] }),
+      }),
+    );
   }
 
-  #of(library: string): Seen | undefined {
-    if (this.#seen.size >= MAX_LIBRARIES) return this.#seen.get(library);
-    return getOrCreate(this.#seen, library, () => new Seen());
+  #usageOf(library: string): LibraryUsage | undefined {
+    if (this.#usageByLibrary.size >= MAX_LIBRARIES) return this.#usageByLibrary.get(library);
+    return getOrCreate(this.#usageByLibrary, library, () => new LibraryUsage());
   }
 }

@@ -1,22 +1,22 @@
 import { plainClientName } from '../../../core/model/parse/client-list';
-import { keyName } from '../../../core/model/slots/key-names';
+import { printableKey } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
 import {
   type ConnectionListener,
   type ForwardedCommand,
   type ForwardedReply,
-  LATE_REPLY_MS,
+  LATE_REPLY_TOLERANCE_MS,
   type NewConnection,
 } from '../exchange';
-import { SUBSCRIPTIONS } from '../work/work-kinds';
-import { LINGER_MS } from './dropped-writes';
+import { SUBSCRIBE_KIND } from '../work/work-kinds';
+import { CLIENT_LINGER_DURATION_MS } from './dropped-writes';
 import { ConnectionLosses } from './forwarded-losses';
-import { libraryOf, TrafficConnection, type Work } from './program-traffic';
-import { isRefusal } from './reply-record';
+import { connectionLibraryOf, type ProgramWorkload, TrafficConnection } from './program-traffic';
+import { isServerStateError } from './reply-record';
 import type { TrafficLog } from './traffic-log';
 
 /** A client that closes a connection sooner than this has not run into a timeout. ms */
-const MIN_TIMEOUT_MS = 200;
+const MIN_CLIENT_TIMEOUT_MS = 200;
 
 /** Command patterns remembered for one connection. Random keys would add new ones without end. */
 const MAX_TRACKERS = 1000;
@@ -25,98 +25,99 @@ const MAX_REFUSALS = 50;
 
 /** Counts what is said on one connection for the work of its program. */
 export class ConnectionLog implements ConnectionListener {
-  readonly #log: TrafficLog;
+  readonly #traffic: TrafficLog;
   readonly #connection: TrafficConnection;
 
-  constructor(log: TrafficLog, { node, host, unanswered }: NewConnection) {
-    this.#log = log;
+  constructor(traffic: TrafficLog, { node, host, unanswered }: NewConnection) {
+    this.#traffic = traffic;
     this.#connection = new TrafficConnection(node, host, unanswered);
-    log.connections.add(this.#connection);
+    traffic.connections.add(this.#connection);
   }
 
   onCommand(command: ForwardedCommand): void {
-    const log = this.#log;
+    const traffic = this.#traffic;
     const connection = this.#connection;
     const { name, clientName, library, libraryVersion, sentAt } = command;
     const newName =
-      clientName === undefined ? connection.name : plainClientName(clientName && keyName(clientName));
+      clientName === undefined ? connection.name : plainClientName(clientName && printableKey(clientName));
     // Lettuce repeats its name after it has subscribed again.
     if (newName !== connection.name) {
       connection.name = newName;
       connection.lastWork = undefined;
-      log.roster.release(connection);
+      traffic.roster.release(connection);
       // Its subscriptions go on, and their messages must still count for the program that made them.
       for (const [key, { program, workload }] of connection.work)
-        if (workload.kind === SUBSCRIPTIONS) program.connections.add(connection);
+        if (workload.kind === SUBSCRIBE_KIND) program.connections.add(connection);
         else connection.work.delete(key);
     }
-    if (library) connection.library = keyName(library);
-    if (libraryVersion) connection.libraryVersion = keyName(libraryVersion);
+    if (library) connection.library = printableKey(library);
+    if (libraryVersion) connection.libraryVersion = printableKey(libraryVersion);
     if (name === 'quit') connection.hasQuit = true;
     if (name === 'exec')
-      connection.transactions.set(command, log.kinds.shardOf(connection.lastKeyed ?? command));
-    if (command.key !== undefined) connection.lastKeyed = command;
-    log.options.add(connection.name, command);
-    const work = log.workOf(connection, command);
+      connection.transactions.set(command, traffic.workKinds.shardOf(connection.lastKeyedCommand ?? command));
+    if (command.key !== undefined) connection.lastKeyedCommand = command;
+    traffic.clientOptions.add(connection.name, command);
+    const work = traffic.workOf(connection, command);
     if (!work) return;
     const { workload, program } = work;
     connection.firstUsedAt ||= sentAt;
     connection.usedAt = sentAt;
     if (this.#seemsAbandoned) {
-      connection.left?.noteWork(sentAt, log.isOutdated(connection.node));
-      this.#countHang();
+      connection.abandoned?.noteWork(sentAt, traffic.isStaleMaster(connection.node));
+      this.#recordHang();
     }
-    workload.send(command);
-    if (workload.waits) program.clients.addWaiting(libraryOf(connection), command);
+    workload.noteSent(command);
+    if (workload.waitsForData) program.clients.addWaiting(connectionLibraryOf(connection), command);
     else {
       program.pace.countSilence(sentAt);
       program.pace.noteActivity(sentAt);
     }
     // A worker with nothing to do gets no reply, so reaching the master is all that it can show.
-    if (log.kinds.blocks(command)) log.wait(connection, workload, sentAt);
+    if (traffic.workKinds.blocks(command)) traffic.noteWaiting(connection, workload, sentAt);
   }
 
   onReply(command: ForwardedCommand, reply: ForwardedReply): void {
-    const log = this.#log;
+    const traffic = this.#traffic;
     const connection = this.#connection;
-    const { node, waitsIn, queued } = connection;
-    const work = log.workOf(connection, command);
-    for (const workload of waitsIn)
-      if (workload.kind === SUBSCRIPTIONS ? !reply.isSubscribed : log.kinds.blocks(command))
-        waitsIn.delete(workload);
+    const { node, waitingWorkloads, queuedWrites } = connection;
+    const work = traffic.workOf(connection, command);
+    for (const workload of waitingWorkloads)
+      if (workload.kind === SUBSCRIBE_KIND ? !reply.isSubscribed : traffic.workKinds.blocks(command))
+        waitingWorkloads.delete(workload);
     if (command.name === 'exec' || command.name === 'discard') {
-      connection.queued = [];
+      connection.queuedWrites = [];
       connection.transactions.delete(command);
     }
     if (reply.kind === 'value' && command.name.endsWith('subscribe'))
-      (work?.program ?? log.roster.find(connection))?.channels.add(
+      (work?.program ?? traffic.roster.find(connection))?.channels.add(
         command,
         connection.subscriptions,
         reply.at,
       );
     if (!work) {
-      this.#onOtherReply(command, reply);
+      this.#onNonWorkReply(command, reply);
       return;
     }
-    if (reply.kind === 'queued' && log.kinds.mayWrite(command)) queued.push(command);
-    if (log.isOutdated(node)) this.#lose(work, command, reply, queued);
-    connection.left?.noteReply(reply.at);
+    if (reply.kind === 'queued' && traffic.workKinds.mayWrite(command)) queuedWrites.push(command);
+    if (traffic.isStaleMaster(node)) this.#recordLostWrites(work, command, reply, queuedWrites);
+    connection.abandoned?.noteReply(reply.at);
     // Its wait was counted when the program left.
-    const isUnheard =
-      (connection.leftAt !== undefined && log.wasReplaced(node)) ||
-      (this.#seemsAbandoned && (log.isOutdated(node) || reply.at - command.sentAt >= LATE_REPLY_MS));
-    if (!isUnheard) this.#count(work, command, reply);
+    const isIgnoredByClient =
+      (connection.clientClosedAt !== undefined && traffic.wasReplaced(node)) ||
+      (this.#seemsAbandoned &&
+        (traffic.isStaleMaster(node) || reply.at - command.sentAt >= LATE_REPLY_TOLERANCE_MS));
+    if (!isIgnoredByClient) this.#recordReply(work, command, reply);
   }
 
   onMessage(channel: string, at: number): void {
-    if (!this.#log.isCurrent(this.#connection)) return;
+    if (!this.#traffic.leadsToValidNode(this.#connection)) return;
     for (const { program, workload } of this.#connection.work.values())
-      if (workload.kind === SUBSCRIPTIONS) program.channels.receive(channel, at);
+      if (workload.kind === SUBSCRIBE_KIND) program.channels.receive(channel, at);
   }
 
   onUnknown(): void {
     this.#connection.isUnreadable = true;
-    this.#log.roster.of(this.#connection).isUnreadable = true;
+    this.#traffic.roster.getOrAdd(this.#connection).isUnreadable = true;
   }
 
   onPause(isPaused: boolean): void {
@@ -126,116 +127,125 @@ export class ConnectionLog implements ConnectionListener {
   onServerEnd(at: number): void {
     const connection = this.#connection;
     if (!connection.hasQuit) {
-      this.#log.serverCloses++;
-      this.#interrupt(at);
+      this.#traffic.serverCloseCount++;
+      this.#failPendingWork(at);
     }
     connection.isCutOff = true;
     connection.cutOffAt = at;
   }
 
   onClientEnd(at: number): void {
-    const log = this.#log;
+    const traffic = this.#traffic;
     const connection = this.#connection;
-    connection.leftAt = at;
-    log.connections.delete(connection);
-    log.roster.release(connection);
+    connection.clientClosedAt = at;
+    traffic.connections.delete(connection);
+    traffic.roster.release(connection);
     if (this.#seemsAbandoned) {
-      if (!connection.isCutOff || connection.hasQuit) connection.left?.noteClose(at);
-      this.#countHang();
+      if (!connection.isCutOff || connection.hasQuit) connection.abandoned?.noteClose(at);
+      this.#recordHang();
       return;
     }
-    if (log.isCurrent(connection) && !log.isBroken(connection.node)) {
+    if (traffic.leadsToValidNode(connection) && !traffic.isUnderFault(connection.node)) {
       // A consumer may also end after it has reached the new master.
-      for (const workload of connection.waitsIn)
-        if (workload.isExpected && log.waitersIn(workload) === 0) workload.fail(at);
+      for (const workload of connection.waitingWorkloads)
+        if (workload.isExpected && traffic.countWaiters(workload) === 0) workload.noteFailure(at);
       return;
     }
     const [oldest] = connection.unanswered();
     // Closing a connection that has nothing to wait for is what some programs do after each request.
-    if (!oldest && connection.waitsIn.size === 0) return;
+    if (!oldest && connection.waitingWorkloads.size === 0) return;
     const hasTimedOut =
       oldest &&
-      connection.waitsIn.size === 0 &&
-      at - Math.max(oldest.sentAt, connection.cutOffAt ?? 0) >= MIN_TIMEOUT_MS;
+      connection.waitingWorkloads.size === 0 &&
+      at - Math.max(oldest.sentAt, connection.cutOffAt ?? 0) >= MIN_CLIENT_TIMEOUT_MS;
     for (const { program } of connection.work.values()) {
-      if (!connection.isCutOff) program.lingersUntil = at + LINGER_MS;
+      if (!connection.isCutOff) program.lingersUntil = at + CLIENT_LINGER_DURATION_MS;
       if (!hasTimedOut || program.atRelease) continue;
       program.behavior = { closesAfterMs: at - oldest.sentAt, ...program.behavior };
-      program.clients.addTimeout(libraryOf(connection), at - oldest.sentAt);
+      program.clients.addTimeout(connectionLibraryOf(connection), at - oldest.sentAt);
     }
-    this.#interrupt(at);
+    this.#failPendingWork(at);
   }
 
   get #seemsAbandoned(): boolean {
-    return this.#connection.left?.wasAwaited === false;
+    return this.#connection.abandoned?.wasAwaited === false;
   }
 
   /** If a task turns out to have waited on this connection all the time, that was an interruption. */
-  #countHang(): void {
-    const { left, work } = this.#connection;
-    const since = Math.max(this.#log.faultAt, left?.waits[0]?.since ?? 0);
-    if (left?.wasAwaited) for (const { workload } of work.values()) workload.fail(since);
+  #recordHang(): void {
+    const { abandoned, work } = this.#connection;
+    const since = Math.max(this.#traffic.faultAt, abandoned?.waits[0]?.since ?? 0);
+    if (abandoned?.wasAwaited) for (const { workload } of work.values()) workload.noteFailure(since);
   }
 
-  #onOtherReply(command: ForwardedCommand, { kind, replicas, at }: ForwardedReply): void {
+  #onNonWorkReply(command: ForwardedCommand, { kind, replicas, at }: ForwardedReply): void {
     const connection = this.#connection;
     if (kind !== 'error')
       connection.database = command.name === 'reset' ? 0 : (command.database ?? connection.database);
-    if (kind !== 'queued') this.#endWait(command, replicas);
+    if (kind !== 'queued') this.#onWaitCommandEnd(command, replicas);
     // Libraries keep commands to themselves until their handshake is answered.
-    if (connection.work.size === 0 && at - command.sentAt >= LATE_REPLY_MS)
-      this.#log.turnAway(connection.node);
+    if (connection.work.size === 0 && at - command.sentAt >= LATE_REPLY_TOLERANCE_MS)
+      this.#traffic.noteConnectFailure(connection.node);
   }
 
   /** @param replicas how many have confirmed the writes, if the command is WAIT */
-  #endWait(command: ForwardedCommand, replicas?: number): void {
+  #onWaitCommandEnd(command: ForwardedCommand, replicas?: number): void {
     if (command.replicas === undefined) return;
     for (const { program } of this.#connection.work.values())
       program.losses.get(this.#connection)?.endWait(command, replicas);
   }
 
-  #count(work: Work, command: ForwardedCommand, reply: ForwardedReply): void {
-    const log = this.#log;
+  #recordReply(work: ProgramWorkload, command: ForwardedCommand, reply: ForwardedReply): void {
+    const traffic = this.#traffic;
     const connection = this.#connection;
     const { node } = connection;
     const { workload, program } = work;
     const { kind, code, at } = reply;
-    if (!workload.waits) program.pace.noteActivity(at);
+    if (!workload.waitsForData) program.pace.noteActivity(at);
     // A blocked command had nothing to expect until now.
-    const since = workload.waits ? at : command.sentAt;
-    if (log.kinds.blocks(command) && command.sentAt === connection.firstUsedAt && at >= log.recoveredAt)
+    const since = workload.waitsForData ? at : command.sentAt;
+    if (
+      traffic.workKinds.blocks(command) &&
+      command.sentAt === connection.firstUsedAt &&
+      at >= traffic.recoveredAt
+    )
       workload.endFirstWait();
-    const isRefused = code !== undefined && isRefusal(code);
+    const isRefused = code !== undefined && isServerStateError(code);
     // A server refuses the commands of a transaction when it queues them, and EXECABORT only repeats that.
-    if (!isRefused && (log.isOutdated(node) || code === 'EXECABORT')) {
-      if (kind !== 'queued') workload.fail(since);
+    if (!isRefused && (traffic.isStaleMaster(node) || code === 'EXECABORT')) {
+      if (kind !== 'queued') workload.noteFailure(since);
       return;
     }
-    if (kind === 'none' && (connection.isCutOff || log.isBroken(node))) return;
-    if (code === undefined) log.locks.add(command, reply, connection, program, log.recoveredAt);
+    if (kind === 'none' && (connection.isCutOff || traffic.isUnderFault(node))) return;
+    if (code === undefined) traffic.locks.add(command, reply, connection, program, traffic.recoveredAt);
     const isServed =
-      workload.kind === SUBSCRIPTIONS ? code === undefined : this.#addToTrackers(work, command, reply);
+      workload.kind === SUBSCRIBE_KIND ? code === undefined : this.#addToTrackers(work, command, reply);
     if (code !== undefined && !isServed) {
-      if (log.kinds.blocks(command) && code !== 'UNBLOCKED') workload.retract(node);
+      if (traffic.workKinds.blocks(command) && code !== 'UNBLOCKED') workload.undoPresumeServed(node);
       countRefusal(work, node, code);
       // Once other commands of this workload succeed, an error counts only against the command that got it.
-      if (isRefused || (workload.isExpected && workload.servedAt < log.recoveredAt))
-        workload.refuse(since, node, code, at);
-    } else if (workload.kind === SUBSCRIPTIONS && reply.isSubscribed) log.wait(connection, workload, at);
-    else workload.serve(node, since, at);
+      if (isRefused || (workload.isExpected && workload.servedAt < traffic.recoveredAt))
+        workload.noteRefusal(since, node, code, at);
+    } else if (workload.kind === SUBSCRIBE_KIND && reply.isSubscribed)
+      traffic.noteWaiting(connection, workload, at);
+    else workload.noteServed(node, since, at);
   }
 
   /** @returns whether the reply is one that such a command usually gets */
-  #addToTrackers({ program, workload }: Work, command: ForwardedCommand, reply: ForwardedReply): boolean {
+  #addToTrackers(
+    { program, workload }: ProgramWorkload,
+    command: ForwardedCommand,
+    reply: ForwardedReply,
+  ): boolean {
     const { trackers } = this.#connection;
-    const { recoveredAt } = this.#log;
-    const counted = program.trackers.add(command, reply, workload, this.#connection, recoveredAt);
-    if (counted[0]?.isInTrouble) return false;
-    if (counted[0]?.isIdle && recoveredAt < command.sentAt) workload.endTrouble(recoveredAt);
+    const { recoveredAt } = this.#traffic;
+    const countingTrackers = program.trackers.add(command, reply, workload, this.#connection, recoveredAt);
+    if (countingTrackers[0]?.isInTrouble) return false;
+    if (countingTrackers[0]?.isIdle && recoveredAt < command.sentAt) workload.endTrouble(recoveredAt);
     if (trackers.size > MAX_TRACKERS) trackers.clear();
-    for (const tracker of counted) {
+    for (const tracker of countingTrackers) {
       const lastAt = trackers.get(tracker);
-      if (lastAt === undefined) program.clients.add(libraryOf(this.#connection), tracker.label);
+      if (lastAt === undefined) program.clients.add(connectionLibraryOf(this.#connection), tracker.label);
       if (lastAt !== reply.at) trackers.set(tracker, reply.at);
       tracker.companions = trackers;
     }
@@ -243,50 +253,51 @@ export class ConnectionLog implements ConnectionListener {
   }
 
   /** @param queued the writes of the transaction, if the command is EXEC */
-  #lose(
-    { program }: Work,
+  #recordLostWrites(
+    { program }: ProgramWorkload,
     command: ForwardedCommand,
     reply: ForwardedReply,
     queued: readonly ForwardedCommand[],
   ): void {
-    const { kinds } = this.#log;
+    const { workKinds } = this.#traffic;
     const isExec = command.name === 'exec';
     if (reply.kind !== 'value' && (reply.kind !== 'null' || isExec)) return;
-    for (const one of (isExec ? queued : [command]).filter((sent) => kinds.mayWrite(sent)))
+    for (const write of (isExec ? queued : [command]).filter((candidate) => workKinds.mayWrite(candidate)))
       getOrCreate(program.losses, this.#connection, () => new ConnectionLosses()).add(
-        one,
+        write,
         reply,
-        kinds.isWrite(one),
-        this.#connection.leftAt,
+        workKinds.isWrite(write),
+        this.#connection.clientClosedAt,
       );
   }
 
   /** What was waiting on the connection will get no answer. */
-  #interrupt(at: number): void {
-    const log = this.#log;
+  #failPendingWork(at: number): void {
+    const traffic = this.#traffic;
     const connection = this.#connection;
-    const { node, work, waitsIn, trackers } = connection;
+    const { node, work, waitingWorkloads, trackers } = connection;
     if (this.#seemsAbandoned) return;
-    if (work.size === 0) log.turnAway(node);
+    if (work.size === 0) traffic.noteConnectFailure(node);
     for (const command of connection.unanswered()) {
-      this.#endWait(command);
-      if (!log.kinds.blocks(command)) log.workOf(connection, command)?.workload.fail(command.sentAt);
+      this.#onWaitCommandEnd(command);
+      if (!traffic.workKinds.blocks(command))
+        traffic.workOf(connection, command)?.workload.noteFailure(command.sentAt);
     }
     for (const tracker of trackers.keys())
-      tracker.isInTrouble ||= tracker.companions === trackers && tracker.arrivals.isGoingOn(at);
-    const brokenAt = log.isBroken(node) ? log.faultAt : undefined;
+      tracker.isInTrouble ||= tracker.companions === trackers && tracker.arrivals.isOngoing(at);
+    const brokenAt = traffic.isUnderFault(node) ? traffic.faultAt : undefined;
     for (const { workload } of work.values()) {
       // A program may close its old connection after it has moved on.
-      if (!log.isCurrent(connection) && workload.servedAt >= log.recoveredAt) continue;
-      if (waitsIn.has(workload)) workload.fail(brokenAt ?? at);
-      else if (workload.node === node) workload.disconnect();
+      if (!traffic.leadsToValidNode(connection) && workload.servedAt >= traffic.recoveredAt) continue;
+      if (waitingWorkloads.has(workload)) workload.noteFailure(brokenAt ?? at);
+      else if (workload.node === node) workload.noteDisconnect();
     }
   }
 }
 
-function countRefusal({ program: { refusals } }: Work, node: string, code: string): void {
+function countRefusal({ program: { refusals } }: ProgramWorkload, node: string, code: string): void {
   const key = `${node} ${code}`;
   const times = (refusals.get(key)?.times ?? 0) + 1;
   refusals.delete(key);
-  if (refusals.size < MAX_REFUSALS || isRefusal(code)) refusals.set(key, { node, code, times });
+  if (refusals.size < MAX_REFUSALS || isServerStateError(code)) refusals.set(key, { node, code, times });
 }

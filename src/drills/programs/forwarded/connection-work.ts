@@ -1,19 +1,19 @@
 import type { CommandCount, ListedClient } from '../../../core/model/parse/client-list';
-import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
+import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { bullQueueOf } from '../bullmq';
-import { type CounterDelta, isUpkeep, type NodeSample } from '../sampled/node-sample';
+import { type CounterDelta, isHousekeepingCommand, type NodeSample } from '../sampled/node-sample';
 
 /** The part of a program that is connected to receive messages of channels. */
-export const SUBSCRIPTION = ' subscription';
+export const SUBSCRIBER_PART = ' subscription';
 
 /** A sample, and what earlier ones have shown about its connections. */
-export interface KnownSample extends NodeSample {
-  readonly byId: ReadonlyMap<string, ListedClient>;
+export interface IndexedSample extends NodeSample {
+  readonly clientsById: ReadonlyMap<string, ListedClient>;
   /** Ids of the connections that have been served. */
   readonly used: Set<string>;
 }
 
-interface Work {
+interface PartUsage {
   /** Undefined if the server does not count them for each connection. */
   readonly commands: number | undefined;
   /** How many of the connections have been served at some time. */
@@ -24,55 +24,55 @@ interface Work {
  * Whether a connection has just been used for work. Servers subtract whole seconds, so one that was used a millisecond ago
  * has been idle for a second if a new one has just begun.
  */
-export const isActive = ({ kind, command, idleSeconds }: ListedClient): boolean =>
-  kind !== 'subscriber' && idleSeconds <= 1 && !isUpkeep(command);
+export const isClientActive = ({ kind, command, idleSeconds }: ListedClient): boolean =>
+  kind !== 'subscriber' && idleSeconds <= 1 && !isHousekeepingCommand(command);
 
 /** Whether a connection waits for data, or has just done so. A worker of BullMQ leaves it unused while it has jobs. */
-export const isConsumer = (
+export const isConsumerClient = (
   { name, command, blocked, idleSeconds }: ListedClient,
-  { isMaster, waiting = KNOWN_WAITING }: NodeSample,
+  { isMaster, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
 ): boolean =>
   waiting.has(command) && (blocked || (isMaster && (idleSeconds <= 1 || bullQueueOf(name) !== undefined)));
 
 /** Commands per second. Whoever waits for data is served all the time, however seldom it sends a command. */
-export const usualRate = (
+export const usualCommandRate = (
   clients: readonly ListedClient[],
-  { waiting = KNOWN_WAITING }: NodeSample,
+  { waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
 ): number =>
   clients
     .filter(({ kind, command }) => kind !== 'subscriber' && !waiting.has(command))
     .reduce((sum, { commands = 0, ageSeconds }) => sum + commands / Math.max(1, ageSeconds), 0);
 
 /** The parts of a program that a node has served since the last sample, and whether it refused a connection's commands. */
-export function whatTheyDid(
+export function findServedParts(
   clients: readonly ListedClient[],
-  now: KnownSample,
-  before: KnownSample | undefined,
-  growth: CounterDelta | undefined,
-): { parts: Map<string, Work>; isRefused: boolean } {
-  const all = new Map<string, Work>();
-  const served = new Set<string>();
+  sample: IndexedSample,
+  previousSample: IndexedSample | undefined,
+  counterDelta: CounterDelta | undefined,
+): { parts: Map<string, PartUsage>; isRefused: boolean } {
+  const usageByPart = new Map<string, PartUsage>();
+  const servedParts = new Set<string>();
   let isRefused = false;
   for (const client of clients) {
-    const earlier = before?.byId.get(client.id);
-    const counts = growth && (growth.commands.get(client.command) ?? { done: 0, refused: 0 });
-    const did = whatItDid(client, earlier, counts, now);
-    const part = client.kind === 'subscriber' ? SUBSCRIPTION : client.name;
-    if (did === 'served') {
-      served.add(part);
-      now.used.add(client.id);
+    const previousClient = previousSample?.clientsById.get(client.id);
+    const counts = counterDelta && (counterDelta.commands.get(client.command) ?? { done: 0, refused: 0 });
+    const outcome = clientOutcomeOf(client, previousClient, counts, sample);
+    const part = client.kind === 'subscriber' ? SUBSCRIBER_PART : client.name;
+    if (outcome === 'served') {
+      servedParts.add(part);
+      sample.used.add(client.id);
     }
-    isRefused ||= did === 'refused';
-    const sum = all.get(part) ?? { commands: 0, connections: 0 };
-    all.set(part, {
+    isRefused ||= outcome === 'refused';
+    const sum = usageByPart.get(part) ?? { commands: 0, connections: 0 };
+    usageByPart.set(part, {
       commands:
         sum.commands === undefined || client.commands === undefined
           ? undefined
-          : sum.commands + Math.max(0, client.commands - (earlier?.commands ?? client.commands)),
-      connections: sum.connections + Number(now.used.has(client.id)),
+          : sum.commands + Math.max(0, client.commands - (previousClient?.commands ?? client.commands)),
+      connections: sum.connections + Number(sample.used.has(client.id)),
     });
   }
-  return { parts: new Map([...all].filter(([part]) => served.has(part))), isRefused };
+  return { parts: new Map([...usageByPart].filter(([part]) => servedParts.has(part))), isRefused };
 }
 
 /**
@@ -80,11 +80,11 @@ export function whatTheyDid(
  * a connection was served if it was used in the last second and its node executed the command that it sent last. The
  * count of a replica also has the writes that it received from its master, so there a refusal of that command decides.
  */
-function whatItDid(
+function clientOutcomeOf(
   client: ListedClient,
-  earlier: ListedClient | undefined,
+  previousClient: ListedClient | undefined,
   counts: CommandCount | undefined,
-  { isMaster, waiting = KNOWN_WAITING }: NodeSample,
+  { isMaster, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
 ): 'served' | 'refused' | undefined {
   const isReplica = !isMaster;
   const { kind, blocked, command, idleSeconds, commands } = client;
@@ -92,14 +92,14 @@ function whatItDid(
   if (kind === 'subscriber' || (blocked && waiting.has(command))) return 'served';
   // A worker of BullMQ leaves this connection unused for as long as it has jobs.
   if (bullQueueOf(client.name) && waiting.has(command) && !isReplica && !counts?.refused) return 'served';
-  if (!isActive(client)) return undefined;
+  if (!isClientActive(client)) return undefined;
   // The first sample of a node has nothing to compare with.
   if (!counts) return 'served';
   const { done, refused } = counts;
   // A command just before a second ends is seen only by the drop in idle time.
-  const isFresh = idleSeconds === 0 || idleSeconds < (earlier?.idleSeconds ?? 0);
-  if (commands !== undefined && earlier?.commands !== undefined) {
-    if (commands > earlier.commands && (refused === 0 || done > 0)) return 'served';
-  } else if (isFresh && done > 0 && !(isReplica && refused > 0)) return 'served';
-  return isFresh && refused > 0 ? 'refused' : undefined;
+  const wasJustUsed = idleSeconds === 0 || idleSeconds < (previousClient?.idleSeconds ?? 0);
+  if (commands !== undefined && previousClient?.commands !== undefined) {
+    if (commands > previousClient.commands && (refused === 0 || done > 0)) return 'served';
+  } else if (wasJustUsed && done > 0 && !(isReplica && refused > 0)) return 'served';
+  return wasJustUsed && refused > 0 ? 'refused' : undefined;
 }

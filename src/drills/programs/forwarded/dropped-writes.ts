@@ -1,7 +1,7 @@
 import type { ProgramIdentity } from '../../../core/model/observed/program-impact';
-import { addressOf, isProgram, type ListedClient } from '../../../core/model/parse/client-list';
+import { clientAddressOf, isProgramClient, type ListedClient } from '../../../core/model/parse/client-list';
 import type { MonitoredCommand } from '../../../core/model/parse/monitor';
-import { identityOf } from '../program-identity';
+import { programIdentityOf } from '../program-identity';
 
 /**
  * Whether the program learned that the writes had succeeded. A server that continues also executes what was sent over
@@ -26,34 +26,34 @@ export interface DroppedWrites {
 }
 
 /** By then, a server has worked off and closed any connection that its client had closed before. ms */
-export const STAYED_MS = 200;
+export const CLOSE_DETECTION_DELAY_MS = 200;
 
 /**
  * How long a program may still read the replies of a master that it has left. ioredis closes only its own direction at
  * first, and the other after 2 s (`disconnectTimeout`). A server cannot tell that from a closed connection. ms
  */
-export const LINGER_MS = 2500;
+export const CLIENT_LINGER_DURATION_MS = 2500;
 
 /** By then, a server that continues has executed all that was waiting for it. ms */
-const BACKLOG_MS = 1000;
+const BACKLOG_DURATION_MS = 1000;
 
-interface Writer {
+interface WritingConnection {
   readonly at: number;
   writes: number;
   inFlight: number;
   /** When the server last listed it. */
   listedAt?: number;
-  waits?: boolean;
+  hasSentWait?: boolean;
 }
 
 /** Counts the writes of each connection to a replaced master. A script counts as one. */
 export class WriteTally {
   readonly #clients = new Map<string, ListedClient>();
   /** By address. */
-  readonly #writers = new Map<string, Writer>();
+  readonly #writers = new Map<string, WritingConnection>();
   /** The connection of the last command, until that has been counted. */
-  #caller: string | undefined;
-  #firstAt: number | undefined;
+  #callerAddress: string | undefined;
+  #firstCommandAt: number | undefined;
 
   constructor(
     private readonly node: string,
@@ -65,26 +65,26 @@ export class WriteTally {
    * @returns whether it was the first write of its connection
    */
   add({ at, source, name }: MonitoredCommand, isInFlight = false): boolean {
-    this.#firstAt ??= at;
-    if (source !== 'lua') this.#caller = source;
-    const caller = this.#caller;
+    this.#firstCommandAt ??= at;
+    if (source !== 'lua') this.#callerAddress = source;
+    const caller = this.#callerAddress;
     if (caller === undefined) return false;
-    const known = this.#writers.get(caller);
-    if (known && name === 'wait') known.waits = true;
+    const existingWriter = this.#writers.get(caller);
+    if (existingWriter && name === 'wait') existingWriter.hasSentWait = true;
     if (!this.isWrite(name)) return false;
-    this.#caller = undefined;
-    const writer = known ?? { at, writes: 0, inFlight: 0 };
+    this.#callerAddress = undefined;
+    const writer = existingWriter ?? { at, writes: 0, inFlight: 0 };
     writer.writes++;
     if (isInFlight) writer.inFlight++;
     this.#writers.set(caller, writer);
-    return !known;
+    return !existingWriter;
   }
 
   /** @param at ms since 1970 */
-  listed(clients: readonly ListedClient[], at: number): void {
+  addClientList(clients: readonly ListedClient[], at: number): void {
     for (const client of clients) {
-      this.#clients.set(addressOf(client), client);
-      const writer = this.#writers.get(addressOf(client));
+      this.#clients.set(clientAddressOf(client), client);
+      const writer = this.#writers.get(clientAddressOf(client));
       if (writer && !client.closing) writer.listedAt = at;
     }
   }
@@ -92,21 +92,21 @@ export class WriteTally {
   get dropped(): DroppedWrites[] {
     return [...this.#writers].flatMap(([address, writer]): DroppedWrites[] => {
       const client = this.#clients.get(address);
-      const found = { node: this.node, at: writer.at, writes: writer.writes, inFlight: writer.inFlight };
+      const counts = { node: this.node, at: writer.at, writes: writer.writes, inFlight: writer.inFlight };
       if (client)
-        return isProgram(client)
-          ? [{ ...found, program: identityOf(client), acknowledgment: acknowledgmentOf(writer) }]
+        return isProgramClient(client)
+          ? [{ ...counts, program: programIdentityOf(client), acknowledgment: acknowledgmentOf(writer) }]
           : [];
       // Some programs connect for each request, so that they are never listed.
-      if (writer.at - (this.#firstAt ?? writer.at) < BACKLOG_MS) return [];
+      if (writer.at - (this.#firstCommandAt ?? writer.at) < BACKLOG_DURATION_MS) return [];
       const program = { name: '', library: '', user: '', host: address.slice(0, address.lastIndexOf(':')) };
-      return [{ ...found, program, acknowledgment: 'received' }];
+      return [{ ...counts, program, acknowledgment: 'received' }];
     });
   }
 }
 
-function acknowledgmentOf({ at, listedAt, waits }: Writer): Acknowledgment {
+function acknowledgmentOf({ at, listedAt, hasSentWait }: WritingConnection): Acknowledgment {
   if (listedAt === undefined) return 'unlikely';
-  if (waits) return 'unknown';
-  return listedAt - at >= STAYED_MS ? 'received' : 'likely';
+  if (hasSentWait) return 'unknown';
+  return listedAt - at >= CLOSE_DETECTION_DELAY_MS ? 'received' : 'likely';
 }

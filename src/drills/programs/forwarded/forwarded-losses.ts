@@ -1,15 +1,15 @@
 import type { ProgramImpact } from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { Wait } from '../evidence';
+import type { WaitingCommand } from '../evidence';
 import type { ForwardedCommand, ForwardedReply } from '../exchange';
-import { LINGER_MS } from './dropped-writes';
+import { CLIENT_LINGER_DURATION_MS } from './dropped-writes';
 import { commandPattern } from './pattern-trackers';
 
 /** A later reply may not reach the program: GLIDE gives up after 250 ms by default, and keeps its connection. ms */
-const PROMPT_REPLY_MS = 200;
+const CLIENT_REPLY_TIMEOUT_MS = 200;
 
 /** A WAIT that follows a write more closely than this belongs to it. ms */
-const CONFIRMED_WITHIN_MS = 100;
+const MAX_WAIT_COMMAND_DELAY_MS = 100;
 
 /**
  * Command patterns that are told apart among lost writes. Further ones, as of random keys, are counted by their
@@ -18,14 +18,14 @@ const CONFIRMED_WITHIN_MS = 100;
 const MAX_LOST_PATTERNS = 50;
 
 /** Writes that a replaced master acknowledged, by command and key pattern. */
-export class LostWrites {
+export class LostWriteCounts {
   readonly #counts = new Map<string, { certain: number; possible: number }>();
 
   get total(): number {
     return [...this.#counts.values()].reduce((sum, { certain, possible }) => sum + certain + possible, 0);
   }
 
-  get facts(): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
+  get impactFields(): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites' | 'lostCommands'> {
     const lostCommands = [...this.#counts]
       .map(([command, counts]) => ({ command, ...counts }))
       .sort((a, b) => b.certain + b.possible - a.certain - a.possible);
@@ -45,7 +45,7 @@ export class LostWrites {
     count.possible += possible;
   }
 
-  addAll(other: LostWrites): void {
+  addAll(other: LostWriteCounts): void {
     for (const [pattern, { certain, possible }] of other.#counts) this.add(pattern, certain, possible);
   }
 
@@ -56,9 +56,9 @@ export class LostWrites {
 
 /** What a replaced master has acknowledged on one connection. */
 export class ConnectionLosses {
-  readonly #settled = new LostWrites();
+  readonly #settledWrites = new LostWriteCounts();
   /** The latest writes, which a WAIT may still follow. */
-  readonly #latest = new LostWrites();
+  readonly #latestWrites = new LostWriteCounts();
   #latestAt = Number.NEGATIVE_INFINITY;
 
   /**
@@ -66,51 +66,51 @@ export class ConnectionLosses {
    * @param leftAt when the client closed the connection, if it has
    */
   add(command: ForwardedCommand, { at, kind }: ForwardedReply, isWrite: boolean, leftAt?: number): void {
-    if (leftAt !== undefined && at - leftAt > LINGER_MS) return;
+    if (leftAt !== undefined && at - leftAt > CLIENT_LINGER_DURATION_MS) return;
     this.#settleBefore(command);
     const isCertain =
-      isWrite && kind === 'value' && leftAt === undefined && at - command.sentAt < PROMPT_REPLY_MS;
-    this.#latest.add(commandPattern(command), Number(isCertain), Number(!isCertain));
+      isWrite && kind === 'value' && leftAt === undefined && at - command.sentAt < CLIENT_REPLY_TIMEOUT_MS;
+    this.#latestWrites.add(commandPattern(command), Number(isCertain), Number(!isCertain));
     this.#latestAt = at;
   }
 
   /** A program that asks for replicas, and does not get them, knows that its last writes are not safe. */
   endWait(wait: ForwardedCommand, replicas = 0): void {
     this.#settleBefore(wait);
-    if (replicas >= (wait.replicas ?? 0)) this.#settled.addAll(this.#latest);
-    this.#latest.clear();
+    if (replicas >= (wait.replicas ?? 0)) this.#settledWrites.addAll(this.#latestWrites);
+    this.#latestWrites.clear();
   }
 
-  addTo(all: LostWrites): void {
-    all.addAll(this.#settled);
-    all.addAll(this.#latest);
+  addTo(total: LostWriteCounts): void {
+    total.addAll(this.#settledWrites);
+    total.addAll(this.#latestWrites);
   }
 
   #settleBefore({ sentAt }: ForwardedCommand): void {
-    if (sentAt - this.#latestAt < CONFIRMED_WITHIN_MS) return;
-    this.#settled.addAll(this.#latest);
-    this.#latest.clear();
+    if (sentAt - this.#latestAt < MAX_WAIT_COMMAND_DELAY_MS) return;
+    this.#settledWrites.addAll(this.#latestWrites);
+    this.#latestWrites.clear();
   }
 }
 
 /** A task that was waiting for a reply goes on within this time of getting it. ms */
-const REACTION_MS = 2000;
+const MAX_REACTION_DELAY_MS = 2000;
 
 /** By then, the forwarder has read what a client had written into a full socket buffer. ms */
-const BACKLOG_MS = 1000;
+const BACKLOG_DURATION_MS = 1000;
 
 /**
  * A connection to the old master that still had commands on it when the fault was undone, while their work went on
  * elsewhere. Either the client had given up on them, or a task of the program hung there. Only what it does after the late
  * replies tells which. Times are in ms since 1970.
  */
-export class LeftConnection {
+export class AbandonedConnection {
   /** Whether the program turned out to have been waiting on it. */
   wasAwaited = false;
   #answeredAt: number | undefined;
 
   constructor(
-    readonly waits: readonly Wait[],
+    readonly waits: readonly WaitingCommand[],
     /** Whether the forwarder had stopped reading from it, and so would not have seen it close. */
     readonly wasPaused: boolean,
     /** Whether it had been opened for one request. */
@@ -124,11 +124,12 @@ export class LeftConnection {
   /** The client sends further work. It may use the node again later, as the replica that it has become. */
   noteWork(at: number, isOutdated: boolean): void {
     const afterMs = at - (this.#answeredAt ?? at);
-    if (!this.wasPaused || afterMs > BACKLOG_MS) this.wasAwaited ||= isOutdated || afterMs < REACTION_MS;
+    if (!this.wasPaused || afterMs > BACKLOG_DURATION_MS)
+      this.wasAwaited ||= isOutdated || afterMs < MAX_REACTION_DELAY_MS;
   }
 
   noteClose(at: number): void {
     if (this.wasShortLived && !this.wasPaused && this.#answeredAt !== undefined)
-      this.wasAwaited ||= at - this.#answeredAt < REACTION_MS;
+      this.wasAwaited ||= at - this.#answeredAt < MAX_REACTION_DELAY_MS;
   }
 }

@@ -10,24 +10,25 @@ export interface ProgramPosition extends ProgramIdentity {
   readonly isDisconnected?: boolean;
 }
 
-const isPlaced = ({ nodes }: ProgramPosition): boolean => nodes.length > 0;
+const usesAnyNode = ({ nodes }: ProgramPosition): boolean => nodes.length > 0;
 
 /** Where the programs are whose connections pass through us. */
 export const forwardedPositions = (programs: readonly ProgramTraffic[], now: number): ProgramPosition[] =>
   programs
     .map(({ identity, workloads, connections }) => {
-      const used = [...workloads.values()].filter(
-        (workload) => workload.isExpected || workload.waits || workload.isRegular(now),
+      const activeWorkloads = [...workloads.values()].filter(
+        (workload) => workload.isExpected || workload.waitsForData || workload.isRegular(now),
       );
       // Some programs connect for each request.
-      const isDisconnected = connections.size === 0 && !used.some((workload) => workload.isRegular(now));
+      const isDisconnected =
+        connections.size === 0 && !activeWorkloads.some((workload) => workload.isRegular(now));
       return {
         ...identity,
-        nodes: [...new Set(used.flatMap(({ node }) => node ?? []))].sort(),
+        nodes: [...new Set(activeWorkloads.flatMap(({ node }) => node ?? []))].sort(),
         isDisconnected,
       };
     })
-    .filter(isPlaced);
+    .filter(usesAnyNode);
 
 /** Where sampled programs are. One has left a node if it has since begun to use another. */
 export const sampledPositions = (records: readonly ProgramRecord[]): ProgramPosition[] =>
@@ -35,14 +36,14 @@ export const sampledPositions = (records: readonly ProgramRecord[]): ProgramPosi
     .map(({ program, served, connections }) => {
       const uses = [...Map.groupBy(served, ({ node }) => node)].map(([node, spans]) => ({
         node,
-        first: Math.min(...spans.map(({ seenAt }) => seenAt)),
-        last: Math.max(...spans.map(({ to }) => to)),
+        firstAt: Math.min(...spans.map(({ seenAt }) => seenAt)),
+        lastAt: Math.max(...spans.map(({ to }) => to)),
       }));
-      const current = uses.filter(({ last }) => !uses.some(({ first }) => first > last));
+      const currentUses = uses.filter(({ lastAt }) => !uses.some(({ firstAt }) => firstAt > lastAt));
       return {
         ...program,
-        nodes: current.map(({ node }) => node).sort(),
+        nodes: currentUses.map(({ node }) => node).sort(),
         isDisconnected: ![...connections.values()].some((count) => count > 0),
       };
     })
-    .filter(isPlaced);
+    .filter(usesAnyNode);

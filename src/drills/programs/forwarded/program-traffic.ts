@@ -1,13 +1,17 @@
-import type { ClientBehavior, ProgramIdentity, Refusal } from '../../../core/model/observed/program-impact';
-import { stemOf } from '../../../core/model/slots/key-names';
+import type {
+  ClientBehavior,
+  ProgramIdentity,
+  RefusedCommands,
+} from '../../../core/model/observed/program-impact';
+import { keyPrefixPatternOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ProgramState } from '../evidence';
 import type { ForwardedCommand, NewConnection } from '../exchange';
-import { identityOf, programKey } from '../program-identity';
+import { programIdentityOf, programKey } from '../program-identity';
 import { overdueAfterMs } from '../work/arrival-times';
 import type { Workload } from '../work/workload';
-import { ClientLibraries } from './client-work';
-import type { ConnectionLosses, LeftConnection } from './forwarded-losses';
+import { ClientWorkTracker } from './client-work';
+import type { AbandonedConnection, ConnectionLosses } from './forwarded-losses';
 import { type PatternTracker, PatternTrackers } from './pattern-trackers';
 import { SubscribedChannels, type Subscriptions } from './subscribed-channels';
 
@@ -19,43 +23,43 @@ class ProgramPace {
   /** The longest time since the fault in which its work stayed away for no known reason, ms. */
   longestPauseMs = 0;
   /** The most frequent work that was going on when the fault began. Waiting for data has no pace. */
-  #fastest: Workload | undefined;
+  #fastestWorkload: Workload | undefined;
   #activeAt = Number.NEGATIVE_INFINITY;
   /** Whether any client has failed to reach a node since then. */
-  #wasTurnedAway = false;
+  #hasConnectFailed = false;
 
   beginFault(at: number, workloads: Iterable<Workload>): void {
-    [this.#fastest] = [...workloads]
-      .filter(({ isExpected, waits }) => isExpected && !waits)
+    [this.#fastestWorkload] = [...workloads]
+      .filter(({ isExpected, waitsForData }) => isExpected && !waitsForData)
       .sort((a, b) => a.usualGapMs - b.usualGapMs);
     this.#activeAt = at;
-    this.#wasTurnedAway = false;
+    this.#hasConnectFailed = false;
     this.longestPauseMs = 0;
   }
 
   /** The work that should have come long ago, if the program is silent. */
-  overdue(now: number): Workload | undefined {
-    const workload = this.#fastest;
+  overdueWorkload(now: number): Workload | undefined {
+    const workload = this.#fastestWorkload;
     return workload && now - this.#activeAt > overdueAfterMs(workload.usualGapMs) ? workload : undefined;
   }
 
   /** A client has failed to reach a node. It may be this program's. */
-  noteTurnedAway(): void {
-    this.#wasTurnedAway = true;
+  noteConnectFailure(): void {
+    this.#hasConnectFailed = true;
   }
 
   /** A silence is an interruption if a client was turned away meanwhile. Otherwise, the program may just have rested. */
   countSilence(now: number): void {
-    const workload = this.overdue(now);
+    const workload = this.overdueWorkload(now);
     if (!workload) return;
-    if (this.#wasTurnedAway) workload.disconnect();
+    if (this.#hasConnectFailed) workload.noteDisconnect();
     else this.longestPauseMs = Math.max(this.longestPauseMs, now - this.#activeAt - workload.usualGapMs);
   }
 
   /** It has sent a command, or got a reply. */
   noteActivity(at: number): void {
     this.#activeAt = at;
-    this.#wasTurnedAway = false;
+    this.#hasConnectFailed = false;
   }
 }
 
@@ -65,21 +69,21 @@ export class ProgramTraffic {
   readonly workloads = new Map<string, Workload>();
   readonly trackers = new PatternTrackers();
   readonly channels = new SubscribedChannels();
-  readonly clients = new ClientLibraries();
+  readonly clients = new ClientWorkTracker();
   readonly pace = new ProgramPace();
   /** By node and code, the most recent last. */
-  readonly refusals = new Map<string, Refusal>();
+  readonly refusals = new Map<string, RefusedCommands>();
   /** Writes that a replaced master acknowledged. */
   readonly losses = new Map<TrafficConnection, ConnectionLosses>();
   /** How it was doing when its time to move was up, and the connections that it seemed to have left by then. */
   atRelease: ProgramState | undefined;
-  left: LeftConnection[] = [];
+  abandonedConnections: AbandonedConnection[] = [];
   behavior: ClientBehavior = {};
   /** Its open connections that have done work, and the most at a time. */
   readonly connections = new Set<TrafficConnection>();
-  mostConnections = 0;
+  peakConnections = 0;
   /** When a connection last began work that was new to it, ms since 1970. */
-  openedAt = 0;
+  lastNewWorkAt = 0;
   /** Whether one of its connections could not be followed. */
   isUnreadable = false;
   /** Until when it may still read replies on a connection that it has left, ms since 1970. */
@@ -89,7 +93,7 @@ export class ProgramTraffic {
 }
 
 /** A workload, and the program that it belongs to. */
-export interface Work {
+export interface ProgramWorkload {
   readonly program: ProgramTraffic;
   readonly workload: Workload;
 }
@@ -99,9 +103,9 @@ export class TrafficConnection implements NewConnection {
   library = '';
   libraryVersion = '';
   /** What it has done, by kind of work and shard. */
-  readonly work = new Map<string, Work>();
+  readonly work = new Map<string, ProgramWorkload>();
   /** The entry of `work` that was last looked up, which the reply and often the next command need again. */
-  lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: Work }) | undefined;
+  lastWork?: (Pick<ForwardedCommand, 'name' | 'blocks'> & { readonly work: ProgramWorkload }) | undefined;
   /** When the connection last sent each tracked command, ms since 1970. */
   readonly trackers = new Map<PatternTracker, number>();
   /** When it was first and last given work, ms since 1970. */
@@ -110,23 +114,23 @@ export class TrafficConnection implements NewConnection {
   database = 0;
   readonly subscriptions: Subscriptions = new Map();
   /** Where it is blocked or subscribed, and where it has ever been. */
-  readonly waitsIn = new Set<Workload>();
-  readonly waitedIn = new Set<Workload>();
+  readonly waitingWorkloads = new Set<Workload>();
+  readonly everWaitingWorkloads = new Set<Workload>();
   /** The writes of its open transaction, by command and key. */
-  queued: ForwardedCommand[] = [];
+  queuedWrites: ForwardedCommand[] = [];
   /** The shard of each transaction that has not been answered, by its EXEC. */
   readonly transactions = new Map<ForwardedCommand, number | undefined>();
   /** Its latest command that had a key. */
-  lastKeyed?: ForwardedCommand;
+  lastKeyedCommand?: ForwardedCommand;
   isUnreadable?: boolean;
   hasQuit?: boolean;
   /** Whether the server is no longer at its other end. */
   isCutOff?: boolean;
   cutOffAt?: number;
   isPaused?: boolean;
-  left?: LeftConnection | undefined;
+  abandoned?: AbandonedConnection | undefined;
   /** When the client closed it, ms since 1970. */
-  leftAt?: number;
+  clientClosedAt?: number;
 
   constructor(
     readonly node: string,
@@ -136,11 +140,11 @@ export class TrafficConnection implements NewConnection {
 }
 
 /** The name and version of a connection's library; empty if it has not introduced itself. */
-export const libraryOf = ({ library, libraryVersion }: TrafficConnection): string =>
+export const connectionLibraryOf = ({ library, libraryVersion }: TrafficConnection): string =>
   library && `${library} ${libraryVersion}`.trim();
 
 /** What is known about the programs before they connect. */
-export interface Naming {
+export interface ProgramNaming {
   /** The command that started them. A program without a client name is called by it. */
   readonly command?: string | undefined;
   /** Whether all connections count as that one program, whatever their names. */
@@ -150,10 +154,10 @@ export interface Naming {
 }
 
 /** Decides which program a connection and its work belong to. */
-export class TrafficPrograms {
+export class ProgramRoster {
   readonly #programs = new Map<string, ProgramTraffic>();
 
-  constructor(private readonly naming: Naming) {}
+  constructor(private readonly naming: ProgramNaming) {}
 
   get all(): ProgramTraffic[] {
     return [...this.#programs.values()];
@@ -169,8 +173,8 @@ export class TrafficPrograms {
   }
 
   /** The program that a connection belongs to. Unlike `find`, this adds the program if it is new. */
-  of(connection: TrafficConnection): ProgramTraffic {
-    const identity = { ...this.#identityOf(connection), library: libraryOf(connection) };
+  getOrAdd(connection: TrafficConnection): ProgramTraffic {
+    const identity = { ...this.#identityOf(connection), library: connectionLibraryOf(connection) };
     const program = getOrCreate(this.#programs, this.#keyOf(connection), () => new ProgramTraffic(identity));
     if (program.identity.library === '') program.identity = identity;
     return program;
@@ -182,12 +186,12 @@ export class TrafficPrograms {
     key: string,
     command: ForwardedCommand,
     create: () => Workload,
-  ): Work {
-    const program = this.#formerNamesake(connection, key, command) ?? this.of(connection);
+  ): ProgramWorkload {
+    const program = this.#findNamedPredecessor(connection, key, command) ?? this.getOrAdd(connection);
     const workload = getOrCreate(program.workloads, key, create);
-    if (connection.leftAt === undefined) program.connections.add(connection);
-    program.mostConnections = Math.max(program.mostConnections, program.connections.size);
-    program.openedAt = command.sentAt;
+    if (connection.clientClosedAt === undefined) program.connections.add(connection);
+    program.peakConnections = Math.max(program.peakConnections, program.connections.size);
+    program.lastNewWorkAt = command.sentAt;
     return { program, workload };
   }
 
@@ -200,7 +204,7 @@ export class TrafficPrograms {
    * Some programs, such as RQ, name only their first connection. So one without a name continues the commands and keys of a
    * named program that has lost all of its own, unless programs without a name were doing that work too.
    */
-  #formerNamesake(
+  #findNamedPredecessor(
     connection: TrafficConnection,
     key: string,
     { name, key: usedKey = '' }: ForwardedCommand,
@@ -210,8 +214,8 @@ export class TrafficPrograms {
       const workload = workloads.get(key);
       return (
         workload?.isExpected &&
-        workload.keys.has(name) &&
-        stemOf(workload.keys.get(name) ?? '') === stemOf(usedKey) &&
+        workload.lastKeyByCommand.has(name) &&
+        keyPrefixPatternOf(workload.lastKeyByCommand.get(name) ?? '') === keyPrefixPatternOf(usedKey) &&
         identity.host === connection.host &&
         identity.library.split(' ', 1)[0] === connection.library &&
         [...connections].every((one) => one.name === '' || one.isCutOff)
@@ -222,7 +226,7 @@ export class TrafficPrograms {
   #identityOf({ name, library, host }: TrafficConnection): ProgramIdentity {
     const { command, isOneProgram, user = '' } = this.naming;
     return {
-      ...identityOf({ name: isOneProgram ? '' : name, library, user, host }),
+      ...programIdentityOf({ name: isOneProgram ? '' : name, library, user, host }),
       ...(command && { command }),
     };
   }

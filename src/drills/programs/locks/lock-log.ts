@@ -1,14 +1,14 @@
 import type { ForwardedCommand, ForwardedReply } from '../exchange';
 import {
-  actionOf,
-  findCycle,
+  findLockCycle,
   isSameStep,
   type KeyAction,
   type KeyStep,
+  keyActionOf,
+  lockReplyOf,
   type StepRun,
-  shortReply,
 } from './lock-cycle';
-import { type KeyPlace, WatchedLock } from './watched-lock';
+import { type KeyLocation, WatchedLock } from './watched-lock';
 
 /** A key is forgotten once between this many and twice as many others have been used after it. */
 const MAX_KEYS = 2000;
@@ -17,74 +17,74 @@ const MAX_RUNS = 100;
 const MAX_ACTIONS = 8;
 
 interface KeyHistory {
-  readonly place: KeyPlace;
+  readonly location: KeyLocation;
   readonly actions: KeyAction[];
   readonly runs: StepRun[];
 }
 
 /** Finds the locks in the traffic of all programs, since one may release what another waits for. */
 export class LockLog {
-  #recent = new Map<string, KeyHistory>();
-  #older = new Map<string, KeyHistory>();
-  readonly #watched = new Map<string, WatchedLock>();
+  #recentKeys = new Map<string, KeyHistory>();
+  #olderKeys = new Map<string, KeyHistory>();
+  readonly #watchedLocks = new Map<string, WatchedLock>();
 
   /** The keys that were used as locks before the last fault. */
-  get watched(): WatchedLock[] {
-    return [...this.#watched.values()];
+  get watchedLocks(): WatchedLock[] {
+    return [...this.#watchedLocks.values()];
   }
 
   /** Takes in a reply without an error, from a node that clients should use. */
   add(
     command: ForwardedCommand,
-    answer: ForwardedReply,
-    { node, database }: Omit<KeyPlace, 'key'>,
+    serverReply: ForwardedReply,
+    { node, database }: Omit<KeyLocation, 'key'>,
     program: object,
     recoveredAt: number,
   ): void {
     const { key } = command;
-    const action = actionOf(command);
+    const action = keyActionOf(command);
     if (action === undefined || key === undefined) return;
-    const reply = shortReply(action, answer);
+    const reply = lockReplyOf(action, serverReply);
     if (!reply) return;
     const id = `${database} ${key}`;
-    const place = { node, database, key };
+    const location = { node, database, key };
     const step = { action, reply };
-    this.#record(id, place, step, answer.at);
-    const lock = this.#watched.get(id);
+    this.#record(id, location, step, serverReply.at);
+    const lock = this.#watchedLocks.get(id);
     if (!lock) return;
-    lock.place = place;
-    lock.add(step, program, answer.at, recoveredAt);
+    lock.location = location;
+    lock.add(step, program, serverReply.at, recoveredAt);
   }
 
   /** @param since when the previous fault was overcome. The long holds that it caused must not pass for usual ones */
   beginFault(at: number, since: number): void {
-    this.#watched.clear();
-    for (const [id, { place, actions, runs }] of new Map([...this.#older, ...this.#recent])) {
-      const cycle = findCycle(
+    this.#watchedLocks.clear();
+    for (const [id, { location, actions, runs }] of new Map([...this.#olderKeys, ...this.#recentKeys])) {
+      const cycle = findLockCycle(
         actions,
         runs.filter(({ from }) => from >= since),
       );
-      if (cycle) this.#watched.set(id, new WatchedLock(place, cycle, at));
+      if (cycle) this.#watchedLocks.set(id, new WatchedLock(location, cycle, at));
     }
   }
 
-  #record(id: string, place: KeyPlace, step: KeyStep, at: number): void {
+  #record(id: string, location: KeyLocation, step: KeyStep, at: number): void {
     const { action, reply } = step;
-    let history = this.#recent.get(id);
+    let history = this.#recentKeys.get(id);
     if (!history) {
-      const mayTake = action === 'create' || typeof action === 'number';
-      history = this.#older.get(id) ?? (mayTake ? { place, actions: [], runs: [] } : undefined);
+      const mayAcquire = action === 'create' || typeof action === 'number';
+      history = this.#olderKeys.get(id) ?? (mayAcquire ? { location, actions: [], runs: [] } : undefined);
       if (!history) return;
-      if (this.#recent.size >= MAX_KEYS) {
-        this.#older = this.#recent;
-        this.#recent = new Map();
+      if (this.#recentKeys.size >= MAX_KEYS) {
+        this.#olderKeys = this.#recentKeys;
+        this.#recentKeys = new Map();
       }
-      this.#recent.set(id, history);
+      this.#recentKeys.set(id, history);
     }
     const { actions, runs } = history;
     if (actions.length < MAX_ACTIONS && !actions.includes(action)) actions.push(action);
-    const last = runs.at(-1);
-    if (last && isSameStep(last, step)) last.to = at;
+    const lastRun = runs.at(-1);
+    if (lastRun && isSameStep(lastRun, step)) lastRun.to = at;
     else if (runs.push({ action, reply, from: at, to: at }) > MAX_RUNS) runs.shift();
   }
 }

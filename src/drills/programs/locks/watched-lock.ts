@@ -1,14 +1,14 @@
 import type { StuckLock } from '../../../core/model/observed/program-impact';
-import { type Bytes, keyName } from '../../../core/model/slots/key-names';
+import { type ByteString, printableKey } from '../../../core/model/slots/key-names';
 import type { LockEvidence } from '../evidence';
-import { TOKEN } from '../forwarded/pattern-trackers';
+import { RANDOM_TOKEN_PATTERN } from '../forwarded/pattern-trackers';
 import { overdueAfterMs } from '../work/arrival-times';
 import { isDenial, isSameStep, type KeyStep, type LockCycle } from './lock-cycle';
 
-export interface KeyPlace {
+export interface KeyLocation {
   readonly node: string;
   readonly database: number;
-  readonly key: Bytes;
+  readonly key: ByteString;
 }
 
 /** The replies to TYPE and PTTL. */
@@ -18,26 +18,28 @@ export interface KeyState {
 }
 
 /** A time in which a lock was not seen to be free. */
-interface Hold {
+interface LockedPeriod {
   readonly since: number;
   /** The programs that asked for it in vain. */
-  readonly denied: Set<object>;
+  readonly deniedPrograms: Set<object>;
   /** How often it was taken and released, and yet stayed locked, as a reentrant lock does after a lost unlock. */
   reentries: number;
   lastAt: number;
 }
 
 /** The lock of a session has the session's secret in its name. */
-const withoutTokens = (name: string): string =>
-  name.replace(/[\w+=-]{16,}/g, (word) => (/\d\D+\d/.test(word) || TOKEN.test(word) ? '*' : word));
+const maskTokens = (name: string): string =>
+  name.replace(/[\w+=-]{16,}/g, (word) =>
+    /\d\D+\d/.test(word) || RANDOM_TOKEN_PATTERN.test(word) ? '*' : word,
+  );
 
 /** Follows one lock from the beginning of a fault. Programs are only compared. Times are in ms since 1970. */
 export class WatchedLock {
   /** Set once the server has been asked. */
-  observed: KeyState | undefined;
+  keyState: KeyState | undefined;
   /** The programs that have asked for it since the recovery. */
-  readonly #users = new Set<object>();
-  #hold: Hold | undefined;
+  readonly #requesters = new Set<object>();
+  #lockedPeriod: LockedPeriod | undefined;
   /** The program that has taken it since the recovery and since its last release. */
   #holder: object | undefined;
   #awaitsRelease = false;
@@ -46,7 +48,7 @@ export class WatchedLock {
   readonly #outages = new Map<object, LockEvidence['outage']>();
 
   constructor(
-    public place: KeyPlace,
+    public location: KeyLocation,
     private readonly cycle: LockCycle,
     faultAt: number,
   ) {
@@ -54,20 +56,20 @@ export class WatchedLock {
   }
 
   add(step: KeyStep, program: object, at: number, recoveredAt: number): void {
-    const { take, release } = this.cycle;
+    const { acquire, release } = this.cycle;
     if (step.action === 'delete' || isSameStep(step, release)) {
       this.#noteFree(at);
       this.#wasReleased = at >= recoveredAt;
       return;
     }
     if (at < recoveredAt) return;
-    if (step.action === take.action) this.#users.add(program);
-    if (isSameStep(step, take)) {
-      if (!this.#hold?.reentries) this.#noteFree(at);
+    if (step.action === acquire.action) this.#requesters.add(program);
+    if (isSameStep(step, acquire)) {
+      if (!this.#lockedPeriod?.reentries) this.#noteFree(at);
       this.#holder = program;
       // SET NX succeeds only if the lock was free. A script may also succeed for a holder that takes its lock a second time.
-      this.#awaitsRelease = take.action !== 'create';
-    } else if (isDenial(step, take)) this.#noteHeld(at).denied.add(program);
+      this.#awaitsRelease = acquire.action !== 'create';
+    } else if (isDenial(step, acquire)) this.#noteHeld(at).deniedPrograms.add(program);
     else if (step.action === release.action && this.#awaitsRelease) {
       this.#awaitsRelease = false;
       this.#noteHeld(at).reentries++;
@@ -76,18 +78,19 @@ export class WatchedLock {
 
   /** Whether it has been held for much longer than ever before the fault. */
   isOverdue(now: number): boolean {
-    return this.#hold !== undefined && now - this.#hold.since > this.#overdueMs;
+    return this.#lockedPeriod !== undefined && now - this.#lockedPeriod.since > this.#overdueMs;
   }
 
   /** Undefined if the program has not asked for it since the recovery. */
   evidence(program: object, now: number): LockEvidence | undefined {
-    if (!this.#users.has(program)) return undefined;
-    const stuck = this.#stuckFor(program, now);
+    if (!this.#requesters.has(program)) return undefined;
+    const stuck = this.#stuckLockFor(program, now);
     const from = stuck && stuck.state !== 'held' ? this.#freeAt : now;
     return {
-      node: this.place.node,
+      node: this.location.node,
       isDue:
-        !this.#wasReleased && (this.#hold ? !this.isOverdue(now) : now - this.#freeAt <= this.#overdueMs),
+        !this.#wasReleased &&
+        (this.#lockedPeriod ? !this.isOverdue(now) : now - this.#freeAt <= this.#overdueMs),
       stuck,
       outage: this.#outages.get(program) ?? { from, ms: now - from },
     };
@@ -97,37 +100,39 @@ export class WatchedLock {
     return overdueAfterMs(this.cycle.longestHoldMs);
   }
 
-  #stuckFor(program: object, now: number): StuckLock | undefined {
-    const hold = this.#hold;
-    if (!hold || !this.isOverdue(now)) return undefined;
-    const isDenied = hold.denied.has(program);
+  #stuckLockFor(program: object, now: number): StuckLock | undefined {
+    const lockedPeriod = this.#lockedPeriod;
+    if (!lockedPeriod || !this.isOverdue(now)) return undefined;
+    const isDenied = lockedPeriod.deniedPrograms.has(program);
     if (!isDenied && this.#holder !== program) return undefined;
-    const { type = 'string', expiresInMs } = this.observed ?? {};
+    const { type = 'string', expiresInMs } = this.keyState ?? {};
     const hasJustExpired =
-      type === 'none' && this.cycle.take.action === 'create' && now - hold.lastAt <= this.#overdueMs;
+      type === 'none' &&
+      this.cycle.acquire.action === 'create' &&
+      now - lockedPeriod.lastAt <= this.#overdueMs;
     // A queue's push and pop scripts alternate just as lock and unlock do. But the key of a lock is a string or a hash.
     if (type !== 'string' && type !== 'hash' && !hasJustExpired) return undefined;
-    const whenHeld = isDenied && hold.reentries > 1 ? 'monopolized' : 'held';
+    const heldState = isDenied && lockedPeriod.reentries > 1 ? 'monopolized' : 'held';
     return {
-      key: withoutTokens(keyName(this.place.key)),
-      state: this.#holder ? whenHeld : 'blocked',
+      key: maskTokens(printableKey(this.location.key)),
+      state: this.#holder ? heldState : 'blocked',
       expiresInMs: hasJustExpired ? 0 : expiresInMs,
     };
   }
 
-  #noteHeld(at: number): Hold {
-    this.#hold ??= { since: at, denied: new Set(), reentries: 0, lastAt: at };
-    this.#hold.lastAt = at;
-    return this.#hold;
+  #noteHeld(at: number): LockedPeriod {
+    this.#lockedPeriod ??= { since: at, deniedPrograms: new Set(), reentries: 0, lastAt: at };
+    this.#lockedPeriod.lastAt = at;
+    return this.#lockedPeriod;
   }
 
   #noteFree(at: number): void {
     const outage = { from: this.#freeAt, ms: at - this.#freeAt };
     // Whoever waits for a holder that is working is not interrupted.
-    if (this.#hold && !this.#holder && !this.#wasReleased && this.isOverdue(at))
-      for (const program of this.#hold.denied) this.#outages.set(program, outage);
+    if (this.#lockedPeriod && !this.#holder && !this.#wasReleased && this.isOverdue(at))
+      for (const program of this.#lockedPeriod.deniedPrograms) this.#outages.set(program, outage);
     this.#freeAt = at;
-    this.#hold = undefined;
+    this.#lockedPeriod = undefined;
     this.#holder = undefined;
     this.#awaitsRelease = false;
   }

@@ -1,45 +1,45 @@
-import type { Refusal } from '../../../core/model/observed/program-impact';
+import type { RefusedCommands } from '../../../core/model/observed/program-impact';
 import { type ListedClient, OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
-import { KNOWN_WAITING } from '../../../core/model/parse/command-flags';
+import { KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { isScriptCall } from '../../../core/model/parse/monitor';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
-import { isActive, isConsumer } from '../forwarded/connection-work';
-import { needsWatching, REGULAR_BURSTS } from '../work/arrival-times';
+import { isClientActive, isConsumerClient } from '../forwarded/connection-work';
+import { MIN_REGULAR_BURSTS, needsLongerBaseline } from '../work/arrival-times';
 import { CommandTracker } from '../work/command-tracker';
-import { isScript, isWork } from '../work/work-kinds';
-import { OF_OTHERS } from './blame-refusals';
-import { type ConnectionsOn, MonitorTrackers } from './monitor-trackers';
+import { isScriptCommand, isWorkCommand } from '../work/work-kinds';
+import { NON_PROGRAM_COMMANDS } from './blame-refusals';
+import { type ConnectionLevelLookup, MonitorTrackers } from './monitor-trackers';
 import type { CounterDelta, NodeSample } from './node-sample';
 
 /** What servers, sentinels and our own monitoring send, beside their upkeep. */
-const OF_SERVERS =
+const SERVER_COMMANDS_PATTERN =
   /^(?:replconf|p?sync|slaveof|replicaof|monitor|dbsize|lastsave|commandlog|[ps]?subscribe)\b/;
 
 /** A program whose connections show a command in this share of the samples sends it regularly. */
-const REGULAR_SHARE = 0.6;
+const MIN_REGULAR_SAMPLE_SHARE = 0.6;
 
-interface Sender {
+interface SenderStats {
   /** How many samples before the fault showed it. */
   samples: number;
   lastAt: number;
 }
 
 /** The programs are named by their keys. */
-class Counted {
-  readonly senders = new Map<string, Sender>();
+class CountedCommand {
+  readonly senders = new Map<string, SenderStats>();
   /** Its errors since the fault that are not usual, by node and code. */
-  readonly errors = new Map<string, Refusal>();
+  readonly errors = new Map<string, RefusedCommands>();
   /** An error that it got before the fault. */
   usualError?: string;
   /** How often it was executed before the fault. */
-  count = 0;
+  countBeforeFault = 0;
 
   constructor(readonly tracker: CommandTracker) {}
 }
 
-class Shard {
-  readonly commands = new Map<string, Counted>();
+class ShardStats {
+  readonly commands = new Map<string, CountedCommand>();
   /** The programs that were active before the fault, and the number of samples of its master. */
   readonly programs = new Set<string>();
   samples = 0;
@@ -51,14 +51,14 @@ class Shard {
 }
 
 /** Whether a command may only write what reads have missed. The first sample may have come between the two. */
-const followsMisses = ({ tracker, count }: Counted, { misses }: Shard): boolean =>
-  /^SET(?:EX)?$/.test(tracker.label) && count <= misses.before + 1;
+const mayBeCacheFill = ({ tracker, countBeforeFault }: CountedCommand, { misses }: ShardStats): boolean =>
+  /^SET(?:EX)?$/.test(tracker.label) && countBeforeFault <= misses.before + 1;
 
 /** What is known about a program from its connections. */
 export interface SampledSender {
   /** The keys under which it is listed. */
   readonly keys: readonly string[];
-  readonly connectionsOn: ConnectionsOn;
+  readonly connectionsOn: ConnectionLevelLookup;
 }
 
 /**
@@ -68,81 +68,93 @@ export interface SampledSender {
 export class CommandStatsTrackers {
   /** When a replica took over, or else when the fault ended. */
   recoveredAt = Number.POSITIVE_INFINITY;
-  readonly #monitored = new MonitorTrackers();
-  readonly #shards = new Map<number, Shard>();
+  readonly #monitorTrackers = new MonitorTrackers();
+  readonly #shards = new Map<number, ShardStats>();
   readonly #usualErrors = new Set<string>();
-  #since = Number.POSITIVE_INFINITY;
+  #firstSampleAt = Number.POSITIVE_INFINITY;
   #hasFault = false;
 
-  needsWatching(now: number): boolean {
-    if (this.#monitored.isComplete && this.#monitored.needsWatching(now)) return true;
-    const used = [...this.#shards.values()].filter(({ programs }) => programs.size > 0);
-    return needsWatching(
-      used.flatMap(({ commands }) => [...commands.values()].map(({ tracker }) => tracker.arrivals)),
+  needsLongerBaseline(now: number): boolean {
+    if (this.#monitorTrackers.isComplete && this.#monitorTrackers.needsLongerBaseline(now)) return true;
+    const usedShards = [...this.#shards.values()].filter(({ programs }) => programs.size > 0);
+    return needsLongerBaseline(
+      usedShards.flatMap(({ commands }) => [...commands.values()].map(({ tracker }) => tracker.arrivals)),
       now,
     );
   }
 
   beginFault(at: number): void {
     this.#hasFault = true;
-    this.#monitored.beginFault(at);
+    this.#monitorTrackers.beginFault(at);
     for (const { commands } of this.#shards.values())
-      for (const { tracker } of commands.values()) tracker.beginFault(at, this.#since);
+      for (const { tracker } of commands.values()) tracker.beginFault(at, this.#firstSampleAt);
   }
 
   /**
    * @param wasMaster whether the node has been master since the last sample. A replica also counts what it replicates
-   * @param connected the connections of each program
+   * @param clientsByProgram the connections of each program
    */
   add(
-    index: number,
+    shardIndex: number,
     sample: NodeSample,
-    growth: CounterDelta,
+    delta: CounterDelta,
     wasMaster: boolean,
-    connected: ReadonlyMap<string, readonly ListedClient[]>,
+    clientsByProgram: ReadonlyMap<string, readonly ListedClient[]>,
   ): void {
-    const { node, at, waiting = KNOWN_WAITING } = sample;
-    this.#since = Math.min(this.#since, at);
-    const shard = getOrCreate(this.#shards, index, () => new Shard());
-    const shown = this.#monitored.add(index, sample, growth.misses, connected, this.recoveredAt);
-    const blocked = new Set<string>();
-    for (const [program, clients] of connected)
-      for (const client of clients.filter((one) => isActive(one) || isConsumer(one, sample))) {
-        getOrCreate(shown, client.command, () => new Set<string>()).add(program);
-        if (client.blocked || client.idleSeconds > 1) blocked.add(client.command);
+    const { node, at, waiting = KNOWN_BLOCKING_COMMANDS } = sample;
+    this.#firstSampleAt = Math.min(this.#firstSampleAt, at);
+    const shard = getOrCreate(this.#shards, shardIndex, () => new ShardStats());
+    const sendersByCommand = this.#monitorTrackers.add(
+      shardIndex,
+      sample,
+      delta.misses,
+      clientsByProgram,
+      this.recoveredAt,
+    );
+    const blockedCommands = new Set<string>();
+    for (const [program, clients] of clientsByProgram)
+      for (const client of clients.filter((one) => isClientActive(one) || isConsumerClient(one, sample))) {
+        getOrCreate(sendersByCommand, client.command, () => new Set<string>()).add(program);
+        if (client.blocked || client.idleSeconds > 1) blockedCommands.add(client.command);
         if (!this.#hasFault) shard.programs.add(program);
       }
-    if (at >= this.recoveredAt) shard.misses.after += growth.misses;
+    if (at >= this.recoveredAt) shard.misses.after += delta.misses;
     if (!this.#hasFault) {
-      shard.misses.before += growth.misses;
+      shard.misses.before += delta.misses;
       shard.samples += Number(wasMaster);
       shard.hasOtherSources ||= sample.clients.some(({ name }) => name.startsWith(`${OWN_CLIENT_NAME}:`));
-      for (const code of growth.errors.keys()) this.#usualErrors.add(code);
+      for (const code of delta.errors.keys()) this.#usualErrors.add(code);
     }
-    for (const name of new Set([...growth.commands.keys(), ...shown.keys()])) {
-      const { done: counted = 0, refused = 0 } = growth.commands.get(name) ?? {};
-      const done = counted || Number(waiting.has(name) && blocked.has(name));
-      const isOfPrograms =
-        isWork(name.replace(/\|.*/, '')) && !OF_SERVERS.test(name) && !OF_OTHERS.includes(name);
-      if (done + refused === 0 || !isOfPrograms || !(wasMaster || (shown.has(name) && refused === 0)))
+    for (const name of new Set([...delta.commands.keys(), ...sendersByCommand.keys()])) {
+      const { done: counted = 0, refused = 0 } = delta.commands.get(name) ?? {};
+      const done = counted || Number(waiting.has(name) && blockedCommands.has(name));
+      const isProgramCommand =
+        isWorkCommand(name.replace(/\|.*/, '')) &&
+        !SERVER_COMMANDS_PATTERN.test(name) &&
+        !NON_PROGRAM_COMMANDS.includes(name);
+      if (
+        done + refused === 0 ||
+        !isProgramCommand ||
+        !(wasMaster || (sendersByCommand.has(name) && refused === 0))
+      )
         continue;
-      const command = this.#commandOf(shard, index, name, waiting.has(name));
+      const command = this.#commandOf(shard, shardIndex, name, waiting.has(name));
       if (!command) continue;
-      if (!this.#hasFault) command.count += done;
-      for (const program of shown.get(name) ?? []) {
+      if (!this.#hasFault) command.countBeforeFault += done;
+      for (const program of sendersByCommand.get(name) ?? []) {
         const sender = getOrCreate(command.senders, program, () => ({ samples: 0, lastAt: at }));
         sender.samples += Number(!this.#hasFault);
         sender.lastAt = at;
       }
       if (at >= this.recoveredAt) shard.servedAt ??= at;
       const recovery = { at: this.recoveredAt, servedAt: shard.servedAt ?? at };
-      command.tracker.isIdle = followsMisses(command, shard) && shard.misses.after < REGULAR_BURSTS;
-      if (done > 0) command.tracker.serve(node, at, 'value', recovery, done);
-      const code = refused > 0 ? this.#errorOf(name, command, growth) : undefined;
+      command.tracker.isIdle = mayBeCacheFill(command, shard) && shard.misses.after < MIN_REGULAR_BURSTS;
+      if (done > 0) command.tracker.noteServed(node, at, 'value', recovery, done);
+      const code = refused > 0 ? this.#guessErrorCode(name, command, delta) : undefined;
       if (code === undefined) continue;
-      command.tracker.fail(node, at, code, recovery, refused);
+      command.tracker.noteError(node, at, code, recovery, refused);
       if (!this.#hasFault) command.usualError = code;
-      else if (!command.tracker.replies.isUsual(code)) {
+      else if (!command.tracker.replies.isUsualError(code)) {
         const times = refused + (command.errors.get(`${node} ${code}`)?.times ?? 0);
         command.errors.set(`${node} ${code}`, { node, code, times });
       }
@@ -153,87 +165,106 @@ export class CommandStatsTrackers {
   evidence(
     program: SampledSender,
     now: number,
-  ): { work: WorkEvidence[]; refusals: Refusal[]; newWork: string[]; lacksKeys: boolean } {
+  ): { work: WorkEvidence[]; refusals: RefusedCommands[]; newWork: string[]; lacksKeys: boolean } {
     const [key = '', ...aliases] = program.keys;
-    const hasKeys = this.#monitored.isComplete && aliases.length === 0;
-    const found = [...(this.#hasFault ? this.#shards : [])].flatMap(([index, shard]) =>
+    const hasKeys = this.#monitorTrackers.isComplete && aliases.length === 0;
+    const countedEvidence = [...(this.#hasFault ? this.#shards : [])].flatMap(([shardIndex, shard]) =>
       [...shard.commands.values()].flatMap((command) => {
-        const work = this.#evidenceOf(program, program.connectionsOn(index), shard, command, now);
+        const work = this.#evidenceOf(program, program.connectionsOn(shardIndex), shard, command, now);
         const errors = work?.error ? [...command.errors.values()] : [];
         const refusals = errors.map((one) => (work?.isCertain ? one : { ...one, doubtful: true }));
         const isKeyed = hasKeys && work?.kind === 'command' && !work.error && work.change !== 'errors';
         return work && !isKeyed ? [{ work, refusals }] : [];
       }),
     );
-    const keyed = hasKeys ? this.#monitored.evidence(key, program.connectionsOn, now, this.recoveredAt) : [];
+    const keyedEvidence = hasKeys
+      ? this.#monitorTrackers.evidence(key, program.connectionsOn, now, this.recoveredAt)
+      : [];
     return {
-      work: [...found.map(({ work }) => work), ...keyed],
-      newWork: hasKeys ? this.#monitored.newWork(key, now, this.recoveredAt) : [],
+      work: [...countedEvidence.map(({ work }) => work), ...keyedEvidence],
+      newWork: hasKeys ? this.#monitorTrackers.newWork(key, now, this.recoveredAt) : [],
       lacksKeys: this.#hasFault && !hasKeys,
-      refusals: found.flatMap(({ refusals }) => refusals),
+      refusals: countedEvidence.flatMap(({ refusals }) => refusals),
     };
   }
 
   #evidenceOf(
     { keys }: SampledSender,
     connections: 'all' | 'fewer' | undefined,
-    shard: Shard,
-    command: Counted,
+    shard: ShardStats,
+    command: CountedCommand,
     now: number,
   ): WorkEvidence | undefined {
     const { tracker, senders } = command;
-    const sendersWith = (least: number): string[] =>
-      [...senders].flatMap(([key, { samples }]) => (samples >= least ? key : []));
-    const regular = sendersWith(Math.max(1, REGULAR_SHARE * shard.samples));
+    const sendersWith = (minSamples: number): string[] =>
+      [...senders].flatMap(([key, { samples }]) => (samples >= minSamples ? key : []));
+    const regularSenders = sendersWith(Math.max(1, MIN_REGULAR_SAMPLE_SHARE * shard.samples));
     // CLIENT LIST shows only a connection's last command, so an INCR that is always followed by EXPIRE has no known sender.
     // It may then be from any program on the shard.
-    const unseen =
-      tracker.baseline && !this.#monitored.isComplete && !shard.hasOtherSources ? [...shard.programs] : [];
-    const candidates = [regular, sendersWith(1), unseen].find(({ length }) => length > 0) ?? [];
-    const others = candidates.filter((key) => !keys.includes(key));
-    if (others.length === candidates.length) return undefined;
-    const own = tracker.evidence(now, this.recoveredAt, connections === 'fewer');
-    if (connections === undefined && !own.error) return undefined;
-    const isServed = own.servedAgain === 'regularly';
-    const isOwn = others.length === 0 || (regular.length > 0 && !isServed);
+    const possibleSenders =
+      tracker.baseline && !this.#monitorTrackers.isComplete && !shard.hasOtherSources
+        ? [...shard.programs]
+        : [];
+    const candidates =
+      [regularSenders, sendersWith(1), possibleSenders].find(({ length }) => length > 0) ?? [];
+    const otherSenders = candidates.filter((key) => !keys.includes(key));
+    if (otherSenders.length === candidates.length) return undefined;
+    const baseEvidence = tracker.evidence(now, this.recoveredAt, connections === 'fewer');
+    if (connections === undefined && !baseEvidence.error) return undefined;
+    const isServed = baseEvidence.servedAgain === 'regularly';
+    const belongsToProgram = otherSenders.length === 0 || (regularSenders.length > 0 && !isServed);
     // Say two programs send SET, and this one has lost a connection.
     // The other keeps the counter rising, so this one has to be seen sending SET after the recovery.
-    const isShown = keys.some((key) => (senders.get(key)?.lastAt ?? 0) >= this.recoveredAt);
+    const wasSeenSending = keys.some((key) => (senders.get(key)?.lastAt ?? 0) >= this.recoveredAt);
     if (
       isServed &&
-      !isOwn &&
-      regular.length > 0 &&
+      !belongsToProgram &&
+      regularSenders.length > 0 &&
       connections === 'fewer' &&
-      !isShown &&
-      own.kind === 'command'
+      !wasSeenSending &&
+      baseEvidence.kind === 'command'
     )
-      return { ...own, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
-    const mayFillCache = followsMisses(command, shard) && connections === 'all';
-    if (mayFillCache && shard.misses.after < REGULAR_BURSTS) return { ...own, baseline: undefined };
+      return { ...baseEvidence, isCertain: false, servedAgain: 'never', quietMs: now - this.recoveredAt };
+    const mayFillCache = mayBeCacheFill(command, shard) && connections === 'all';
+    if (mayFillCache && shard.misses.after < MIN_REGULAR_BURSTS)
+      return { ...baseEvidence, baseline: undefined };
     // A consumer whose connection is in use again may be busy with a long job.
-    const mayRest = (own.kind === 'blocking' && connections === 'all') || mayFillCache;
+    const mayBeIdle = (baseEvidence.kind === 'blocking' && connections === 'all') || mayFillCache;
     return {
-      ...own,
-      isCertain: isOwn && (own.error !== undefined || !mayRest),
-      isInTrouble: own.isInTrouble || !isServed,
+      ...baseEvidence,
+      isCertain: belongsToProgram && (baseEvidence.error !== undefined || !mayBeIdle),
+      isInTrouble: baseEvidence.isInTrouble || !isServed,
       hasClientMoved: connections === 'all',
-      ...(others.length > 0 && { change: undefined, outage: { from: now, ms: 0 } }),
+      ...(otherSenders.length > 0 && { change: undefined, outage: { from: now, ms: 0 } }),
     };
   }
 
   /** Undefined for a command that is new since the fault. */
-  #commandOf(shard: Shard, index: number, name: string, waits: boolean): Counted | undefined {
+  #commandOf(
+    shard: ShardStats,
+    shardIndex: number,
+    name: string,
+    waits: boolean,
+  ): CountedCommand | undefined {
     // A client sends EVAL when a server lacks the script that it has called with EVALSHA.
-    const key = isScript(name) ? 'script' : name;
+    const key = isScriptCommand(name) ? 'script' : name;
     if (this.#hasFault) return shard.commands.get(key);
-    shard.hasOtherSources ||= isScript(name);
+    shard.hasOtherSources ||= isScriptCommand(name);
     const label = name.toUpperCase().replace('|', ' ');
     const kind = waits ? 'blocking' : 'command';
-    return getOrCreate(shard.commands, key, () => new Counted(new CommandTracker(label, kind, index)));
+    return getOrCreate(
+      shard.commands,
+      key,
+      () => new CountedCommand(new CommandTracker(label, kind, shardIndex)),
+    );
   }
 
   /** The code that a command has probably failed with. Undefined if it may be a refusal, which `RefusalBlame` traces. */
-  #errorOf(name: string, { usualError }: Counted, { errors, refusals }: CounterDelta): string | undefined {
+  #guessErrorCode(
+    name: string,
+    { usualError }: CountedCommand,
+    { errors, refusals }: CounterDelta,
+  ): string | undefined {
     if ([...refusals.keys()].some((code) => code !== 'NOSCRIPT' || isScriptCall(name))) return undefined;
     if (usualError && errors.has(usualError)) return usualError;
     const codes = [...errors].sort(([, a], [, b]) => b - a).map(([code]) => code);

@@ -1,20 +1,20 @@
-import { addressOf, type ListedClient } from '../../../core/model/parse/client-list';
-import { KNOWN_WAITING, waitsOnRequest } from '../../../core/model/parse/command-flags';
+import { clientAddressOf, type ListedClient } from '../../../core/model/parse/client-list';
+import { blocksOnlyWithOption, KNOWN_BLOCKING_COMMANDS } from '../../../core/model/parse/command-flags';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { WorkEvidence } from '../evidence';
 import { PatternTrackers } from '../forwarded/pattern-trackers';
-import { isScript, isWork } from '../work/work-kinds';
+import { isScriptCommand, isWorkCommand } from '../work/work-kinds';
 import { Workload } from '../work/workload';
 import type { ExecutedCommand, NodeSample } from './node-sample';
 
 /** Reads after which a program may fill a cache. */
-const LOOKUP = /get|exists/;
+const LOOKUP_COMMAND_PATTERN = /get|exists/;
 
 /** A sample may come between a read and its count. ms */
-const MISS_WITHIN_MS = 600;
+const MISS_TOLERANCE_MS = 600;
 
 /** How many of its connections a program has on a shard, or on all; undefined if it is not back there at all. */
-export type ConnectionsOn = (shard: number | undefined) => 'all' | 'fewer' | undefined;
+export type ConnectionLevelLookup = (shard: number | undefined) => 'all' | 'fewer' | undefined;
 
 /**
  * The commands and key patterns of each program that connects directly, as MONITOR shows them. It shows no replies, and
@@ -28,10 +28,10 @@ export class MonitorTrackers {
   /** When a read on each node last found no key. */
   readonly #missedAt = new Map<string, number>();
   /** How many reads on each shard have found no key since the recovery. */
-  readonly #missesAfter = new Map<number, number>();
+  readonly #missesSinceRecovery = new Map<number, number>();
 
-  needsWatching(now: number): boolean {
-    return [...this.#programs.values()].some((trackers) => trackers.needsWatching(now));
+  needsLongerBaseline(now: number): boolean {
+    return [...this.#programs.values()].some((trackers) => trackers.needsLongerBaseline(now));
   }
 
   beginFault(at: number): void {
@@ -41,31 +41,31 @@ export class MonitorTrackers {
   /** @returns the programs that sent each command */
   add(
     shard: number,
-    { node, at, executed, waiting = KNOWN_WAITING }: NodeSample,
+    { node, at, executed, waiting = KNOWN_BLOCKING_COMMANDS }: NodeSample,
     misses: number,
-    connected: ReadonlyMap<string, readonly ListedClient[]>,
+    clientsByProgram: ReadonlyMap<string, readonly ListedClient[]>,
     recoveredAt: number,
   ): Map<string, Set<string>> {
     const senders = new Map<string, Set<string>>();
     this.isComplete &&= executed !== undefined;
     if (!executed) return senders;
     if (misses > 0) this.#missedAt.set(node, at);
-    const mayMiss = at - (this.#missedAt.get(node) ?? 0) < MISS_WITHIN_MS;
-    const missesAfter = at >= recoveredAt ? (this.#missesAfter.get(shard) ?? 0) + misses : 0;
-    this.#missesAfter.set(shard, missesAfter);
-    const owners = new Map(
-      [...connected].flatMap(([key, clients]) => clients.map((one) => [addressOf(one), key])),
+    const mayHaveMissed = at - (this.#missedAt.get(node) ?? 0) < MISS_TOLERANCE_MS;
+    const missesAfter = at >= recoveredAt ? (this.#missesSinceRecovery.get(shard) ?? 0) + misses : 0;
+    this.#missesSinceRecovery.set(shard, missesAfter);
+    const programByAddress = new Map(
+      [...clientsByProgram].flatMap(([key, clients]) => clients.map((one) => [clientAddressOf(one), key])),
     );
-    for (const one of executed) {
-      const { command, source, database } = one;
+    for (const executedCommand of executed) {
+      const { command, source, database } = executedCommand;
       const { name, blocks, sentAt } = command;
-      const program = owners.get(source);
-      if (program === undefined || !isWork(name) || name.endsWith('subscribe')) continue;
+      const program = programByAddress.get(source);
+      if (program === undefined || !isWorkCommand(name) || name.endsWith('subscribe')) continue;
       getOrCreate(senders, name, () => new Set<string>()).add(program);
-      if (blocks || (waiting.has(name) && !waitsOnRequest(name))) continue;
-      const reply = { kind: mayMiss ? 'null' : 'value', code: undefined, at: sentAt } as const;
+      if (blocks || (waiting.has(name) && !blocksOnlyWithOption(name))) continue;
+      const reply = { kind: mayHaveMissed ? 'null' : 'value', code: undefined, at: sentAt } as const;
       const trackers = getOrCreate(this.#programs, program, () => new PatternTrackers());
-      const workload = this.#workloadOf(one, shard);
+      const workload = this.#workloadOf(executedCommand, shard);
       trackers.add(command, reply, workload, { node, database }, recoveredAt, missesAfter);
     }
     return senders;
@@ -75,22 +75,27 @@ export class MonitorTrackers {
     return this.#programs.get(program)?.newWork(now, recoveredAt) ?? [];
   }
 
-  evidence(program: string, connectionsOn: ConnectionsOn, now: number, recoveredAt: number): WorkEvidence[] {
+  evidence(
+    program: string,
+    connectionsOn: ConnectionLevelLookup,
+    now: number,
+    recoveredAt: number,
+  ): WorkEvidence[] {
     const trackers = this.#programs.get(program);
     if (!trackers) return [];
     return trackers.all.flatMap((tracker) => {
       const connections = connectionsOn(tracker.shard);
-      if (!tracker.isKnown || connections === undefined) return [];
-      const own = tracker.evidence(now, recoveredAt, connections === 'fewer');
+      if (!tracker.wasServedBeforeFault || connections === undefined) return [];
+      const baseEvidence = tracker.evidence(now, recoveredAt, connections === 'fewer');
       // Which reads found nothing is only a guess.
-      const change = own.change === 'slower' ? own.change : undefined;
-      const isBack = own.servedAgain === 'regularly';
+      const change = baseEvidence.change === 'slower' ? baseEvidence.change : undefined;
+      const isBack = baseEvidence.servedAgain === 'regularly';
       const isNeeded =
         (isBack && !change) || (!tracker.fillsCache && trackers.isNeeded(tracker, recoveredAt));
       return {
-        ...own,
+        ...baseEvidence,
         change,
-        baseline: isNeeded ? own.baseline : undefined,
+        baseline: isNeeded ? baseEvidence.baseline : undefined,
         isCertain: isNeeded === true,
         isInTrouble: !isBack,
         hasClientMoved: connections === 'all',
@@ -98,10 +103,10 @@ export class MonitorTrackers {
     });
   }
 
-  #workloadOf({ command: { name, key } }: ExecutedCommand, index: number): Workload {
-    const kind = isScript(name) ? 'script' : LOOKUP.test(name) ? 'read' : 'write';
+  #workloadOf({ command: { name, key } }: ExecutedCommand, shardIndex: number): Workload {
+    const kind = isScriptCommand(name) ? 'script' : LOOKUP_COMMAND_PATTERN.test(name) ? 'read' : 'write';
     // A cluster client sends these to any node.
-    const shard = name === 'publish' || (key === undefined && name !== 'exec') ? undefined : index;
+    const shard = name === 'publish' || (key === undefined && name !== 'exec') ? undefined : shardIndex;
     return getOrCreate(this.#workloads, `${kind} ${shard}`, () => new Workload(kind, shard, false));
   }
 }

@@ -35,10 +35,10 @@ export interface NodeSample {
 }
 
 /** Shorter breaks between two samples mean nothing: samples are up to this far apart on a busy machine. ms */
-export const JOINED_MS = 600;
+export const SAMPLE_GAP_TOLERANCE_MS = 600;
 
 /** Commands with which libraries set up and check connections. They are no sign that a program works. */
-export const isUpkeep = (command: string): boolean =>
+export const isHousekeepingCommand = (command: string): boolean =>
   /^(?:NULL|hello|auth|ping|echo|select|info|role|command|readonly|quit|reset|client|config|cluster|acl|memory|latency|slowlog|module)(?:\||$)/.test(
     command,
   );
@@ -53,27 +53,34 @@ export interface CounterDelta {
   readonly errors: ReadonlyMap<string, number>;
 }
 
-export function growthBetween(before: NodeSample, sample: NodeSample): CounterDelta {
+export function counterDeltaBetween(previousSample: NodeSample, sample: NodeSample): CounterDelta {
   // Each sample sends INFO, so its count only falls if the node has restarted and counts anew.
-  const infos = ({ commands }: NodeSample): number => commands.get('info')?.done ?? 0;
-  const base = infos(sample) < infos(before) ? undefined : before;
-  const grownBy = (now: number, then = 0): number => (now >= then ? now - then : now);
-  const grown = (counts: 'refusals' | 'errors'): Map<string, number> =>
+  const infoCallCount = ({ commands }: NodeSample): number => commands.get('info')?.done ?? 0;
+  const base = infoCallCount(sample) < infoCallCount(previousSample) ? undefined : previousSample;
+  const increaseOf = (current: number, previous = 0): number =>
+    current >= previous ? current - previous : current;
+  const increasesByCode = (counterName: 'refusals' | 'errors'): Map<string, number> =>
     new Map(
-      [...(sample[counts] ?? [])]
-        .map(([code, count]) => [code, grownBy(count, base?.[counts]?.get(code))] as const)
+      [...(sample[counterName] ?? [])]
+        .map(([code, count]) => [code, increaseOf(count, base?.[counterName]?.get(code))] as const)
         .filter(([, times]) => times > 0),
     );
   return {
     hasRestarted: base === undefined,
     commands: new Map(
       [...sample.commands].map(([name, { done, refused }]) => {
-        const then = base?.commands.get(name);
-        return [name, { done: grownBy(done, then?.done), refused: grownBy(refused, then?.refused) }];
+        const previousCount = base?.commands.get(name);
+        return [
+          name,
+          {
+            done: increaseOf(done, previousCount?.done),
+            refused: increaseOf(refused, previousCount?.refused),
+          },
+        ];
       }),
     ),
-    refusals: grown('refusals'),
-    misses: grownBy(sample.misses ?? 0, base?.misses),
-    errors: grown('errors'),
+    refusals: increasesByCode('refusals'),
+    misses: increaseOf(sample.misses ?? 0, base?.misses),
+    errors: increasesByCode('errors'),
   };
 }

@@ -1,46 +1,56 @@
-import type { ProgramIdentity, ProgramImpact, Refusal } from '../../../core/model/observed/program-impact';
+import type {
+  ProgramIdentity,
+  ProgramImpact,
+  RefusedCommands,
+} from '../../../core/model/observed/program-impact';
 import { getOrCreate } from '../../../core/model/util/collections';
-import type { ProgramEvidence, Wait, WorkEvidence } from '../evidence';
-import { SUBSCRIPTION } from '../forwarded/connection-work';
-import { type DroppedWrites, LINGER_MS } from '../forwarded/dropped-writes';
-import { judge } from '../judge';
-import { keyWithoutLibrary, programKey } from '../program-identity';
-import { NOTICED_MS, wasObserved } from '../program-impact';
+import type { ProgramEvidence, WaitingCommand, WorkEvidence } from '../evidence';
+import { SUBSCRIBER_PART } from '../forwarded/connection-work';
+import { CLIENT_LINGER_DURATION_MS, type DroppedWrites } from '../forwarded/dropped-writes';
+import { judgeProgram } from '../judge';
+import { programKey, programKeyWithoutLibrary } from '../program-identity';
+import { MIN_NOTICEABLE_OUTAGE_MS, wasObserved } from '../program-impact';
 import type { CommandStatsTrackers } from './command-stats-trackers';
 import { type JoinedRecord, joinAcrossVersions, mayContinueAsLookalike } from './mixed-versions';
-import type { ConnectionsOn } from './monitor-trackers';
-import { JOINED_MS } from './node-sample';
-import { type ProgramLog, ProgramRecord, type RefusedSpan, type Span } from './program-log';
+import type { ConnectionLevelLookup } from './monitor-trackers';
+import { SAMPLE_GAP_TOLERANCE_MS } from './node-sample';
+import { type ProgramLog, ProgramRecord, type RefusedSpan, type ServedSpan } from './program-log';
 import {
-  GONE_MS,
-  hasMoved,
-  missing,
-  missingConsumers,
-  type Period,
+  countMissingConnections,
+  countMissingConsumers,
+  hasMovedToOtherNode,
+  type ObservationPeriod,
+  PROGRAM_GONE_TIMEOUT_MS,
   type SampledWorkload,
-  usedBefore,
-  workloadsOf,
+  sampledWorkloadsOf,
+  wasServedBefore,
 } from './sampled-workloads';
 
 /** A program whose commands were refused this recently is still trying. ms */
-const STILL_MS = 5000;
+const MAX_REFUSAL_AGE_MS = 5000;
 
 /** What the samples show of each program. */
 export function sampledEvidence(
   { records, trackers }: ProgramLog,
   dropped: readonly DroppedWrites[],
-  period: Period,
+  period: ObservationPeriod,
 ): ProgramEvidence[] {
-  const all = new Map(records.map((record) => [programKey(record.program), record]));
+  const recordsByKey = new Map(records.map((record) => [programKey(record.program), record]));
   for (const { program } of dropped)
-    getOrCreate(all, programKey(program), () => ({ ...new ProgramRecord(program), mostConnections: 1 }));
-  const found = joinAcrossVersions([...all.values()], period).map((record) =>
-    evidenceOf(record, trackers, dropped, period),
+    getOrCreate(recordsByKey, programKey(program), () => ({
+      ...new ProgramRecord(program),
+      peakConnections: 1,
+    }));
+  const evidence = joinAcrossVersions([...recordsByKey.values()], period).map((record) =>
+    programEvidenceOf(record, trackers, dropped, period),
   );
-  return found.filter(
+  return evidence.filter(
     (one) =>
-      wasObserved(judge(one, period)) ||
-      !(isAccessory(one.facts) || found.some((other) => isPartOf(one.facts, other.facts))),
+      wasObserved(judgeProgram(one, period)) ||
+      !(
+        isAuxiliaryClient(one.facts) ||
+        evidence.some((other) => isIncompleteIdentityOf(one.facts, other.facts))
+      ),
   );
 }
 
@@ -48,149 +58,169 @@ export function sampledEvidence(
  * Whether connections are no program of their own: a health check, one that has only just been opened, or one over
  * which Lettuce follows the topology.
  */
-const isAccessory = ({ name, library }: ProgramIdentity): boolean =>
+const isAuxiliaryClient = ({ name, library }: ProgramIdentity): boolean =>
   (name === '' && library === '') || name.startsWith('lettuce#');
 
 /** On a busy server, a connection can be listed when it has sent its name, but not yet its library and version. */
-const isPartOf = (one: ProgramIdentity, other: ProgramIdentity): boolean =>
-  keyWithoutLibrary(one) === keyWithoutLibrary(other) &&
-  one.library !== other.library &&
-  (one.library === '' || other.library.split(' ').includes(one.library));
+const isIncompleteIdentityOf = (identity: ProgramIdentity, fullIdentity: ProgramIdentity): boolean =>
+  programKeyWithoutLibrary(identity) === programKeyWithoutLibrary(fullIdentity) &&
+  identity.library !== fullIdentity.library &&
+  (identity.library === '' || fullIdentity.library.split(' ').includes(identity.library));
 
 /** How long a program must be served to count as steady: longer than the commands of its start take. ms */
-const STEADY_MS = 1500;
+const MIN_STEADY_DURATION_MS = 1500;
 
 /** Whether a program has been served for a while without a break, or at three separate times. */
 export const worksSteadily = ({ served }: ProgramRecord): boolean =>
   served.some(
     ({ node, part, from, to }) =>
-      to - from >= STEADY_MS || served.filter((span) => span.node === node && span.part === part).length >= 3,
+      to - from >= MIN_STEADY_DURATION_MS ||
+      served.filter((span) => span.node === node && span.part === part).length >= 3,
   );
 
 /** A part of a program, with its longest break. */
-type Part = SampledWorkload &
+type ProgramPart = SampledWorkload &
   ReturnType<typeof longestBreak> & {
     /** The master that it had not left when its time was up. */
     readonly strandedOn: string | undefined;
     /** How many fewer connections it has than before. */
-    readonly lacking: number;
+    readonly missingConnections: number;
   };
 
-function partOf({ usualRates }: JoinedRecord, workload: SampledWorkload, period: Period): Part {
-  const rate = [...usualRates].reduce((sum, [node, one]) => sum + (workload.covers(node) ? one : 0), 0);
-  const usualMs = rate > 0 && workload.part !== SUBSCRIPTION ? 1000 / rate : 0;
-  const stranded = period.held?.find(
-    (one) => usedBefore(workload.served, one.node, period) && !hasMoved(workload, period, one),
+function toProgramPart(
+  { usualRates }: JoinedRecord,
+  workload: SampledWorkload,
+  period: ObservationPeriod,
+): ProgramPart {
+  const rate = [...usualRates].reduce((sum, [node, one]) => sum + (workload.coversNode(node) ? one : 0), 0);
+  const usualMs = rate > 0 && workload.part !== SUBSCRIBER_PART ? 1000 / rate : 0;
+  const strandedHold = period.held?.find(
+    (one) =>
+      wasServedBefore(workload.served, one.node, period) && !hasMovedToOtherNode(workload, period, one),
   );
   return {
     ...workload,
-    ...longestBreak(withoutFailures(workload, period), usualMs, period),
-    strandedOn: stranded?.node,
-    lacking: missing(workload, period),
+    ...longestBreak(spansWithoutFailures(workload, period), usualMs, period),
+    strandedOn: strandedHold?.node,
+    missingConnections: countMissingConnections(workload, period),
   };
 }
 
 /** Whether a program that worked with a failed master had not moved with all its connections by then. */
-const wasMoving = (record: JoinedRecord, parts: readonly Part[], period: Period, until: number): boolean =>
+const wasMoving = (
+  record: JoinedRecord,
+  parts: readonly ProgramPart[],
+  period: ObservationPeriod,
+  until: number,
+): boolean =>
   (period.failed ?? []).some((node) =>
     parts.some(
       (part) =>
-        usedBefore(part.served, node, period) &&
-        (!hasMoved(part, period, { node, until }) ||
-          part.lacking > 0 ||
-          missingConsumers(record, { ...period, until }) > 0),
+        wasServedBefore(part.served, node, period) &&
+        (!hasMovedToOtherNode(part, period, { node, until }) ||
+          part.missingConnections > 0 ||
+          countMissingConsumers(record, { ...period, until }) > 0),
     ),
   );
 
-function evidenceOf(
+function programEvidenceOf(
   record: JoinedRecord,
   trackers: CommandStatsTrackers,
   dropped: readonly DroppedWrites[],
-  period: Period,
+  period: ObservationPeriod,
 ): ProgramEvidence {
   const { at, until, held = [] } = period;
   const keys = record.listedAs.map(programKey);
-  const parts = workloadsOf(record, period).map((workload) => partOf(record, workload, period));
-  const connectionsOn: ConnectionsOn = (shard) => {
-    const own = parts.filter((one) => shard === undefined || one.shard === shard);
-    const isServed = ({ to }: Span): boolean => to >= trackers.recoveredAt;
-    if (!own.some(({ isOver, served }) => isOver && served.some(isServed))) return undefined;
-    return own.some(({ lacking }) => lacking > 0) ? 'fewer' : 'all';
+  const parts = sampledWorkloadsOf(record, period).map((workload) => toProgramPart(record, workload, period));
+  const connectionsOn: ConnectionLevelLookup = (shard) => {
+    const shardParts = parts.filter((one) => shard === undefined || one.shard === shard);
+    const isServed = ({ to }: ServedSpan): boolean => to >= trackers.recoveredAt;
+    if (!shardParts.some(({ isOver, served }) => isOver && served.some(isServed))) return undefined;
+    return shardParts.some(({ missingConnections }) => missingConnections > 0) ? 'fewer' : 'all';
   };
-  const commands = trackers.evidence({ keys, connectionsOn }, until);
-  const ownDropped = dropped.filter(({ program }) => keys.includes(programKey(program)));
+  const commandEvidence = trackers.evidence({ keys, connectionsOn }, until);
+  const programDropped = dropped.filter(({ program }) => keys.includes(programKey(program)));
   const refusals = record.refused.filter(({ to }) => to >= at);
-  const lasting = (kind: RefusedSpan['kind']): RefusedSpan | undefined =>
-    refusals.findLast((span) => span.kind === kind && isNew(span, period) && isLasting(span, period));
+  const findLastingRefusal = (kind: RefusedSpan['kind']): RefusedSpan | undefined =>
+    refusals.findLast(
+      (span) => span.kind === kind && beganAfterEvent(span, period) && isLasting(span, period),
+    );
   // It sends so seldom that not even the whole fault shows as a break.
   const isTooRare = parts.every(({ forMs }) => forMs === 0) && parts.some(({ strandedOn }) => strandedOn);
   const isBack = parts.length > 0 && !isTooRare && parts.every(({ isOver }) => isOver);
-  const still = refusals.findLast(({ to, kind }) => kind !== 'doubtful' && until - to <= STILL_MS);
-  const failing = parts.every(({ isOver }) => isOver) ? lasting('failing') : undefined;
+  const recentRefusal = refusals.findLast(
+    ({ to, kind }) => kind !== 'doubtful' && until - to <= MAX_REFUSAL_AGE_MS,
+  );
+  const lastingFailure = parts.every(({ isOver }) => isOver) ? findLastingRefusal('failing') : undefined;
   // One that was listed in several ways has reconnected, however short the break was.
-  const reconnected = parts.filter(({ forMs }) => forMs > 0 || record.listedAs.length > 1);
-  const missingConnections = reconnected.reduce((sum, { lacking }) => sum + lacking, 0);
-  const consumers = missingConsumers(record, period);
-  const suspectedError = lasting('doubtful')?.code;
-  const stranded = parts.filter(({ strandedOn, forMs }) => strandedOn && forMs > 0);
+  const reconnectedParts = parts.filter(({ forMs }) => forMs > 0 || record.listedAs.length > 1);
+  const missingConnections = reconnectedParts.reduce(
+    (sum, { missingConnections }) => sum + missingConnections,
+    0,
+  );
+  const missingConsumerCount = countMissingConsumers(record, period);
+  const suspectedError = findLastingRefusal('doubtful')?.code;
+  const strandedParts = parts.filter(({ strandedOn, forMs }) => strandedOn && forMs > 0);
   const isMoving = wasMoving(record, parts, period, until);
   return {
     facts: {
       ...record.program,
-      connections: record.mostConnections,
+      connections: record.peakConnections,
       perSecond: rateBefore(record, at),
-      refusals: [...totals(refusals), ...commands.refusals],
-      ...lossOf(record, ownDropped, period),
+      refusals: [...sumRefusals(refusals), ...commandEvidence.refusals],
+      ...countLostWrites(record, programDropped, period),
       ...(isBack && missingConnections > 0 && { missingConnections }),
-      ...(isBack && commands.lacksKeys && { withoutKeys: true }),
-      ...(isBack && consumers > 0 && { missingConsumers: consumers }),
+      ...(isBack && commandEvidence.lacksKeys && { withoutKeys: true }),
+      ...(isBack && missingConsumerCount > 0 && { missingConsumers: missingConsumerCount }),
       ...(isBack && suspectedError && { suspectedError }),
     },
     work: [
       ...(isTooRare ? [] : parts.toSorted((a, b) => b.forMs - a.forMs)).map((part) =>
-        partEvidence(record, part, still),
+        partEvidence(record, part, recentRefusal),
       ),
       // It may have been idle before, or have used another shard.
-      ...(failing && until - failing.from > GONE_MS ? [refusedWork(failing)] : []),
-      ...commands.work,
+      ...(lastingFailure && until - lastingFailure.from > PROGRAM_GONE_TIMEOUT_MS
+        ? [refusedWorkEvidence(lastingFailure)]
+        : []),
+      ...commandEvidence.work,
     ],
     waits: [],
-    newWork: commands.newWork,
+    newWork: commandEvidence.newWork,
     atRelease:
       held.length > 0
         ? {
             work: record.listedAs.flatMap((one) => period.workAtRelease?.get(programKey(one)) ?? []),
             // Errors that only the new master can have given show that the program had reached it.
-            waits: stranded
+            waits: strandedParts
               .filter(
                 ({ shard }) =>
-                  !commands.work.some((one) => one.shard === shard && one.error && one.isCertain),
+                  !commandEvidence.work.some((one) => one.shard === shard && one.error && one.isCertain),
               )
-              .flatMap((part) => waitsOf(record, part, period)),
+              .flatMap((part) => inferWaits(record, part, period)),
           }
         : undefined,
     pauseMs: Math.max(0, ...parts.map(({ pauseMs }) => pauseMs)),
     hasLookalike: mayContinueAsLookalike(record, period),
     isMoving,
-    isLingering: !isMoving && wasMoving(record, parts, period, until - LINGER_MS),
+    isLingering: !isMoving && wasMoving(record, parts, period, until - CLIENT_LINGER_DURATION_MS),
     wroteTo: (node) =>
-      parts.some(({ part, served }) => part !== SUBSCRIPTION && usedBefore(served, node, period)),
+      parts.some(({ part, served }) => part !== SUBSCRIBER_PART && wasServedBefore(served, node, period)),
   };
 }
 
 /** Samples show that connections are served, but not with what. */
-const UNNAMED = { label: undefined, isCertain: true, hasClientMoved: false } as const;
+const UNLABELED_WORK = { label: undefined, isCertain: true, hasClientMoved: false } as const;
 
 /** @param refusal what the program still gets, if anything */
 function partEvidence(
   { connections }: JoinedRecord,
-  part: Part,
+  part: ProgramPart,
   refusal: RefusedSpan | undefined,
 ): WorkEvidence {
-  const { isOver, from, forMs, node, shard, covers } = part;
+  const { isOver, from, forMs, node, shard, coversNode } = part;
   return {
-    ...UNNAMED,
-    kind: part.part === SUBSCRIPTION ? 'subscription' : 'command',
+    ...UNLABELED_WORK,
+    kind: part.part === SUBSCRIBER_PART ? 'subscription' : 'command',
     shard,
     node,
     // A break is only open once it is longer than usual.
@@ -201,12 +231,12 @@ function partEvidence(
     isInTrouble: !isOver,
     error: refusal && !isOver ? { node: refusal.node, code: refusal.code, weight: 'last' } : undefined,
     outage: { from, ms: isOver ? forMs : 0 },
-    connectedTo: [...connections.keys()].find(covers),
+    connectedTo: [...connections.keys()].find(coversNode),
   };
 }
 
-const refusedWork = ({ node, code, from }: RefusedSpan): WorkEvidence => ({
-  ...UNNAMED,
+const refusedWorkEvidence = ({ node, code, from }: RefusedSpan): WorkEvidence => ({
+  ...UNLABELED_WORK,
   kind: 'command',
   shard: undefined,
   node,
@@ -221,35 +251,41 @@ const refusedWork = ({ node, code, from }: RefusedSpan): WorkEvidence => ({
 });
 
 /** A master that has failed cannot be asked, so this is what the part's connections did there before. */
-function waitsOf({ consumers }: JoinedRecord, part: Part, { at }: Period): Wait[] {
+function inferWaits(
+  { consumers }: JoinedRecord,
+  part: ProgramPart,
+  { at }: ObservationPeriod,
+): WaitingCommand[] {
   const { strandedOn: node, from: since, served } = part;
   const wait = { on: 'oldMaster', node, since, goesOnElsewhere: false } as const;
-  if (part.part === SUBSCRIPTION) return [{ ...wait, kind: 'subscription' }];
-  const blocked = [...consumers].filter(([id, { from }]) => id.startsWith(`${node} `) && from <= at).length;
-  const used = served.findLast((span) => span.node === node && span.from <= at)?.connections ?? 1;
+  if (part.part === SUBSCRIBER_PART) return [{ ...wait, kind: 'subscription' }];
+  const blockedCount = [...consumers].filter(
+    ([id, { from }]) => id.startsWith(`${node} `) && from <= at,
+  ).length;
+  const usedCount = served.findLast((span) => span.node === node && span.from <= at)?.connections ?? 1;
   return [
-    ...(used > blocked ? [{ ...wait, kind: 'command' } as const] : []),
-    ...(blocked > 0 ? [{ ...wait, kind: 'blocking' } as const] : []),
+    ...(usedCount > blockedCount ? [{ ...wait, kind: 'command' } as const] : []),
+    ...(blockedCount > 0 ? [{ ...wait, kind: 'blocking' } as const] : []),
   ];
 }
 
 /** One total for each node and error, the most recent last. */
-function totals(refusals: readonly RefusedSpan[]): Refusal[] {
-  const found = new Map<string, Refusal>();
+function sumRefusals(refusals: readonly RefusedSpan[]): RefusedCommands[] {
+  const totals = new Map<string, RefusedCommands>();
   for (const { node, code, times, kind } of refusals.toSorted((a, b) => a.to - b.to)) {
     const key = `${node} ${code}`;
-    const before = found.get(key);
-    const doubtful = kind === 'doubtful' && (!before || before.doubtful);
-    found.delete(key);
-    found.set(key, { node, code, times: (before?.times ?? 0) + times, ...(doubtful && { doubtful }) });
+    const previous = totals.get(key);
+    const doubtful = kind === 'doubtful' && (!previous || previous.doubtful);
+    totals.delete(key);
+    totals.set(key, { node, code, times: (previous?.times ?? 0) + times, ...(doubtful && { doubtful }) });
   }
-  return [...found.values()];
+  return [...totals.values()];
 }
 
 function rateBefore({ served, usualRates }: ProgramRecord, at: number): number | undefined {
-  const before = served.filter(({ from, part }) => from <= at && part !== SUBSCRIPTION);
-  if (before.some(({ commands }) => commands === undefined)) return undefined;
-  const rate = [...Map.groupBy(before, ({ node }) => node)].reduce((sum, [name, spans]) => {
+  const spansBefore = served.filter(({ from, part }) => from <= at && part !== SUBSCRIBER_PART);
+  if (spansBefore.some(({ commands }) => commands === undefined)) return undefined;
+  const rate = [...Map.groupBy(spansBefore, ({ node }) => node)].reduce((sum, [name, spans]) => {
     const ms = Math.max(...spans.map(({ to }) => to)) - Math.min(...spans.map(({ from }) => from));
     const commands = spans.reduce((total, span) => total + (span.commands ?? 0), 0);
     return sum + (ms > 0 ? (commands * 1000) / ms : (usualRates.get(name) ?? 0));
@@ -258,23 +294,28 @@ function rateBefore({ served, usualRates }: ProgramRecord, at: number): number |
 }
 
 /** How much longer than usual a break must be to count as an interruption: requests do not arrive evenly. */
-const UNUSUAL = 5;
+const UNUSUAL_BREAK_FACTOR = 5;
 
 /** Errors that a program got before the event are not its effect. */
-const isNew = ({ from }: RefusedSpan, { at }: Period): boolean => from >= at - JOINED_MS;
+const beganAfterEvent = ({ from }: RefusedSpan, { at }: ObservationPeriod): boolean =>
+  from >= at - SAMPLE_GAP_TOLERANCE_MS;
 
-const isLasting = ({ to, gapMs }: RefusedSpan, { until }: Period): boolean => until - to <= gapMs + JOINED_MS;
+const isLasting = ({ to, gapMs }: RefusedSpan, { until }: ObservationPeriod): boolean =>
+  until - to <= gapMs + SAMPLE_GAP_TOLERANCE_MS;
 
 /** When a workload was served without getting errors as well. */
-function withoutFailures({ served, refused }: SampledWorkload, period: Period): readonly Span[] {
+function spansWithoutFailures(
+  { served, refused }: SampledWorkload,
+  period: ObservationPeriod,
+): readonly ServedSpan[] {
   return refused
-    .filter((failure) => failure.kind === 'failing' && isNew(failure, period))
+    .filter((failure) => failure.kind === 'failing' && beganAfterEvent(failure, period))
     .reduce((spans, failure) => {
       const end = isLasting(failure, period) ? period.until : failure.to;
       return spans.flatMap((span) => {
         if (span.to < failure.from || span.from > end) return span;
         // The commands that precede the first error on a new connection are no recovery.
-        const hasStart = span.from <= period.at || failure.from - span.from > JOINED_MS;
+        const hasStart = span.from <= period.at || failure.from - span.from > SAMPLE_GAP_TOLERANCE_MS;
         return [
           ...(hasStart ? [{ ...span, to: Math.max(span.from, failure.from) }] : []),
           ...(span.to > end ? [{ ...span, from: end }] : []),
@@ -287,48 +328,57 @@ function withoutFailures({ served, refused }: SampledWorkload, period: Period): 
  * The longest break after the event, or the one that still lasts; and the longest pause, however usual it is.
  * @param usualMs the average time between two commands
  */
-function longestBreak(spans: readonly Span[], usualMs: number, { at, until, goneAfterMs = GONE_MS }: Period) {
+function longestBreak(
+  spans: readonly ServedSpan[],
+  usualMs: number,
+  { at, until, goneAfterMs = PROGRAM_GONE_TIMEOUT_MS }: ObservationPeriod,
+) {
   const [first, ...rest] = spans.toSorted((a, b) => a.from - b.from);
   let servedUntil = first?.to ?? until;
-  let usual = usualMs;
+  let usualGapMs = usualMs;
   let pauseMs = 0;
   let longest = { from: at, forMs: 0, node: rest.at(-1)?.node ?? first?.node, isOver: true };
   for (const { from, to, node } of rest) {
     const forMs = from - servedUntil;
     if (from > at) pauseMs = Math.max(pauseMs, forMs);
-    if (from <= at) usual = Math.max(usual, forMs);
-    else if (forMs > longest.forMs && forMs > Math.max(NOTICED_MS, usual * UNUSUAL))
+    if (from <= at) usualGapMs = Math.max(usualGapMs, forMs);
+    else if (
+      forMs > longest.forMs &&
+      forMs > Math.max(MIN_NOTICEABLE_OUTAGE_MS, usualGapMs * UNUSUAL_BREAK_FACTOR)
+    )
       longest = { from: servedUntil, forMs, node, isOver: true };
     servedUntil = Math.max(servedUntil, to);
   }
   const forMs = until - servedUntil;
-  const isOpen = forMs > Math.max(goneAfterMs, usual * UNUSUAL);
+  const isOpen = forMs > Math.max(goneAfterMs, usualGapMs * UNUSUAL_BREAK_FACTOR);
   return { ...(isOpen ? { from: servedUntil, forMs, node: undefined, isOver: false } : longest), pauseMs };
 }
 
 /** A program that had moved on well before the old master answered was no longer waiting for it, unless it stayed connected. */
-function lossOf(
+function countLostWrites(
   record: ProgramRecord,
   dropped: readonly DroppedWrites[],
-  period: Period,
+  period: ObservationPeriod,
 ): Pick<ProgramImpact, 'lostWrites' | 'possiblyLostWrites'> {
   let lost = 0;
-  let possibly = 0;
-  const workloads = workloadsOf(record, period).filter(({ part }) => part !== SUBSCRIPTION);
+  let possiblyLost = 0;
+  const workloads = sampledWorkloadsOf(record, period).filter(({ part }) => part !== SUBSCRIBER_PART);
   for (const { node, at, writes, acknowledgment, inFlight = 0 } of dropped) {
-    const own = workloads.filter(({ covers }) => covers(node));
-    const movedBy = (until: number): boolean =>
-      own.length > 0 && own.every((workload) => hasMoved(workload, period, { node, until }));
-    if (acknowledgment === 'received' || (acknowledgment === 'likely' && !movedBy(at))) {
+    const nodeWorkloads = workloads.filter(({ coversNode }) => coversNode(node));
+    const hadMovedBy = (until: number): boolean =>
+      nodeWorkloads.length > 0 &&
+      nodeWorkloads.every((workload) => hasMovedToOtherNode(workload, period, { node, until }));
+    if (acknowledgment === 'received' || (acknowledgment === 'likely' && !hadMovedBy(at))) {
       lost += writes - inFlight;
-      possibly += inFlight;
-    } else if (acknowledgment === 'unknown' || !movedBy(at - LINGER_MS)) possibly += writes;
+      possiblyLost += inFlight;
+    } else if (acknowledgment === 'unknown' || !hadMovedBy(at - CLIENT_LINGER_DURATION_MS))
+      possiblyLost += writes;
     // A server needs a moment for a long backlog, so that alone does not show that a connection was left behind.
     else if (
       acknowledgment === 'likely' &&
-      own.some((workload) => missing(workload, { ...period, until: at }) > 0)
+      nodeWorkloads.some((workload) => countMissingConnections(workload, { ...period, until: at }) > 0)
     )
-      possibly += writes;
+      possiblyLost += writes;
   }
-  return { lostWrites: lost, ...(possibly > 0 && { possiblyLostWrites: possibly }) };
+  return { lostWrites: lost, ...(possiblyLost > 0 && { possiblyLostWrites: possiblyLost }) };
 }

@@ -1,7 +1,7 @@
 /** A node cannot name its connection if its login is rejected, or if the server is busy with a script. It does not try again. */
 
 import { isLoopback } from '../../../core/model/addresses/addresses';
-import { isProgram, type ListedClient, parseClientList } from '../../../core/model/parse/client-list';
+import { isProgramClient, type ListedClient, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 
 /** All that a sentinel sends while no failover is due. */
@@ -13,8 +13,8 @@ const LOGIN_COMMAND = /^(?:NULL|auth|ping|info|client(?:\|setname)?)$/;
 /** One for commands, and one for the hello channel. */
 const LINKS_PER_SENTINEL = 2;
 
-const isUnnamed = ({ name, library, command }: ListedClient, commands: RegExp): boolean =>
-  name === '' && library === '' && commands.test(command);
+const isUnnamedClient = ({ name, library, command }: ListedClient, commandPattern: RegExp): boolean =>
+  name === '' && library === '' && commandPattern.test(command);
 
 const isSentinelLink = ({ name }: ListedClient): boolean => name.startsWith('sentinel-');
 
@@ -36,31 +36,32 @@ function sentinelsOnLoopback(
     ({ intended, container }) =>
       intended === 'sentinel' && container?.state === 'running' && isLoopback(container.ip ?? ''),
   );
-  const local = clients.filter(({ host }) => isLoopback(host));
-  const named = local.filter(isSentinelLink);
-  const unnamed = local.filter((one) => isUnnamed(one, SENTINEL_COMMAND));
-  return named.length + unnamed.length <= sentinels.length * LINKS_PER_SENTINEL ? unnamed : [];
+  const loopbackClients = clients.filter(({ host }) => isLoopback(host));
+  const namedLinks = loopbackClients.filter(isSentinelLink);
+  const unnamedLinks = loopbackClients.filter((one) => isUnnamedClient(one, SENTINEL_COMMAND));
+  return namedLinks.length + unnamedLinks.length <= sentinels.length * LINKS_PER_SENTINEL ? unnamedLinks : [];
 }
 
 /** A program can share a node's address, as a sidecar does. So only a sentinel that lacks a connection may publish or subscribe. */
-function unnamedOf(node: NodeSnapshot, clients: readonly ListedClient[]): ListedClient[] {
-  const there = clients.filter((one) => comesFrom(one, node));
-  const lacksLink = node.intended === 'sentinel' && there.filter(isSentinelLink).length < LINKS_PER_SENTINEL;
-  return there.filter((one) => isUnnamed(one, lacksLink ? SENTINEL_COMMAND : LOGIN_COMMAND));
+function unnamedConnectionsOf(node: NodeSnapshot, clients: readonly ListedClient[]): ListedClient[] {
+  const clientsAtNode = clients.filter((one) => comesFrom(one, node));
+  const lacksLink =
+    node.intended === 'sentinel' && clientsAtNode.filter(isSentinelLink).length < LINKS_PER_SENTINEL;
+  return clientsAtNode.filter((one) => isUnnamedClient(one, lacksLink ? SENTINEL_COMMAND : LOGIN_COMMAND));
 }
 
 /** A server's clients, without the unnamed connections of the topology's own nodes. */
-export function withoutUnnamedNodes(
+export function withoutNodeConnections(
   clients: readonly ListedClient[],
   nodes: readonly NodeSnapshot[],
 ): ListedClient[] {
-  const own = new Set([
+  const nodeConnections = new Set([
     ...sentinelsOnLoopback(clients, nodes),
-    ...nodes.flatMap((node) => unnamedOf(node, clients)),
+    ...nodes.flatMap((node) => unnamedConnectionsOf(node, clients)),
   ]);
-  return clients.filter((one) => !own.has(one));
+  return clients.filter((one) => !nodeConnections.has(one));
 }
 
 /** The connections of programs in a reply to `CLIENT LIST`. */
-export const programsIn = (clientList: string, nodes: readonly NodeSnapshot[]): ListedClient[] =>
-  withoutUnnamedNodes(parseClientList(clientList), nodes).filter(isProgram);
+export const parseProgramClients = (clientList: string, nodes: readonly NodeSnapshot[]): ListedClient[] =>
+  withoutNodeConnections(parseClientList(clientList), nodes).filter(isProgramClient);

@@ -1,45 +1,46 @@
-import { waitsOnRequest } from '../../../core/model/parse/command-flags';
+import { blocksOnlyWithOption } from '../../../core/model/parse/command-flags';
 import type { SlotRange } from '../../../core/model/slot-ranges';
 import { slotOf } from '../../../core/model/slots/key-names';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { ForwardedCommand } from '../exchange';
-import { isUpkeep } from '../sampled/node-sample';
+import { isHousekeepingCommand } from '../sampled/node-sample';
 
 /** Commands that only accompany work. */
-const ACCOMPANYING =
+const AUXILIARY_COMMAND_PATTERN =
   /^(?:multi|discard|watch|unwatch|script|function|time|wait|waitaof|asking|readwrite|sentinel|[ps]?unsubscribe)$/;
 
-const SCRIPT = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
+const SCRIPT_COMMAND_PATTERN = /^(?:eval|evalsha|fcall)(?:_ro)?$/;
 
-const SUBSCRIBE = /^[ps]?subscribe$/;
+const SUBSCRIBE_COMMAND_PATTERN = /^[ps]?subscribe$/;
 
 /** Every node of a cluster serves these, whatever their channel. */
-const ON_ANY_NODE = new Set(['subscribe', 'psubscribe', 'publish']);
+const ANY_NODE_COMMANDS = new Set(['subscribe', 'psubscribe', 'publish']);
 
-export const SUBSCRIPTIONS = 'subscribe';
+export const SUBSCRIBE_KIND = 'subscribe';
 
 /** Whether a command does something for a program, rather than set up, check or accompany that. */
-export const isWork = (command: string): boolean => !isUpkeep(command) && !ACCOMPANYING.test(command);
+export const isWorkCommand = (command: string): boolean =>
+  !isHousekeepingCommand(command) && !AUXILIARY_COMMAND_PATTERN.test(command);
 
-export const isScript = (command: string): boolean => SCRIPT.test(command);
+export const isScriptCommand = (command: string): boolean => SCRIPT_COMMAND_PATTERN.test(command);
 
 /** Sorts commands into kinds of work, which fail separately. */
-export class WorkKinds {
-  readonly #kinds = new Map<string, string | undefined>();
+export class WorkClassifier {
+  readonly #kindByCommand = new Map<string, string | undefined>();
   /** For each slot, the first slot of its master. That stays the same in a failover. Undefined outside a cluster. */
-  #shards: Uint16Array | undefined;
+  #shardBySlot: Uint16Array | undefined;
 
   /** Takes the names of the commands that write, and of those that can wait for data. */
   constructor(
-    private readonly writing: ReadonlySet<string>,
-    private readonly waiting: ReadonlySet<string>,
+    private readonly writeCommands: ReadonlySet<string>,
+    private readonly blockingCommands: ReadonlySet<string>,
   ) {}
 
   /** Notes that one master of a cluster serves these slots. */
   assignSlots(slots: readonly SlotRange[]): void {
     for (const [first, last] of slots) {
-      this.#shards ??= new Uint16Array(16_384);
-      this.#shards.fill(slots[0]?.[0] ?? 0, first, last + 1);
+      this.#shardBySlot ??= new Uint16Array(16_384);
+      this.#shardBySlot.fill(slots[0]?.[0] ?? 0, first, last + 1);
     }
   }
 
@@ -50,12 +51,12 @@ export class WorkKinds {
    */
   kindOf(command: ForwardedCommand): string | undefined {
     const { name } = command;
-    return this.blocks(command) ? name : getOrCreate(this.#kinds, name, () => this.#kindOf(name));
+    return this.blocks(command) ? name : getOrCreate(this.#kindByCommand, name, () => this.#classify(name));
   }
 
   /** Whether the server may hold the reply back until there is data. */
-  blocks({ name, blocks }: ForwardedCommand): boolean {
-    return blocks || (this.waiting.has(name) && !waitsOnRequest(name));
+  blocks({ name, blocks: isBlocking }: ForwardedCommand): boolean {
+    return isBlocking || (this.blockingCommands.has(name) && !blocksOnlyWithOption(name));
   }
 
   /**
@@ -63,24 +64,24 @@ export class WorkKinds {
    * node.
    */
   shardOf({ name, key }: ForwardedCommand): number | undefined {
-    return !this.#shards || key === undefined || ON_ANY_NODE.has(name)
+    return !this.#shardBySlot || key === undefined || ANY_NODE_COMMANDS.has(name)
       ? undefined
-      : this.#shards[slotOf(key)];
+      : this.#shardBySlot[slotOf(key)];
   }
 
   isWrite({ name }: Pick<ForwardedCommand, 'name'>): boolean {
-    return this.writing.has(name);
+    return this.writeCommands.has(name);
   }
 
   mayWrite({ name }: ForwardedCommand): boolean {
-    return this.writing.has(name) || (SCRIPT.test(name) && !name.endsWith('_ro'));
+    return this.writeCommands.has(name) || (SCRIPT_COMMAND_PATTERN.test(name) && !name.endsWith('_ro'));
   }
 
-  #kindOf(command: string): string | undefined {
-    if (!isWork(command)) return undefined;
-    if (SUBSCRIBE.test(command)) return SUBSCRIPTIONS;
-    if (SCRIPT.test(command)) return 'script';
+  #classify(command: string): string | undefined {
+    if (!isWorkCommand(command)) return undefined;
+    if (SUBSCRIBE_COMMAND_PATTERN.test(command)) return SUBSCRIBE_KIND;
+    if (SCRIPT_COMMAND_PATTERN.test(command)) return 'script';
     if (command === 'exec') return 'transaction';
-    return this.writing.has(command) ? 'write' : 'read';
+    return this.writeCommands.has(command) ? 'write' : 'read';
   }
 }

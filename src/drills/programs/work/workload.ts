@@ -1,13 +1,13 @@
 import type { WorkKind } from '../../../core/model/observed/program-impact';
 import type { ForwardedCommand } from '../exchange';
 import { ArrivalTimes } from './arrival-times';
-import { SUBSCRIPTIONS } from './work-kinds';
+import { SUBSCRIBE_KIND } from './work-kinds';
 
 /** Overdue work may only have been held up by a busy machine. This much later, it counts as finished. ms */
-const FINISHED_MS = 3000;
+const FINISHED_WORK_GRACE_MS = 3000;
 
 /** A consumer whose wait has ended this recently is about to wait again. ms */
-const BETWEEN_WAITS_MS = 1000;
+const CONSUMER_GAP_TOLERANCE_MS = 1000;
 
 /**
  * One kind of work that a program does, on whichever connection: its reads, its writes, its scripts, its subscriptions, or
@@ -15,11 +15,11 @@ const BETWEEN_WAITS_MS = 1000;
  */
 export class Workload {
   /** Its latest command and key. */
-  example: Pick<ForwardedCommand, 'name' | 'key' | 'blockMs'> = { name: '', key: undefined };
+  lastCommand: Pick<ForwardedCommand, 'name' | 'key' | 'blockMs'> = { name: '', key: undefined };
   /** The latest key of each of its commands. */
-  readonly keys = new Map<string, string | undefined>();
+  readonly lastKeyByCommand = new Map<string, string | undefined>();
   /** Whether it waits for data, so that a late reply is no trouble. */
-  readonly waits: boolean;
+  readonly waitsForData: boolean;
   /** Which node last served it, and when. */
   node: string | undefined;
   servedAt = Number.NEGATIVE_INFINITY;
@@ -38,28 +38,28 @@ export class Workload {
   /** Its commands per second before the fault. */
   usualRate = 0;
   /** How many connections were blocked or subscribed when the fault began, and the most at a time since the recovery. */
-  waitersBefore = 0;
-  waitersAfter = 0;
+  waitersBeforeFault = 0;
+  waitersAfterRecovery = 0;
   /** How many of the connections that were open then had ever waited in it. */
-  connectionsBefore = 0;
+  connectionsBeforeFault = 0;
   longestOutage = { from: 0, ms: 0 };
   /** How many more of its commands may only have been resent. */
-  #resendable = 0;
+  #possibleResends = 0;
   #faultAt = 0;
   /** The median time between its commands before the fault. One long pause must not shorten an outage. */
   #dueAfterMs = 0;
   readonly #arrivals = new ArrivalTimes();
   /** Whether the time until its next success is an interruption. Work that comes at random may simply not be due. */
-  #isTimed = true;
+  #measuresOutages = true;
   /** How it was doing before it was presumed to be served. */
-  #presumed: Pick<Workload, 'node' | 'servedAt' | 'troubleSince' | 'refusal'> | undefined;
+  #stateBeforePresumed: Pick<Workload, 'node' | 'servedAt' | 'troubleSince' | 'refusal'> | undefined;
 
   constructor(
     readonly kind: string,
     readonly shard: number | undefined,
     blocks: boolean,
   ) {
-    this.waits = blocks || kind === SUBSCRIPTIONS;
+    this.waitsForData = blocks || kind === SUBSCRIBE_KIND;
   }
 
   /**
@@ -67,114 +67,117 @@ export class Workload {
    * @param since when the program began to work
    */
   static beginFault(
-    all: readonly Workload[],
+    workloads: readonly Workload[],
     at: number,
     since: number,
-    waitersIn: (one: Workload) => number,
+    countWaiters: (one: Workload) => number,
   ): void {
-    for (const workload of all) {
+    for (const workload of workloads) {
       const baseline = workload.#arrivals.baselineAt(at, since);
       // A program that has nothing more regular is judged by what it has.
-      const hasBetter = all.some(
+      const hasMoreRegularWorkload = workloads.some(
         (other) =>
-          !other.waits &&
+          !other.waitsForData &&
           other.shard === workload.shard &&
           other.#arrivals.baselineAt(at, since) !== undefined &&
           (!baseline || other.#arrivals.longestGapMs < workload.#arrivals.longestGapMs),
       );
-      const isLeading = workload.waits || !hasBetter;
+      const isLeading = workload.waitsForData || !hasMoreRegularWorkload;
       workload.#beginFault(
         at,
-        waitersIn(workload),
+        countWaiters(workload),
         workload.isRegular(at) && (isLeading || baseline !== undefined),
       );
-      workload.#isTimed = isLeading || baseline?.isSteady === true;
+      workload.#measuresOutages = isLeading || baseline?.isSteady === true;
       workload.overdueMs = baseline?.overdueMs ?? 2 * workload.usualGapMs;
     }
   }
 
   get workKind(): WorkKind {
-    if (this.kind === SUBSCRIPTIONS) return 'subscription';
-    return this.waits ? 'blocking' : 'command';
+    if (this.kind === SUBSCRIBE_KIND) return 'subscription';
+    return this.waitsForData ? 'blocking' : 'command';
   }
 
   /** Whether it has yet to show that it works after the fault. */
-  isBehind(recoveredAt: number): boolean {
+  isUnrecovered(recoveredAt: number): boolean {
     if (this.troubleSince !== undefined) return true;
-    return this.isExpected && (this.servedAt < recoveredAt || this.waitersAfter < this.waitersBefore);
+    return (
+      this.isExpected && (this.servedAt < recoveredAt || this.waitersAfterRecovery < this.waitersBeforeFault)
+    );
   }
 
   /** Whether it has come several times, and is not overdue. */
   isRegular(now: number): boolean {
-    return this.#arrivals.isGoingOn(now);
+    return this.#arrivals.isOngoing(now);
   }
 
   /** Whether it is overdue, but not yet for long enough to count as finished. */
   isLate(now: number): boolean {
-    return !this.isRegular(now) && this.isRegular(now - FINISHED_MS);
+    return !this.isRegular(now) && this.isRegular(now - FINISHED_WORK_GRACE_MS);
   }
 
   #beginFault(at: number, waiters: number, isRegular: boolean): void {
     this.#faultAt = at;
     this.#dueAfterMs = this.#arrivals.medianGapMs;
-    const isBetweenWaits = this.workKind === 'blocking' && at - this.servedAt < BETWEEN_WAITS_MS;
+    const isBetweenWaits = this.workKind === 'blocking' && at - this.servedAt < CONSUMER_GAP_TOLERANCE_MS;
     this.isExpected = waiters > 0 || isRegular || isBetweenWaits;
-    this.usualGapMs = this.isExpected && !this.waits ? this.#arrivals.longestGapMs : 0;
+    this.usualGapMs = this.isExpected && !this.waitsForData ? this.#arrivals.longestGapMs : 0;
     this.usualRate = this.isExpected ? this.#arrivals.perSecond : 0;
-    this.waitersBefore = waiters;
-    this.waitersAfter = 0;
-    this.#resendable = waiters;
+    this.waitersBeforeFault = waiters;
+    this.waitersAfterRecovery = 0;
+    this.#possibleResends = waiters;
     this.troubleSince = undefined;
     this.refusal = undefined;
-    this.#presumed = undefined;
+    this.#stateBeforePresumed = undefined;
     this.longestOutage = { from: at, ms: 0 };
   }
 
-  send(command: ForwardedCommand): void {
-    this.example = command;
-    this.keys.set(command.name, command.key);
+  noteSent(command: ForwardedCommand): void {
+    this.lastCommand = command;
+    this.lastKeyByCommand.set(command.name, command.key);
   }
 
   /** The first wait on a new connection has ended. Its client may have resent it for a consumer that has died. */
   endFirstWait(): void {
-    if (this.#resendable-- > 0 && this.waitersAfter > 1) this.waitersAfter--;
+    if (this.#possibleResends-- > 0 && this.waitersAfterRecovery > 1) this.waitersAfterRecovery--;
   }
 
-  fail(since: number): void {
+  noteFailure(since: number): void {
     this.troubleSince = Math.min(this.troubleSince ?? since, since);
   }
 
-  refuse(since: number, node: string, code: string, at: number): void {
-    this.fail(since);
+  noteRefusal(since: number, node: string, code: string, at: number): void {
+    this.noteFailure(since);
     this.refusal = { node, code, at, times: (this.refusal?.times ?? 0) + 1 };
   }
 
   /** A client without a connection keeps its commands to itself, so it counts as waiting from when the next one is due. */
-  disconnect(): void {
-    if (this.isExpected && !this.waits) this.fail(Math.max(this.#faultAt, this.servedAt + this.#dueAfterMs));
+  noteDisconnect(): void {
+    if (this.isExpected && !this.waitsForData)
+      this.noteFailure(Math.max(this.#faultAt, this.servedAt + this.#dueAfterMs));
   }
 
   /** A command that waits has reached a node, which may still refuse it. */
   presumeServed(node: string, at: number): void {
-    const before = {
+    const previousState = {
       node: this.node,
       servedAt: this.servedAt,
       troubleSince: this.troubleSince,
       refusal: this.refusal,
     };
-    this.serve(node, at, at, 0);
-    this.#presumed = before;
+    this.noteServed(node, at, at, 0);
+    this.#stateBeforePresumed = previousState;
   }
 
   /** The node has refused that command. */
-  retract(node: string): void {
-    if (this.node === node) Object.assign(this, this.#presumed);
-    this.#presumed = undefined;
+  undoPresumeServed(node: string): void {
+    if (this.node === node) Object.assign(this, this.#stateBeforePresumed);
+    this.#stateBeforePresumed = undefined;
   }
 
   /** It has had nothing to send, so its trouble lasted only until it could have been served. */
   endTrouble(at: number): void {
-    if (this.#isTimed && this.troubleSince !== undefined) this.#noteOutage(this.troubleSince, at);
+    if (this.#measuresOutages && this.troubleSince !== undefined) this.#noteOutage(this.troubleSince, at);
     this.troubleSince = undefined;
   }
 
@@ -182,11 +185,11 @@ export class Workload {
     if (to - from > this.longestOutage.ms) this.longestOutage = { from, ms: to - from };
   }
 
-  serve(node: string, sentAt: number, at: number, commands = 1): void {
-    this.#noteOutage(this.#isTimed ? Math.min(sentAt, this.troubleSince ?? sentAt) : sentAt, at);
+  noteServed(node: string, sentAt: number, at: number, commands = 1): void {
+    this.#noteOutage(this.#measuresOutages ? Math.min(sentAt, this.troubleSince ?? sentAt) : sentAt, at);
     this.troubleSince = undefined;
     this.refusal = undefined;
-    this.#presumed = undefined;
+    this.#stateBeforePresumed = undefined;
     this.node = node;
     this.servedAt = at;
     this.#arrivals.add(at, commands);

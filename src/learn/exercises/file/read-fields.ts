@@ -4,10 +4,14 @@ import type * as z from 'zod/mini';
 import { nameList, type Text, text } from '../../../core/model/text';
 import { closestWord } from '../../../core/model/util/closest-word';
 import { isRecord } from '../../../core/model/util/json';
-import { type FieldProblem, MAX_PROBLEMS, suggest } from '../../../topologies/topology-file/topology-fields';
+import {
+  type FieldProblem,
+  MAX_FIELD_PROBLEMS,
+  withSuggestion,
+} from '../../../topologies/topology-file/topology-fields';
 
 type Schema = z.core.$ZodType;
-type Path = FieldProblem['path'];
+type FieldPath = FieldProblem['path'];
 
 const defOf = (schema: Schema) => (schema as z.core.$ZodTypes)._zod.def;
 
@@ -27,110 +31,129 @@ const limitsOf = (schema: Schema): number[] =>
     return value ?? minimum ?? maximum ?? [];
   });
 
-const nameAt = (path: Path): string => String(path.findLast((step) => typeof step === 'string'));
+const fieldNameAt = (path: FieldPath): string => String(path.findLast((step) => typeof step === 'string'));
 
 /** Rewrites what can have only one meaning, such as one item for a list, and adds what is wrong to `problems`. */
-export function readFields(schema: Schema, given: unknown, path: Path, problems: FieldProblem[]): unknown {
-  if (problems.length >= MAX_PROBLEMS) return undefined;
+export function readFields(
+  schema: Schema,
+  input: unknown,
+  path: FieldPath,
+  problems: FieldProblem[],
+): unknown {
+  if (problems.length >= MAX_FIELD_PROBLEMS) return undefined;
   const def = defOf(schema);
-  const mustBe = (what: Text, meant?: string): void =>
-    void problems.push({ path, what: suggest(text('“{0}” must be {1}.', nameAt(path), what), meant) });
+  const addTypeProblem = (expected: Text, suggestion?: string): void =>
+    void problems.push({
+      path,
+      what: withSuggestion(text('“{0}” must be {1}.', fieldNameAt(path), expected), suggestion),
+    });
   switch (def.type) {
     case 'optional':
-      return readFields(def.innerType, given, path, problems);
+      return readFields(def.innerType, input, path, problems);
     case 'union': {
-      const option = optionFor(def.options, given, path, problems);
-      return option && readFields(option, given, path, problems);
+      const option = chooseUnionOption(def.options, input, path, problems);
+      return option && readFields(option, input, path, problems);
     }
     case 'object':
-      return isRecord(given) ? readObject(def.shape, given, path, problems) : mustBe(text('an object'));
+      return isRecord(input)
+        ? readObject(def.shape, input, path, problems)
+        : addTypeProblem(text('an object'));
     case 'array': {
-      const items = Array.isArray(given) ? given : [given];
+      const items = Array.isArray(input) ? input : [input];
       const [minimum = 0, maximum = 0] = limitsOf(schema);
       if (items.length < minimum || items.length > maximum)
-        return mustBe(text('a list of {0} to {1} items', minimum, maximum));
+        return addTypeProblem(text('a list of {0} to {1} items', minimum, maximum));
       return items.map((item, index) => readFields(def.element, item, [...path, index], problems));
     }
     default: {
       // An answer in quotes may be the text of a choice.
-      const value = nameAt(path) === 'answer' ? given : converted(schema, given);
+      const value = fieldNameAt(path) === 'answer' ? input : coerce(schema, input);
       if ((schema as z.ZodMiniType).safeParse(value).success) return value;
-      const meant = def.type === 'enum' ? closestWord(String(given), Object.keys(def.entries)) : undefined;
-      return mustBe(expectation(schema, value), meant);
+      const suggestion =
+        def.type === 'enum' ? closestWord(String(input), Object.keys(def.entries)) : undefined;
+      return addTypeProblem(describeExpectedType(schema, value), suggestion);
     }
   }
 }
 
-function readObject(shape: z.core.$ZodShape, given: object, path: Path, problems: FieldProblem[]): object {
-  const known = Object.keys(shape);
-  const read: Record<string, unknown> = {};
-  const mistyped = new Set<string | undefined>();
-  for (const [written, value] of Object.entries(given)) {
+function readObject(
+  shape: z.core.$ZodShape,
+  input: object,
+  path: FieldPath,
+  problems: FieldProblem[],
+): object {
+  const knownFields = Object.keys(shape);
+  const fields: Record<string, unknown> = {};
+  const mistypedFields = new Set<string | undefined>();
+  for (const [writtenName, value] of Object.entries(input)) {
     // Any other null means that the field is left out.
-    if (value === null && written === 'is')
+    if (value === null && writtenName === 'is')
       problems.push({
-        path: [...path, written],
+        path: [...path, writtenName],
         what: text('For a missing key, write {0}.', '"is": "(nil)"'),
       });
-    if (value === null || written === '$schema' || problems.length >= MAX_PROBLEMS) continue;
-    const name = /^zh[-_]cn$/i.test(written) ? 'zh-cn' : written;
-    const schema = known.includes(name) ? shape[name] : undefined;
-    if (schema) read[name] = readFields(schema, value, [...path, written], problems);
+    if (value === null || writtenName === '$schema' || problems.length >= MAX_FIELD_PROBLEMS) continue;
+    const name = /^zh[-_]cn$/i.test(writtenName) ? 'zh-cn' : writtenName;
+    const schema = knownFields.includes(name) ? shape[name] : undefined;
+    if (schema) fields[name] = readFields(schema, value, [...path, writtenName], problems);
     else {
-      const meant = closestWord(name, known);
-      mistyped.add(meant);
-      const what = text('“{0}” is not supported here.', name.slice(0, 60));
-      const advised = meant ? suggest(what, meant) : text('{0} The fields are {1}.', what, nameList(known));
-      problems.push({ path: [...path, written], inName: true, what: advised });
+      const suggestion = closestWord(name, knownFields);
+      mistypedFields.add(suggestion);
+      const message = text('“{0}” is not supported here.', name.slice(0, 60));
+      const messageWithHint = suggestion
+        ? withSuggestion(message, suggestion)
+        : text('{0} The fields are {1}.', message, nameList(knownFields));
+      problems.push({ path: [...path, writtenName], isInName: true, what: messageWithHint });
     }
   }
   for (const [name, schema] of Object.entries(shape))
-    if (defOf(schema).type !== 'optional' && !(name in read) && !mistyped.has(name))
+    if (defOf(schema).type !== 'optional' && !(name in fields) && !mistypedFields.has(name))
       problems.push({ path, what: text('“{0}” is missing.', name) });
-  return read;
+  return fields;
 }
 
-function optionFor(
+function chooseUnionOption(
   options: readonly Schema[],
-  given: unknown,
-  path: Path,
+  input: unknown,
+  path: FieldPath,
   problems: FieldProblem[],
 ): Schema | undefined {
   const kinds = options.flatMap((option) => fieldsOf(option).slice(0, 1));
   if (kinds.length < 2) {
-    const type = Array.isArray(given) ? 'array' : typeof given;
+    const type = Array.isArray(input) ? 'array' : typeof input;
     return options.find((option) => defOf(option).type === type) ?? options[0];
   }
-  const names = isRecord(given) ? Object.keys(given).filter((name) => given[name] !== null) : [];
-  const [kind, second] = names.filter((name) => kinds.includes(name));
-  if (kind && !second) return options[kinds.indexOf(kind)];
-  const what = text(
+  const names = isRecord(input) ? Object.keys(input).filter((name) => input[name] !== null) : [];
+  const [kind, secondKind] = names.filter((name) => kinds.includes(name));
+  if (kind && !secondKind) return options[kinds.indexOf(kind)];
+  const message = text(
     'Each item of “{0}” must be an object with exactly one of {1}.',
-    nameAt(path),
+    fieldNameAt(path),
     nameList(kinds),
   );
-  const known = options.flatMap(fieldsOf);
-  const wrong = second ?? names.find((name) => !known.includes(name) && closestWord(name, kinds));
-  const meant = wrong && !second ? closestWord(wrong, kinds) : undefined;
+  const knownFields = options.flatMap(fieldsOf);
+  const wrongField =
+    secondKind ?? names.find((name) => !knownFields.includes(name) && closestWord(name, kinds));
+  const suggestion = wrongField && !secondKind ? closestWord(wrongField, kinds) : undefined;
   problems.push({
-    path: wrong ? [...path, wrong] : path,
-    ...(wrong && { inName: true }),
-    what: suggest(what, meant),
+    path: wrongField ? [...path, wrongField] : path,
+    ...(wrongField && { isInName: true }),
+    what: withSuggestion(message, suggestion),
   });
   return undefined;
 }
 
-function converted(schema: Schema, given: unknown): unknown {
+function coerce(schema: Schema, input: unknown): unknown {
   const def = defOf(schema);
-  if (def.type === 'string' && typeof given === 'number') return String(given);
-  if (typeof given !== 'string') return given;
-  const word = given.trim().toLowerCase();
-  if (def.type === 'number' && /^-?\d+$/.test(word)) return Number(word);
-  if (def.type === 'boolean' && /^(true|false)$/.test(word)) return word === 'true';
-  return def.type === 'enum' ? word : given;
+  if (def.type === 'string' && typeof input === 'number') return String(input);
+  if (typeof input !== 'string') return input;
+  const normalized = input.trim().toLowerCase();
+  if (def.type === 'number' && /^-?\d+$/.test(normalized)) return Number(normalized);
+  if (def.type === 'boolean' && /^(true|false)$/.test(normalized)) return normalized === 'true';
+  return def.type === 'enum' ? normalized : input;
 }
 
-function expectation(schema: Schema, value: unknown): Text {
+function describeExpectedType(schema: Schema, value: unknown): Text {
   const def = defOf(schema);
   const [minimum = 0, maximum] = limitsOf(schema);
   switch (def.type) {

@@ -1,42 +1,47 @@
 import type { CopiedKeys } from '../../../core/model/exercise-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { dataNodes, keysOf, mastersOf } from '../../../core/model/topology';
-import { type Check, ofNodes } from './shortcoming';
+import { dataNodes, keyCountOf, mastersOf } from '../../../core/model/topology';
+import { type GoalCheck, shortcomingForNodes } from './shortcoming';
 
 /** However many keys a node has when it is next seen as a master. Unlike a replica's count, it changes with no write. */
-const ALL = Number.MAX_SAFE_INTEGER;
+const ALL_KEYS = Number.MAX_SAFE_INTEGER;
 
-function copiedBy({ answer }: NodeSnapshot, known: CopiedKeys | undefined): CopiedKeys | undefined {
-  if (answer.kind !== 'data') return known;
+function updateCopiedKeys(
+  { answer }: NodeSnapshot,
+  previous: CopiedKeys | undefined,
+): CopiedKeys | undefined {
+  if (answer.kind !== 'data') return previous;
   const { server, replication } = answer;
-  if (replication.role === 'replica') return { history: '', count: ALL };
-  const history = replication.former?.id ?? known?.history ?? '';
+  if (replication.role === 'replica') return { history: '', count: ALL_KEYS };
+  const history = replication.former?.id ?? previous?.history ?? '';
   // A promotion begins a new history, so one that happened unseen counts too.
-  if (history !== (known?.history ?? '')) return { history, count: server.keys };
+  if (history !== (previous?.history ?? '')) return { history, count: server.keys };
   // The count also follows deletions, or the next key would not count as new.
-  return known && { history, count: Math.min(known.count, server.keys) };
+  return previous && { history, count: Math.min(previous.count, server.keys) };
 }
 
 /** What is known about copied keys, brought up to date with the nodes' answers. */
 export function copiedKeysIn(snapshot: TopologySnapshot): Readonly<Record<string, CopiedKeys>> {
   const { shape, exercise } = snapshot;
   // Sentinels have promoted a replica, even if it shows no sign of that after a restart.
-  const unseen = shape === 'sentinel' ? { history: '', count: ALL } : undefined;
+  const fallback = shape === 'sentinel' ? { history: '', count: ALL_KEYS } : undefined;
   return Object.fromEntries(
     dataNodes(snapshot).flatMap((node) => {
-      const copied = copiedBy(node, exercise?.copiedKeys?.[node.id] ?? unseen);
+      const copied = updateCopiedKeys(node, exercise?.copiedKeys?.[node.id] ?? fallback);
       return copied ? [[node.id, copied]] : [];
     }),
   );
 }
 
 /** The masters that have no more keys than they had when they became one. */
-export const withoutOwnKey = (snapshot: TopologySnapshot): NodeSnapshot[] =>
-  mastersOf(snapshot).filter((master) => keysOf(master) <= (copiedKeysIn(snapshot)[master.id]?.count ?? 0));
+export const mastersWithoutOwnKey = (snapshot: TopologySnapshot): NodeSnapshot[] =>
+  mastersOf(snapshot).filter(
+    (master) => keyCountOf(master) <= (copiedKeysIn(snapshot)[master.id]?.count ?? 0),
+  );
 
-export const mastersHaveOwnKeys: Check = (snapshot) =>
-  ofNodes(withoutOwnKey(snapshot), (names) =>
+export const checkMastersHaveOwnKeys: GoalCheck = (snapshot) =>
+  shortcomingForNodes(mastersWithoutOwnKey(snapshot), (names) =>
     text(
       '{0} has been a replica, so its keys may be copies. Write one there with a name that you have not used.',
       names,

@@ -1,66 +1,66 @@
-import { STEPS } from '../../../core/model/exercise-steps';
+import { BUILT_IN_STEPS } from '../../../core/model/exercise-steps';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import type { Shape } from '../../../core/model/spec';
-import { observedRole, viewsOf } from '../../../core/model/topology';
-import { slotsAreShared } from './cluster-goals';
-import { isReached } from './progress';
+import { observedRole, sentinelViewsOf } from '../../../core/model/topology';
+import { checkSlotsAreShared } from './cluster-goals';
+import { isStepReached } from './progress';
 
 /** What the report of each exercise shows, in this order. The ids are stored in transcripts. */
-export const EVIDENCE = {
+export const EVIDENCE_IDS_BY_SHAPE = {
   replication: ['unlinked', 'linked', 'copied', 'refused'],
   sentinel: ['linked', 'config', 'quorum', 'log', 'promoted', 'rejoined', 'copiedAgain'],
   cluster: ['alone', 'clusterInfo', 'clusterNodes', 'slots', 'redirected', 'spread'],
 } as const satisfies Record<Shape, readonly string[]>;
 
-export type EvidenceId = (typeof EVIDENCE)[Shape][number];
+export type EvidenceId = (typeof EVIDENCE_IDS_BY_SHAPE)[Shape][number];
 
 /** The lines of INFO replication that say who replicates whom, and how far. */
 export const REPLICATION_FIELDS =
   /^(role|connected_slaves|slave\d+|master_(host|port|link_status|repl_offset)|slave_read_only):/;
 
 export const hasFailedOver = ({ nodes }: TopologySnapshot): boolean =>
-  nodes.flatMap(viewsOf).some(({ configEpoch }) => configEpoch > 0);
+  nodes.flatMap(sentinelViewsOf).some(({ configEpoch }) => configEpoch > 0);
 
 /**
  * Whether the servers now show this. It does not wait for a tick, because pasted commands can run ahead of the steps.
- * @param collected what has been recorded so far
+ * @param collectedIds what has been recorded so far
  */
-export function isObservable(
+export function isEvidenceObservable(
   id: EvidenceId,
   topology: TopologySnapshot,
-  collected: ReadonlySet<string>,
+  collectedIds: ReadonlySet<string>,
 ): boolean {
   const done = topology.exercise?.done ?? 0;
-  const wasReplaced = collected.has('promoted') || done > STEPS.sentinel.indexOf('failover');
+  const wasReplaced = collectedIds.has('promoted') || done > BUILT_IN_STEPS.sentinel.indexOf('failover');
   switch (id) {
     case 'unlinked':
     case 'alone':
       return done === 0 && topology.nodes.every((node) => observedRole(node) === 'master');
     case 'linked':
     case 'refused':
-      return isReached('replicas', topology) && !hasFailedOver(topology);
+      return isStepReached('replicas', topology) && !hasFailedOver(topology);
     case 'copied':
-      return isReached('write', topology);
+      return isStepReached('write', topology);
     case 'config':
-      return isReached('timeouts', topology);
+      return isStepReached('timeouts', topology);
     case 'quorum':
-      return isReached('monitor', topology);
+      return isStepReached('monitor', topology);
     case 'log':
-      return wasReplaced || isReached('failover', topology);
+      return wasReplaced || isStepReached('failover', topology);
     case 'promoted':
-      return isReached('failover', topology);
+      return isStepReached('failover', topology);
     case 'rejoined':
-      return wasReplaced && isReached('rejoin', topology);
+      return wasReplaced && isStepReached('rejoin', topology);
     case 'copiedAgain':
-      return isReached('writeAgain', topology);
+      return isStepReached('writeAgain', topology);
     case 'clusterNodes':
     case 'slots':
-      return isReached('slots', topology);
+      return isStepReached('slots', topology);
     case 'clusterInfo':
     case 'redirected':
-      return slotsAreShared(topology).length === 0;
+      return checkSlotsAreShared(topology).length === 0;
     case 'spread':
-      return isReached('spread', topology);
+      return isStepReached('spread', topology);
   }
 }
 
@@ -71,10 +71,10 @@ export interface EvidenceMark {
 }
 
 /** The replies of the latest collection; two windows may both have made one. */
-export function evidenceIn<Entry extends { readonly evidence?: EvidenceMark }>(
+export function latestEvidenceEntries<Entry extends { readonly evidence?: EvidenceMark }>(
   entries: readonly Entry[],
   id: EvidenceId,
 ): Entry[] {
-  const all = entries.filter(({ evidence }) => evidence?.id === id);
-  return all.filter(({ evidence }) => evidence?.batch === all.at(-1)?.evidence?.batch);
+  const matching = entries.filter(({ evidence }) => evidence?.id === id);
+  return matching.filter(({ evidence }) => evidence?.batch === matching.at(-1)?.evidence?.batch);
 }

@@ -3,15 +3,15 @@ import { shortId } from '../../../core/model/format';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { IntendedRole, TopologySnapshot } from '../../../core/model/snapshot';
 import {
-  addressOf,
   hasContainer,
   masterOf,
-  nameAt,
+  nodeAddressOf,
+  nodeNameAt,
   observedRole,
   replicationOf,
-  viewsOf,
+  sentinelViewsOf,
 } from '../../../core/model/topology';
-import { each, isString, objectWith, optional } from '../../../core/model/util/guards';
+import { guardForFields, isString, objectWith, optional } from '../../../core/model/util/guards';
 
 /** What a report says about a node. It is stored with each check, because a stopped node has no role and no port. */
 export interface NodeLayout {
@@ -29,27 +29,28 @@ export interface NodeLayout {
   readonly version?: string | undefined;
 }
 
-export const layoutOf = (topology: TopologySnapshot): NodeLayout[] =>
+export const nodeLayoutsOf = (topology: TopologySnapshot): NodeLayout[] =>
   topology.nodes.filter(hasContainer).map((node) => {
-    const [view] = viewsOf(node);
-    const facts = replicationOf(node);
-    const monitored = view && nameAt(topology, view.masterIp, view.masterPort);
-    const replicated = facts?.role === 'replica' ? `${facts.masterHost}:${facts.masterPort}` : '';
+    const [view] = sentinelViewsOf(node);
+    const replication = replicationOf(node);
+    const monitoredMaster = view && nodeNameAt(topology, view.masterIp, view.masterPort);
+    const masterAddress =
+      replication?.role === 'replica' ? `${replication.masterHost}:${replication.masterPort}` : '';
     return {
       name: node.name,
       container: node.container.name,
       containerId: shortId(node.container.id),
-      address: addressOf(node) ?? '',
+      address: nodeAddressOf(node) ?? '',
       publishedPort: `${node.container.publishedPort ?? ''}`,
       role: observedRole(node) ?? '',
-      master: monitored ?? masterOf(node, topology)?.name ?? replicated,
+      master: monitoredMaster ?? masterOf(node, topology)?.name ?? masterAddress,
       slots: formatSlots(ownSlots(node)),
       version: 'server' in node.answer ? node.answer.server.version : undefined,
     };
   });
 
 const isNodeLayout = objectWith<NodeLayout>({
-  ...each(
+  ...guardForFields(
     isString,
     'name',
     'container',

@@ -14,42 +14,43 @@ export interface Shortcoming {
 }
 
 /** Empty if the servers are as they should be. */
-export type Check = (snapshot: TopologySnapshot) => readonly Shortcoming[];
+export type GoalCheck = (snapshot: TopologySnapshot) => readonly Shortcoming[];
 
-export const mistake = (what: Text, nodes: readonly NodeSnapshot[] = []): Shortcoming[] => [
-  { what, isMistake: true, nodes: nodes.map(({ id }) => id) },
+export const mistakeShortcoming = (message: Text, nodes: readonly NodeSnapshot[] = []): Shortcoming[] => [
+  { what: message, isMistake: true, nodes: nodes.map(({ id }) => id) },
 ];
 
-export const notYet = (what: Text): Shortcoming[] => [{ what, isMistake: false }];
+export const notYetShortcoming = (message: Text): Shortcoming[] => [{ what: message, isMistake: false }];
 
 /** One shortcoming for all of these nodes; none if there are none. */
-export const ofNodes = (
+export const shortcomingForNodes = (
   nodes: readonly NodeSnapshot[],
-  say: (names: Text) => Text,
-  kind = notYet,
-): Shortcoming[] => (nodes.length > 0 ? kind(say(nameList(nodes.map(({ name }) => name)))) : []);
+  describe: (names: Text) => Text,
+  toShortcoming = notYetShortcoming,
+): Shortcoming[] =>
+  nodes.length > 0 ? toShortcoming(describe(nameList(nodes.map(({ name }) => name)))) : [];
 
 /** The result of the first check that fails. Each check may assume that those before it have passed. */
-export const inTurn =
-  (...checks: readonly Check[]): Check =>
+export const firstFailing =
+  (...checks: readonly GoalCheck[]): GoalCheck =>
   (snapshot) => {
     for (const check of checks) {
-      const found = check(snapshot);
-      if (found.length > 0) return found;
+      const shortcomings = check(snapshot);
+      if (shortcomings.length > 0) return shortcomings;
     }
     return [];
   };
 
-export function responding(nodes: readonly NodeSnapshot[]): Shortcoming[] {
-  const silent = nodes.filter((node) => !observedRole(node));
-  const stopped = silent.filter(({ container }) => container?.state === 'exited');
-  if (stopped.length > 0)
-    return ofNodes(stopped, (names) =>
+export function checkNodesRespond(nodes: readonly NodeSnapshot[]): Shortcoming[] {
+  const silentNodes = nodes.filter((node) => !observedRole(node));
+  const stoppedNodes = silentNodes.filter(({ container }) => container?.state === 'exited');
+  if (stoppedNodes.length > 0)
+    return shortcomingForNodes(stoppedNodes, (names) =>
       text('Stopped: {0}. Use {1} on the card of each stopped node.', names, userAction('startNode')),
     );
-  return ofNodes(silent, (names) =>
+  return shortcomingForNodes(silentNodes, (names) =>
     text('No reply from {0}. Wait a moment; if a node is paused, unpause it from its menu.', names),
   );
 }
 
-export const allRespond: Check = ({ nodes }) => responding(nodes);
+export const checkAllRespond: GoalCheck = ({ nodes }) => checkNodesRespond(nodes);

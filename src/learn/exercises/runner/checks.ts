@@ -1,70 +1,70 @@
 import type { Application } from '../../../core/application';
 import type { ExerciseCheck } from '../../../core/model/exercise-plan';
-import type { Seen } from '../../../core/model/exercise-progress';
+import type { RecordedReply } from '../../../core/model/exercise-progress';
 import { hidesFindings } from '../../../core/model/exercise-steps';
-import { existing, onFailure, withCause } from '../../../core/model/failure';
-import { seriousIn } from '../../../core/model/health/topology-health';
+import { describeWithCause, onFailure, requireExisting } from '../../../core/model/failure';
+import { seriousFindings } from '../../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { observedRole } from '../../../core/model/topology';
 import { timeLimits } from '../../../core/time-limits';
-import { wordsIn } from '../plan-of';
-import { Clients, compare, excerpt, sendLine } from './commands';
-import { nodesFor } from './plan-nodes';
+import { exerciseTextOf } from '../plan-of';
+import { compareReply, ExerciseConnections, excerptOfReply, sendPlanLine } from './commands';
+import { requirePlanNodes } from './plan-nodes';
 
-export interface Checked {
+export interface CheckResult {
   /** Why the first check that fails does so; undefined if all pass. */
   readonly missing?: Text | undefined;
-  readonly seen: readonly Seen[];
+  readonly seen: readonly RecordedReply[];
 }
 
 /** Asks the servers, and changes nothing on them. What cannot be asked does not pass. @throws Cancelled */
-export async function runChecks(
+export async function runExerciseChecks(
   app: Application,
   topology: TopologySnapshot,
   checks: readonly ExerciseCheck[],
   signal: AbortSignal,
-): Promise<Checked> {
-  using clients = new Clients(app.monitor, timeLimits.reply, signal);
-  const seen: Seen[] = [];
+): Promise<CheckResult> {
+  using clients = new ExerciseConnections(app.monitor, timeLimits.reply, signal);
+  const seen: RecordedReply[] = [];
   for (const check of checks) {
-    const asked =
+    const pendingVerdict =
       'finding' in check
         ? checkFinding(app, topology, check, signal)
         : checkReplies(clients, topology, check);
-    const result = await asked.catch(onFailure(withCause));
+    const result = await pendingVerdict.catch(onFailure(describeWithCause));
     if (!Array.isArray(result))
       return {
-        missing: check.missing ? wordsIn(existing(topology.exercise), check.missing) : result,
+        missing: check.missing ? exerciseTextOf(requireExisting(topology.exercise), check.missing) : result,
         seen,
       };
-    seen.push(...result.map(excerpt));
+    seen.push(...result.map(excerptOfReply));
   }
   return { seen };
 }
 
 /** What shows that a check passes, or else why it does not. */
-type Verdict = Seen[] | Text;
+type CheckVerdict = RecordedReply[] | Text;
 
 async function checkReplies(
-  clients: Clients,
+  clients: ExerciseConnections,
   topology: TopologySnapshot,
   check: Exclude<ExerciseCheck, { finding: string }>,
-): Promise<Verdict> {
+): Promise<CheckVerdict> {
   const { on } = check;
   const expected =
     'role' in check
       ? { field: 'role', is: check.role === 'replica' ? 'slave' : 'master' }
       : { ...check, ...('info' in check && { field: check.info }) };
   const line = 'reply' in check ? check.reply : 'INFO everything';
-  const seen: Seen[] = [];
-  for (const node of nodesFor(on, topology)) {
-    const answered = await sendLine({ clients, topology, on, isCheck: true }, node, line);
-    const compared = compare(answered, expected, topology);
-    if (compared.differs) return compared.differs;
-    seen.push('reply' in check ? compared.seen : { ...compared.seen, line: 'INFO' });
+  const replies: RecordedReply[] = [];
+  for (const node of requirePlanNodes(on, topology)) {
+    const response = await sendPlanLine({ clients, topology, on, isCheck: true }, node, line);
+    const comparison = compareReply(response, expected, topology);
+    if (comparison.differs) return comparison.differs;
+    replies.push('reply' in check ? comparison.seen : { ...comparison.seen, line: 'INFO' });
   }
-  return seen;
+  return replies;
 }
 
 async function checkFinding(
@@ -72,14 +72,15 @@ async function checkFinding(
   topology: TopologySnapshot,
   { finding, present }: Extract<ExerciseCheck, { finding: string }>,
   signal: AbortSignal,
-): Promise<Verdict> {
-  const { findings, gaps = [] } = existing(
+): Promise<CheckVerdict> {
+  const { findings, gaps = [] } = requireExisting(
     await diagnostics.diagnose(topology.id, signal, { evenIfHidden: true }),
   );
-  const [found] = finding === 'any' ? seriousIn(findings) : findings.filter(({ rule }) => rule === finding);
-  if (present && found) return [{ node: '', line: '', reply: [], what: found.what }];
+  const [match] =
+    finding === 'any' ? seriousFindings(findings) : findings.filter(({ rule }) => rule === finding);
+  if (present && match) return [{ node: '', line: '', reply: [], what: match.what }];
   if (present) return text('The finding “{0}” has not appeared.', finding);
-  if (found) return hidesFindings(topology) ? text('The topology still has a problem.') : found.what;
+  if (match) return hidesFindings(topology) ? text('The topology still has a problem.') : match.what;
   // Most rules are not applied to stopped servers, or across a partition.
   const isUnchecked =
     topology.partition !== undefined ||

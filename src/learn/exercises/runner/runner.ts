@@ -5,55 +5,55 @@ import type { ExerciseAction, ExerciseStep } from '../../../core/model/exercise-
 import {
   type ExerciseNote,
   type ExerciseProgress,
-  type HELP,
+  type HELP_KINDS,
   notesOf,
-  type Seen,
+  type RecordedReply,
 } from '../../../core/model/exercise-progress';
-import { currentStep, openStep } from '../../../core/model/exercise-steps';
-import { errorMessage, existing, Failure } from '../../../core/model/failure';
+import { currentBuiltInStep, currentStepIndex } from '../../../core/model/exercise-steps';
+import { errorMessage, Failure, requireExisting } from '../../../core/model/failure';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { writeExerciseNote } from '../../../core/monitor/listing/exercise-records';
 import { poll } from '../../../core/wait';
 import { runOperation } from '../../../topologies/run-operation';
-import { collectEvidence } from '../exercise-evidence';
-import { performStep } from '../perform-step';
-import { awaitedOf, planOf, wordsIn } from '../plan-of';
+import { collectExerciseEvidence } from '../exercise-evidence';
+import { performExerciseStep } from '../perform-step';
+import { awaitedPhaseOf, exercisePlanOf, exerciseTextOf } from '../plan-of';
 import { transcriptOf } from '../transcript';
-import { ActionRun, WAIT_MS } from './actions';
-import { runChecks } from './checks';
+import { EXERCISE_CHECK_TIMEOUT_MS, ExerciseActionRunner } from './actions';
+import { runExerciseChecks } from './checks';
 
-interface Open {
+interface OpenStep {
   readonly topology: TopologySnapshot;
   readonly progress: ExerciseProgress;
   readonly step: ExerciseStep;
 }
 
 /** @param index the step that the learner saw. Another window may have gone on since @throws Failure */
-function openAt({ monitor }: Application, topologyId: string, index: number): Open {
-  const topology = existing(monitor.store.get(topologyId));
+function requireOpenStep({ monitor }: Application, topologyId: string, index: number): OpenStep {
+  const topology = requireExisting(monitor.store.get(topologyId));
   const { exercise: progress } = topology;
-  if (openStep(topology) === undefined)
+  if (currentStepIndex(topology) === undefined)
     throw new Failure(text('{0} has no exercise step left to do', topology.name));
-  const step = progress && openStep(topology) === index && planOf(progress).steps[index];
+  const step = progress && currentStepIndex(topology) === index && exercisePlanOf(progress).steps[index];
   if (!progress || !step) throw new Failure(text('This step of the exercise is no longer open'));
-  if (awaitedOf(progress) === 'preparation')
+  if (awaitedPhaseOf(progress) === 'preparation')
     throw new Failure(text('The exercise is not prepared'), {
       next: text('Wait a moment, or begin it again.'),
     });
   return { topology, progress, step };
 }
 
-type Unstamped<Note> = Note extends unknown ? Omit<Note, 'at'> : never;
+type WithoutTime<Note> = Note extends unknown ? Omit<Note, 'at'> : never;
 
 /** @throws Failure */
-export async function addNote(
+export async function addExerciseNote(
   { monitor }: Application,
   topology: TopologySnapshot,
-  given: Unstamped<ExerciseNote>,
+  content: WithoutTime<ExerciseNote>,
 ): Promise<void> {
-  const note = { ...given, at: monitor.now() };
+  const note = { ...content, at: monitor.now() };
   await writeExerciseNote(await monitor.connect(), topology, note);
   monitor.store.setExercise(topology.id, { shape: topology.shape, done: 0, notes: [note] });
 }
@@ -65,9 +65,9 @@ export async function answerQuestion(
   index: number,
   choice: number,
 ): Promise<void> {
-  const { topology, step } = openAt(app, topologyId, index);
+  const { topology, step } = requireOpenStep(app, topologyId, index);
   if (!step.question?.choices[choice - 1]) throw new Failure(text('The question has no such choice'));
-  await addNote(app, topology, { kind: 'answer', step: index, choice });
+  await addExerciseNote(app, topology, { kind: 'answer', step: index, choice });
 }
 
 /** Records that the learner has asked for help. Call it before showing any. @throws Failure */
@@ -75,37 +75,37 @@ export async function askForHelp(
   app: Application,
   topologyId: string,
   index: number,
-  help: (typeof HELP)[number],
+  help: (typeof HELP_KINDS)[number],
 ): Promise<void> {
-  const { topology, progress } = openAt(app, topologyId, index);
-  if (planOf(progress).help === false) throw new Failure(text('This exercise gives no help'));
-  await addNote(app, topology, { kind: 'help', step: index, help });
+  const { topology, progress } = requireOpenStep(app, topologyId, index);
+  if (exercisePlanOf(progress).help === false) throw new Failure(text('This exercise gives no help'));
+  await addExerciseNote(app, topology, { kind: 'help', step: index, help });
 }
 
-function refuseUnanswered({ progress }: Open): void {
-  if (awaitedOf(progress) === 'answer') throw new Failure(text('Answer the question first'));
+function assertAnswered({ progress }: OpenStep): void {
+  if (awaitedPhaseOf(progress) === 'answer') throw new Failure(text('Answer the question first'));
 }
 
-async function perform(
+async function performActions(
   app: Application,
-  { topology, progress, step }: Open,
+  { topology, progress, step }: OpenStep,
   actions: readonly ExerciseAction[],
   by: 'step' | 'lab',
   operation: OperationContext,
   isStrict = false,
-): Promise<Seen[]> {
-  const all: Seen[] = [];
-  const onSeen = (seen: Seen, isError: boolean): void => {
-    all.push(seen);
-    const { what: _, ...entry } = seen;
+): Promise<RecordedReply[]> {
+  const replies: RecordedReply[] = [];
+  const onReply = (reply: RecordedReply, isError: boolean): void => {
+    replies.push(reply);
+    const { what: _, ...entry } = reply;
     const state = isError ? 'failed' : 'done';
-    if (seen.line) transcriptOf(app.monitor, topology.id).add({ ...entry, by, step: progress.done, state });
+    if (reply.line) transcriptOf(app.monitor, topology.id).add({ ...entry, by, step: progress.done, state });
   };
-  const shown = { doing: wordsIn(progress, step.title), duringPartition: true };
-  await runOperation(app, topology, shown, operation, (own) =>
-    new ActionRun(app, topology.id, own, { isStrict, onSeen }).perform(actions),
+  const options = { doing: exerciseTextOf(progress, step.title), duringPartition: true };
+  await runOperation(app, topology, options, operation, (innerOperation) =>
+    new ExerciseActionRunner(app, topology.id, innerOperation, { isStrict, onReply }).perform(actions),
   );
-  return all;
+  return replies;
 }
 
 /**
@@ -120,11 +120,11 @@ export async function runStepActions(
   operation: OperationContext,
   { isStrict = false } = {},
 ): Promise<void> {
-  const open = openAt(app, topologyId, index);
-  refuseUnanswered(open);
-  const seen = await perform(app, open, open.step.actions ?? [], 'step', operation, isStrict);
-  await addNote(app, open.topology, { kind: 'ran', step: index, seen });
-  await lookAtStep(app, topologyId, operation.signal);
+  const current = requireOpenStep(app, topologyId, index);
+  assertAnswered(current);
+  const seen = await performActions(app, current, current.step.actions ?? [], 'step', operation, isStrict);
+  await addExerciseNote(app, current.topology, { kind: 'ran', step: index, seen });
+  await checkOpenStep(app, topologyId, operation.signal);
 }
 
 /**
@@ -132,36 +132,42 @@ export async function runStepActions(
  * @returns why a check fails; undefined if none does, or if the step awaits the learner
  * @throws Failure, Cancelled
  */
-export async function lookAtStep(
+export async function checkOpenStep(
   app: Application,
   topologyId: string,
   signal: AbortSignal,
 ): Promise<Text | undefined> {
   const topology = await app.monitor.query(topologyId);
   const { exercise: progress } = topology;
-  const index = openStep(topology);
-  if (!progress || index === undefined || currentStep(topology) || awaitedOf(progress) !== 'checks')
+  const index = currentStepIndex(topology);
+  if (
+    !progress ||
+    index === undefined ||
+    currentBuiltInStep(topology) ||
+    awaitedPhaseOf(progress) !== 'checks'
+  )
     return undefined;
-  const checks = planOf(progress).steps[index]?.check?.flatMap((one) => ('builtIn' in one ? [] : one)) ?? [];
-  const { missing, seen } = await runChecks(app, topology, checks, signal);
-  if (!missing) await addNote(app, topology, { kind: 'done', step: index, seen });
+  const checks =
+    exercisePlanOf(progress).steps[index]?.check?.flatMap((one) => ('builtIn' in one ? [] : one)) ?? [];
+  const { missing, seen } = await runExerciseChecks(app, topology, checks, signal);
+  if (!missing) await addExerciseNote(app, topology, { kind: 'done', step: index, seen });
   return missing;
 }
 
-/** @throws Failure if the step is still open after {@link WAIT_MS}; Cancelled */
-export async function awaitStep(
+/** @throws Failure if the step is still open after {@link EXERCISE_CHECK_TIMEOUT_MS}; Cancelled */
+export async function waitForStep(
   app: Application,
   topologyId: string,
   index: number,
   { signal, step }: OperationContext,
 ): Promise<void> {
   const isDone = (): boolean => (app.monitor.store.get(topologyId)?.exercise?.done ?? 0) > index;
-  const look = async (): Promise<Text | undefined> => {
-    const missing = isDone() ? undefined : await lookAtStep(app, topologyId, signal);
+  const check = async (): Promise<Text | undefined> => {
+    const missing = isDone() ? undefined : await checkOpenStep(app, topologyId, signal);
     if (missing) step(text('Waiting. {0}', missing));
     return missing;
   };
-  const missing = await poll(look, isDone, { timeoutMs: WAIT_MS, everyMs: 200, signal });
+  const missing = await poll(check, isDone, { timeoutMs: EXERCISE_CHECK_TIMEOUT_MS, everyMs: 200, signal });
   if (!isDone()) throw new Failure(text('The step is still not done'), { ...(missing && { next: missing }) });
 }
 
@@ -172,28 +178,28 @@ export async function doExerciseStep(
   operation: OperationContext,
 ): Promise<void> {
   const index = exercise?.done ?? 0;
-  const open = openAt(app, topologyId, index);
-  refuseUnanswered(open);
+  const current = requireOpenStep(app, topologyId, index);
+  assertAnswered(current);
   await askForHelp(app, topologyId, index, 'doItForMe');
-  const { topology, progress, step } = open;
-  const builtIn = currentStep(topology);
+  const { topology, progress, step } = current;
+  const builtIn = currentBuiltInStep(topology);
   if (builtIn) {
-    const title = wordsIn(progress, step.title);
+    const title = exerciseTextOf(progress, step.title);
     const ended = () => ({ severity: 'info' as const, what: text('Done for you: {0}', title) });
-    await collectEvidence(app.monitor, topologyId);
-    const shown = { doing: title, entry: { nodes: [], gathers: [], ended } };
-    return runOperation(app, topology, shown, operation, (own) =>
-      performStep(app.monitor, topologyId, builtIn, own),
+    await collectExerciseEvidence(app.monitor, topologyId);
+    const options = { doing: title, entry: { nodes: [], stepActions: [], describeOutcome: ended } };
+    return runOperation(app, topology, options, operation, (innerOperation) =>
+      performExerciseStep(app.monitor, topologyId, builtIn, innerOperation),
     );
   }
   if (step.actions && notesOf(progress, 'ran', index).length === 0)
     await runStepActions(app, topologyId, index, operation);
-  if (step.solution) await perform(app, open, step.solution, 'lab', operation);
-  await awaitStep(app, topologyId, index, operation);
+  if (step.solution) await performActions(app, current, step.solution, 'lab', operation);
+  await waitForStep(app, topologyId, index, operation);
 }
 
 /** A look queries the nodes, which would call for the next one. ms */
-const PAUSE_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 
 /**
  * Checks the open step whenever the nodes have answered, and so only while somebody looks at the topology.
@@ -202,30 +208,30 @@ const PAUSE_MS = 500;
 export function watchSteps(
   app: Application,
   topologyId: string,
-  onMissing: (step: number, why: Text) => void,
+  onCheckFailed: (step: number, why: Text) => void,
 ): () => void {
   const { store, log } = app.monitor;
-  const stopped = new AbortController();
-  let notBefore = 0;
-  const look = async (step: number): Promise<void> => {
-    notBefore = Number.POSITIVE_INFINITY;
+  const stopController = new AbortController();
+  let nextCheckAt = 0;
+  const check = async (step: number): Promise<void> => {
+    nextCheckAt = Number.POSITIVE_INFINITY;
     try {
-      const what = await lookAtStep(app, topologyId, stopped.signal);
-      if (what) onMissing(step, what);
+      const reason = await checkOpenStep(app, topologyId, stopController.signal);
+      if (reason) onCheckFailed(step, reason);
     } catch (error) {
-      if (!stopped.signal.aborted) log.warn(`checking a step of an exercise: ${errorMessage(error)}`);
+      if (!stopController.signal.aborted) log.warn(`checking a step of an exercise: ${errorMessage(error)}`);
     } finally {
-      notBefore = performance.now() + PAUSE_MS;
+      nextCheckAt = performance.now() + CHECK_INTERVAL_MS;
     }
   };
   const unsubscribe = store.subscribe(() => {
     const topology = store.get(topologyId);
-    const step = topology && openStep(topology);
-    if (!topology?.exercise || step === undefined || currentStep(topology)) return;
-    if (awaitedOf(topology.exercise) === 'checks' && performance.now() >= notBefore) void look(step);
+    const step = topology && currentStepIndex(topology);
+    if (!topology?.exercise || step === undefined || currentBuiltInStep(topology)) return;
+    if (awaitedPhaseOf(topology.exercise) === 'checks' && performance.now() >= nextCheckAt) void check(step);
   });
   return () => {
     unsubscribe();
-    stopped.abort();
+    stopController.abort();
   };
 }

@@ -4,47 +4,63 @@ import { changedDirectives } from '../../../core/model/config/edit';
 import { holdsIn } from '../../../core/model/copies/take-down-record';
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
-import { onUntestedVersion } from '../../../core/model/images/official-images';
+import { withUntestedVersionAdvice } from '../../../core/model/images/official-images';
 import { isFullCache } from '../../../core/model/memory-limits';
-import { NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
+import { NEVER_ABORTED, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, dataNodes, topologyStructure, usesTls } from '../../../core/model/topology';
+import { dataNodes, requireContainer, topologyStructure, usesTls } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
-import { loadedModules } from '../../backup/restore/modules';
-import { dumpFileOf, idle, tidy, written } from '../../backup/snapshots/consistent-save';
+import { readLoadedModules } from '../../backup/restore/modules';
+import {
+  readDumpFileLocation,
+  removeUnwantedSnapshot,
+  waitForSnapshot,
+  waitUntilNotSaving,
+} from '../../backup/snapshots/consistent-save';
 import { checkFailover } from '../../failover/check-readiness';
-import { REWRITE } from '../../failover/failover-plan';
+import { REWRITE_COMMAND } from '../../failover/failover-plan';
 import { assertNoOpenSlots, planFailover } from '../../failover/plan-failover';
-import { explained } from '../../nodes/node-handle';
+import { wrapServerError } from '../../nodes/node-handle';
 import { readInfo, readMemory } from '../../nodes/node-state';
 import { settleAll } from '../../nodes/wait';
-import { assertTls, fetchImage, serverVersionOf } from '../../servers/inspect-image';
-import { changedConfig, nodesLacking, readConfig, reportedValues } from '../../servers/node-config';
-import { runningImage } from '../../servers/running-image';
-import { LOADED_MS, type TemporaryServer } from '../../servers/temporary-server';
+import { assertImageSupportsTls, ensureImage, readServerVersion } from '../../servers/inspect-image';
 import {
-  OVERRIDDEN,
-  Rejected,
+  configAfterChange,
+  findNodesLackingChange,
+  readConfigValues,
+  readNodeConfig,
+} from '../../servers/node-config';
+import { runningImage } from '../../servers/running-image';
+import { DATA_LOAD_TIMEOUT_MS, type TemporaryServer } from '../../servers/temporary-server';
+import {
   TRIAL_DIR,
-  type Trial,
+  TRIAL_OVERRIDDEN_DIRECTIVES,
   TrialExited,
+  TrialRejected,
+  type TrialServerOptions,
   trialConf,
-  UNTESTED,
+  UNTESTED_CHANGE_MESSAGE,
   withTrialServer,
 } from '../../servers/trial-server';
-import type { Values } from '../settings';
-import { type Carry, carryNotes, liveConfigReader, planCarries, withCarried } from './carry-settings';
-import { interruptedMasters, type Rollout, settledTopology } from './hand-over';
-import { returnOf } from './restart-node';
+import type { SettingValues } from '../settings';
+import {
+  liveConfigReader,
+  planSettingsTransfers,
+  type SettingsTransfer,
+  transferRemarks,
+  withTransferredSettings,
+} from './carry-settings';
+import { findInterruptedMasters, type Rollout, waitUntilSettled } from './hand-over';
+import { findRevertTarget } from './restart-node';
 import {
   distinctTexts,
   isDataNode,
-  loneMasters,
-  type NodeChange,
+  mastersWithoutReplicas,
   needsImage,
-  pendingNodes,
+  nodesToRestart,
+  type RestartChange,
   type RestartCheck,
   stoppedNodes,
 } from './restart-plan';
@@ -57,34 +73,38 @@ import {
 export async function checkRestart(
   monitor: NodeControl,
   topologyId: string,
-  change: NodeChange,
+  change: RestartChange,
   operation: OperationContext,
 ): Promise<RestartCheck> {
   const engine = await monitor.connect();
-  const found = await monitor.query(topologyId, { relist: true });
-  assertManaged(found);
+  const queried = await monitor.query(topologyId, { relist: true });
+  assertManaged(queried);
   if (change.image !== undefined) {
-    await fetchImage(engine, change.image, operation);
-    await serverVersionOf(engine, change.image, operation.signal);
-    if (usesTls(found)) await assertTls(engine, change.image, operation.signal);
+    await ensureImage(engine, change.image, operation);
+    await readServerVersion(engine, change.image, operation.signal);
+    if (usesTls(queried)) await assertImageSupportsTls(engine, change.image, operation.signal);
   }
   // An interrupted restart may have left a replica that cannot be promoted yet. The restart sets that back first.
   const isInterrupted =
-    holdsIn(await readTakeDownRecords(engine, found.id)).length > 0 ||
-    (await interruptedMasters(engine, found)).length > 0;
-  if (stoppedNodes(found).length > 0 || isInterrupted) {
-    const note = text(
+    holdsIn(await readTakeDownRecords(engine, queried.id)).length > 0 ||
+    (await findInterruptedMasters(engine, queried)).length > 0;
+  if (stoppedNodes(queried).length > 0 || isInterrupted) {
+    const remark = text(
       'The change has not been tested yet. It will be tested once all nodes are running again, before any node is restarted.',
     );
-    return { wayBack: undefined, notes: [note] };
+    return { canDowngrade: undefined, notes: [remark] };
   }
-  const outdated = new Set(found.nodes.filter((node) => needsImage(node, change)).map(({ id }) => id));
-  operation.step(text('Checking {0}', found.name));
-  const topology = await settledTopology(monitor, found, outdated, operation.signal);
+  const outdatedIds = new Set(queried.nodes.filter((node) => needsImage(node, change)).map(({ id }) => id));
+  operation.step(text('Checking {0}', queried.name));
+  const topology = await waitUntilSettled(monitor, queried, outdatedIds, operation.signal);
   return tryChange({ monitor, topology, change, operation }).catch(async (error: unknown) => {
     if (error instanceof TrialExited && change.image !== undefined)
-      throw onUntestedVersion(error, change.image, await serverVersionOf(engine, change.image, NEVER));
-    throw explained(UNTESTED, error);
+      throw withUntestedVersionAdvice(
+        error,
+        change.image,
+        await readServerVersion(engine, change.image, NEVER_ABORTED),
+      );
+    throw wrapServerError(UNTESTED_CHANGE_MESSAGE, error);
   });
 }
 
@@ -96,73 +116,82 @@ export function assertManaged({ origin, state, name }: TopologySnapshot): void {
 
 async function tryChange(rollout: Rollout): Promise<RestartCheck> {
   const { monitor, topology, change } = rollout;
-  const { trials, returning, settings } = await tryConfigurations(rollout);
-  const pending = await nodesLacking(monitor, topology, change, settings);
-  const carries = await planCarries(rollout, pending);
-  const notes = carries.flatMap(carryNotes);
-  const wanted: { readonly trial: Trial; readonly master: NodeSnapshot }[] = [];
+  const { trials, revertingIds, settings } = await tryConfigurations(rollout);
+  const pendingIds = await findNodesLackingChange(monitor, topology, change, settings);
+  const transfers = await planSettingsTransfers(rollout, pendingIds);
+  const remarks = transfers.flatMap(transferRemarks);
+  const dataTrials: { readonly trial: TrialServerOptions; readonly master: NodeSnapshot }[] = [];
   for (const { master, replicas } of topologyStructure(topology).shards) {
     if (!master) continue;
-    if (pending.has(master.id)) await assertRestartable(rollout, master, settings, carries);
-    const family = [master, ...replicas].filter(({ id }) => pending.has(id) && !returning.has(id));
-    if (family.length > 0) notes.push(...(await rejectedWrites(rollout, master, replicas.length)));
+    if (pendingIds.has(master.id)) await assertRestartable(rollout, master, settings, transfers);
+    const shardNodes = [master, ...replicas].filter(({ id }) => pendingIds.has(id) && !revertingIds.has(id));
+    if (shardNodes.length > 0)
+      remarks.push(...(await rejectedWritesRemarks(rollout, master, replicas.length)));
     // One node for each format in which the shard's data is stored; a replica if possible, to spare the master a fork.
-    for (const node of new Map(family.map((one) => [containerOf(one).image, one])).values()) {
+    for (const node of new Map(shardNodes.map((one) => [requireContainer(one).image, one])).values()) {
       const trial = trials.get(node.id);
-      if (trial) wanted.push({ trial, master });
+      if (trial) dataTrials.push({ trial, master });
     }
   }
-  const firstWays = new Map<string, Promise<WayBack>>();
-  const results = await inBatches(wanted, await trialsAtATime(rollout), ({ trial, master }) =>
-    tryData(rollout, trial, master, firstWays),
+  const firstDowngradeTests = new Map<string, Promise<DowngradeResult>>();
+  const results = await inBatches(dataTrials, await concurrentTrialLimit(rollout), ({ trial, master }) =>
+    tryData(rollout, trial, master, firstDowngradeTests),
   );
-  const verdict =
-    results.find(({ way }) => way?.exists === false)?.way ?? results.find(({ way }) => way)?.way;
-  const snapshots = results.map(({ source }) => source).join(', ');
-  const all = [...results.flatMap((result) => result.notes), ...(verdict ? [verdict.note] : []), ...notes];
+  const downgrade =
+    results.find(({ downgrade }) => downgrade?.isPossible === false)?.downgrade ??
+    results.find(({ downgrade }) => downgrade)?.downgrade;
+  const snapshotNodes = results.map(({ source }) => source).join(', ');
+  const allRemarks = [
+    ...results.flatMap((result) => result.notes),
+    ...(downgrade ? [downgrade.remark] : []),
+    ...remarks,
+  ];
   return {
-    wayBack: verdict?.exists,
-    notes: distinctTexts(all),
-    tried: distinctTexts([
+    canDowngrade: downgrade?.isPossible,
+    notes: distinctTexts(allRemarks),
+    trialRemarks: distinctTexts([
       ...results.map(({ image }) =>
         text('A temporary server with {0} has loaded the configuration and the data.', image),
       ),
-      ...(snapshots ? [text('For this test, these nodes wrote a snapshot (BGSAVE): {0}.', snapshots)] : []),
+      ...(snapshotNodes
+        ? [text('For this test, these nodes wrote a snapshot (BGSAVE): {0}.', snapshotNodes)]
+        : []),
     ]),
     settings,
   };
 }
 
 /** More servers that start at once only compete for the processor. */
-const AT_A_TIME = 4;
+const MAX_CONCURRENT_TRIALS = 4;
 
 /** The results, and the error that is thrown, follow the order of the items, so that they are the same in every run. */
 async function inBatches<T, R>(
   items: readonly T[],
   size: number,
-  act: (item: T) => Promise<R>,
+  action: (item: T) => Promise<R>,
 ): Promise<R[]> {
   const results: R[] = [];
   for (let i = 0; i < items.length; i += size)
-    results.push(...(await settleAll(items.slice(i, i + size).map(act))));
+    results.push(...(await settleAll(items.slice(i, i + size).map(action))));
   return results;
 }
 
 /** A trial holds two more copies of a node. Together with the nodes, the trials stay within half of the engine's memory. */
-async function trialsAtATime({ monitor, topology }: Rollout): Promise<number> {
+async function concurrentTrialLimit({ monitor, topology }: Rollout): Promise<number> {
   const infos = await settleAll(dataNodes(topology).map((node) => readInfo(monitor, node, 'memory')));
   const bytes = (field: string): number[] => infos.map((info) => Number(info.get(field)));
   const sizes = bytes('used_memory_rss');
-  const room = Math.min(...bytes('total_system_memory')) / 2 - sizes.reduce((sum, size) => sum + size, 0);
-  return Math.min(AT_A_TIME, Math.max(1, Math.floor(room / (2 * Math.max(...sizes))) || 1));
+  const spareBytes =
+    Math.min(...bytes('total_system_memory')) / 2 - sizes.reduce((sum, size) => sum + size, 0);
+  return Math.min(MAX_CONCURRENT_TRIALS, Math.max(1, Math.floor(spareBytes / (2 * Math.max(...sizes))) || 1));
 }
 
 interface TriedConfigurations {
   /** By the id of the node. */
-  readonly trials: ReadonlyMap<string, Trial>;
+  readonly trials: ReadonlyMap<string, TrialServerOptions>;
   /** Ids of the replicas that go back to their previous image. They copy their master instead of loading their files. */
-  readonly returning: ReadonlySet<string>;
-  readonly settings: Values;
+  readonly revertingIds: ReadonlySet<string>;
+  readonly settings: SettingValues;
 }
 
 /** Nodes that differ only in their address and role are tried once. */
@@ -170,38 +199,38 @@ async function tryConfigurations(rollout: Rollout): Promise<TriedConfigurations>
   const { monitor, topology, change, operation } = rollout;
   const engine = await monitor.connect();
   const directives = change.config
-    ? changedDirectives(change.config).filter((name) => !OVERRIDDEN.includes(name))
+    ? changedDirectives(change.config).filter((name) => !TRIAL_OVERRIDDEN_DIRECTIVES.includes(name))
     : [];
-  const trials = new Map<string, Trial>();
-  const distinct = new Map<string, Trial>();
-  const returning = new Set<string>();
+  const trials = new Map<string, TrialServerOptions>();
+  const distinct = new Map<string, TrialServerOptions>();
+  const revertingIds = new Set<string>();
   const liveConfigOf = liveConfigReader(rollout);
-  for (const node of pendingNodes(topology, change)) {
-    const predecessor = await returnOf(engine, topology, node, change);
-    if (predecessor) returning.add(node.id);
-    const image = change.image ?? (await runningImage(engine, containerOf(node).id));
+  for (const node of nodesToRestart(topology, change)) {
+    const predecessor = await findRevertTarget(engine, topology, node, change);
+    if (predecessor) revertingIds.add(node.id);
+    const image = change.image ?? (await runningImage(engine, requireContainer(node).id));
     const files = predecessor ?? (await liveConfigOf(node));
-    const config = await changedConfig(engine, topology.spec, node, files, change, predecessor?.image);
+    const config = await configAfterChange(engine, topology.spec, node, files, change, predecessor?.image);
     const trial = { topology, node, image, config };
     trials.set(node.id, trial);
-    const essence = [image, ...trialConf(config.conf, 0).split('\n').sort()].join('\n');
-    if (!distinct.has(essence)) distinct.set(essence, trial);
+    const configKey = [image, ...trialConf(config.conf, 0).split('\n').sort()].join('\n');
+    if (!distinct.has(configKey)) distinct.set(configKey, trial);
   }
-  const reported = await inBatches([...distinct.values()], AT_A_TIME, (trial) => {
+  const reported = await inBatches([...distinct.values()], MAX_CONCURRENT_TRIALS, (trial) => {
     const { node, image } = trial;
     operation.step(text('Testing the configuration of {0} with the image {1}', node.name, image));
     return withTrialServer(monitor, trial, operation.signal, async (server) => {
       await server.connection.run(['PING']);
       if (!isDataNode(node)) return undefined;
       await assertCommands(server);
-      return reportedValues(server.connection, directives);
+      return readConfigValues(server.connection, directives);
     });
   });
-  return { trials, returning, settings: reported.findLast(Boolean) ?? new Map() };
+  return { trials, revertingIds, settings: reported.findLast(Boolean) ?? new Map() };
 }
 
 /** What a rolling restart and replication need. `rename-command` can take them away. */
-const COMMANDS = [
+const REQUIRED_COMMANDS = [
   'CONFIG',
   'INFO',
   'ROLE',
@@ -215,8 +244,8 @@ const COMMANDS = [
 ];
 
 async function assertCommands({ connection }: TemporaryServer): Promise<void> {
-  const known = await connection.run(['COMMAND', 'INFO', ...COMMANDS]);
-  const missing = COMMANDS.filter((_, i) => !(Array.isArray(known) && known[i]));
+  const commandInfo = await connection.run(['COMMAND', 'INFO', ...REQUIRED_COMMANDS]);
+  const missing = REQUIRED_COMMANDS.filter((_, i) => !(Array.isArray(commandInfo) && commandInfo[i]));
   if (missing.length > 0)
     throw new Failure(
       text('The change would remove commands that are needed to manage the nodes: {0}', missing.join(', ')),
@@ -227,23 +256,29 @@ async function assertCommands({ connection }: TemporaryServer): Promise<void> {
 }
 
 /** Settings that decide which files a server loads. */
-const DATA_FILES = ['appendonly', 'dbfilename', 'appendfilename', 'appenddirname'];
+const DATA_FILE_SETTINGS = ['appendonly', 'dbfilename', 'appendfilename', 'appenddirname'];
 
 /** A master has to be able to fail over or, without replicas, to find its data again. */
 async function assertRestartable(
   rollout: Rollout,
   master: NodeSnapshot,
-  settings: Values,
-  carries: readonly Carry[],
+  settings: SettingValues,
+  transfers: readonly SettingsTransfer[],
 ): Promise<void> {
   const { monitor, topology } = rollout;
   assertNoOpenSlots(master, topology);
-  if (loneMasters(topology).includes(master)) {
-    const now = await reportedValues(await monitor.connectionTo(master.id), DATA_FILES);
-    const moved = DATA_FILES.find((name) => settings.has(name) && settings.get(name) !== now.get(name));
-    if (moved === undefined) return;
+  if (mastersWithoutReplicas(topology).includes(master)) {
+    const currentValues = await readConfigValues(await monitor.connectionTo(master.id), DATA_FILE_SETTINGS);
+    const changedSetting = DATA_FILE_SETTINGS.find(
+      (name) => settings.has(name) && settings.get(name) !== currentValues.get(name),
+    );
+    if (changedSetting === undefined) return;
     throw new Failure(
-      text('{0} might not find its data after a restart with a different value for {1}', master.name, moved),
+      text(
+        '{0} might not find its data after a restart with a different value for {1}',
+        master.name,
+        changedSetting,
+      ),
       {
         next: text('No node was changed. Add a replica first.'),
       },
@@ -252,71 +287,82 @@ async function assertRestartable(
   const plan = planFailover(topology, master.id);
   if (plan.kind === 'cannot')
     throw new Failure(text('The master of {0} cannot be failed over: {1}', topology.name, plan.why));
-  await checkFailover(rollout, plan, (replica) => withCarried(carries, replica));
+  await checkFailover(rollout, plan, (replica) => withTransferredSettings(transfers, replica));
 }
 
-async function rejectedWrites({ monitor }: Rollout, master: NodeSnapshot, replicas: number): Promise<Text[]> {
+async function rejectedWritesRemarks(
+  { monitor }: Rollout,
+  master: NodeSnapshot,
+  replicaCount: number,
+): Promise<Text[]> {
   const name = 'min-replicas-to-write';
-  const needed = Number((await reportedValues(await monitor.connectionTo(master.id), [name])).get(name));
-  return replicas > 0 && needed >= replicas
+  const needed = Number((await readConfigValues(await monitor.connectionTo(master.id), [name])).get(name));
+  return replicaCount > 0 && needed >= replicaCount
     ? [text('Writes are rejected while a replica restarts, because min-replicas-to-write is {0}.', needed)]
     : [];
 }
 
-interface WayBack {
-  readonly exists: boolean;
-  readonly note: Text;
+interface DowngradeResult {
+  readonly isPossible: boolean;
+  readonly remark: Text;
 }
 
-interface DataResult {
+interface DataTrialResult {
   /** The name of the node whose snapshot was tried. */
   readonly source: string;
   readonly image: string;
   readonly notes: readonly Text[];
   /** Undefined if the image stays. */
-  readonly way: WayBack | undefined;
+  readonly downgrade: DowngradeResult | undefined;
 }
 
-/** @param firstWays the first test of a downgrade to each image */
+/** @param firstDowngradeTests the first test of a downgrade to each image */
 async function tryData(
   rollout: Rollout,
-  trial: Trial,
+  trial: TrialServerOptions,
   master: NodeSnapshot,
-  firstWays: Map<string, Promise<WayBack>>,
-): Promise<DataResult> {
+  firstDowngradeTests: Map<string, Promise<DowngradeResult>>,
+): Promise<DataTrialResult> {
   const { monitor, operation } = rollout;
   const { node, image } = trial;
   const { signal } = operation;
   operation.step(text('Testing whether the image {1} can load the data of {0}', node.name, image));
   const source = { name: node.name, connection: await monitor.connectionTo(node.id) };
-  const dump = await dumpFileOf(source);
+  const dump = await readDumpFileLocation(source);
   try {
-    await idle(source, signal);
+    await waitUntilNotSaving(source, signal);
     await source.connection.run(['BGSAVE']);
-    await written(source, signal);
-    const snapshot = { container: containerOf(node).id, path: posix.join(dump.folder, dump.file) };
+    await waitForSnapshot(source, signal);
+    const snapshot = { container: requireContainer(node).id, path: posix.join(dump.folder, dump.file) };
     return await withTrialServer(monitor, { ...trial, snapshot }, signal, async (server) => {
-      const kept = (await loadedModules(server)).map(({ name }) => name);
-      const gone = (await loadedModules(source)).filter(
-        ({ name, load }) => load.length > 0 && !kept.includes(name),
+      const trialModules = (await readLoadedModules(server)).map(({ name }) => name);
+      const lostModules = (await readLoadedModules(source)).filter(
+        ({ name, loadArgs }) => loadArgs.length > 0 && !trialModules.includes(name),
       );
-      const notes = [
-        ...gone.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
-        ...(await assertEnoughRoom(rollout, server, master)),
+      const remarks = [
+        ...lostModules.map(({ name }) => text('The module {0} will no longer be loaded.', name)),
+        ...(await assertEnoughMemory(rollout, server, master)),
       ];
-      if (!needsImage(node, { image })) return { source: node.name, image, notes, way: undefined };
-      const test = (): Promise<WayBack> => tryWayBack(rollout, trial, server, dump.file);
-      const old = containerOf(node).image;
-      const isFirst = !firstWays.has(old);
-      const first = await getOrCreate(firstWays, old, test);
+      if (!needsImage(node, { image }))
+        return { source: node.name, image, notes: remarks, downgrade: undefined };
+      const testDowngrade = (): Promise<DowngradeResult> => tryDowngrade(rollout, trial, server, dump.file);
+      const oldImage = requireContainer(node).image;
+      const isFirst = !firstDowngradeTests.has(oldImage);
+      const firstResult = await getOrCreate(firstDowngradeTests, oldImage, testDowngrade);
       // One shard settles that there is no way back. That there is one depends on the data of each.
-      const way = isFirst || !first.exists ? first : await test();
-      return { source: node.name, image, notes, way };
+      const downgrade = isFirst || !firstResult.isPossible ? firstResult : await testDowngrade();
+      return { source: node.name, image, notes: remarks, downgrade };
     });
   } finally {
     // Another operation may need the file to take the node's data through a restart.
     await operation.proveLock?.();
-    await tidy(await monitor.connect(), containerOf(node).id, source, dump, monitor.log);
+    await removeUnwantedSnapshot(
+      await monitor.connect(),
+      requireContainer(node).id,
+      source,
+      dump,
+      monitor.log,
+    );
   }
 }
 
@@ -324,17 +370,17 @@ async function tryData(
  * The same data may take more memory in another server.
  * @returns the loss, if it is accepted
  */
-async function assertEnoughRoom(
+async function assertEnoughMemory(
   { monitor, operation }: Rollout,
   { name, connection }: TemporaryServer,
   master: NodeSnapshot,
 ): Promise<Text[]> {
-  const now = await readMemory(await monitor.connectionTo(master.id));
+  const currentMemory = await readMemory(await monitor.connectionTo(master.id));
   const { used, limit } = await readMemory(connection);
   if (limit === 0 || used <= limit) return [];
   // The temporary server has another policy, so that it keeps all keys.
-  if (isFullCache({ ...now, limit }, [now]))
-    return [text('The cache is full, so it goes on evicting keys ({0}).', now.policy)];
+  if (isFullCache({ ...currentMemory, limit }, [currentMemory]))
+    return [text('The cache is full, so it goes on evicting keys ({0}).', currentMemory.policy)];
   const loss = text(
     '{0} would need {1} of memory, more than its maxmemory of {2}, so keys would be evicted or writes rejected.',
     name,
@@ -346,37 +392,37 @@ async function assertEnoughRoom(
 }
 
 /** Starts the node's present image with the files that the new server writes. */
-async function tryWayBack(
+async function tryDowngrade(
   { monitor, topology, operation }: Rollout,
-  { node, image }: Trial,
+  { node, image }: TrialServerOptions,
   { connection, containerId }: TemporaryServer,
   dumpFile: string,
-): Promise<WayBack> {
+): Promise<DowngradeResult> {
   const engine = await monitor.connect();
-  const old = await runningImage(engine, containerOf(node).id);
-  operation.step(text('Testing a downgrade to {0}', old));
-  await connection.run(['SAVE'], LOADED_MS);
-  await connection.run(REWRITE, LOADED_MS);
-  const files = await readConfig(engine, node, containerId, TRIAL_DIR);
-  const config = await changedConfig(engine, topology.spec, node, files, { image: old }, image);
+  const oldImage = await runningImage(engine, requireContainer(node).id);
+  operation.step(text('Testing a downgrade to {0}', oldImage));
+  await connection.run(['SAVE'], DATA_LOAD_TIMEOUT_MS);
+  await connection.run(REWRITE_COMMAND, DATA_LOAD_TIMEOUT_MS);
+  const files = await readNodeConfig(engine, node, containerId, TRIAL_DIR);
+  const config = await configAfterChange(engine, topology.spec, node, files, { image: oldImage }, image);
   const snapshot = { container: containerId, path: `${TRIAL_DIR}/${dumpFile}` };
-  const trial = { topology, node, image: old, config, snapshot };
+  const trial = { topology, node, image: oldImage, config, snapshot };
   try {
     await withTrialServer(monitor, trial, operation.signal, async () => {});
-    const note = text(
+    const remark = text(
       'You can downgrade later: {0} can read the data that {1} writes, as long as you use no newer features.',
-      old,
+      oldImage,
       image,
     );
-    return { exists: true, note };
+    return { isPossible: true, remark };
   } catch (error) {
-    if (!(error instanceof Rejected)) throw error;
-    const note = text(
+    if (!(error instanceof TrialRejected)) throw error;
+    const remark = text(
       'You cannot downgrade in place later, because {0} cannot read the data or the configuration that {1} writes ({2}).',
-      old,
+      oldImage,
       image,
       error.why ?? '',
     );
-    return { exists: false, note };
+    return { isPossible: false, remark };
   }
 }

@@ -1,25 +1,25 @@
 import { inspectContainer } from '../../../core/docker/containers/containers';
-import { exitReport } from '../../../core/docker/containers/logs';
+import { readExitReport } from '../../../core/docker/containers/logs';
 import {
   type ContainerDifference,
-  type Replacement,
+  type ContainerReplacement,
   replaceContainer,
 } from '../../../core/docker/containers/replace-container';
 import type { Engine } from '../../../core/docker/engine';
-import { causedBy, errorMessage, existing, Failure, warnOf } from '../../../core/model/failure';
-import { LockLost, NEVER } from '../../../core/model/operation-context';
+import { causedBy, errorMessage, Failure, requireExisting, warnOnError } from '../../../core/model/failure';
+import { LockLost, NEVER_ABORTED } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, mastersOf } from '../../../core/model/topology';
+import { mastersOf, requireContainer } from '../../../core/model/topology';
 import type { Provisioner } from '../../../core/monitor/roles';
 import type { NodeConnection } from '../../../core/redis/connection';
 import { nodeRef, replicaOfCommand } from '../../failover/failover-plan';
-import type { Remark, Server, Task } from '../../nodes/node-handle';
+import type { NodeInTopology, Remark, Task } from '../../nodes/node-handle';
 import { NotYet, waitUntil } from '../../nodes/wait';
 import { takeDown } from '../../start-stop/take-down';
 
 /** A node that gets a new container, as it was before that. */
-interface Replacing extends Server {
+interface ReplacedNode extends NodeInTopology {
   readonly monitor: Provisioner;
 }
 
@@ -31,66 +31,80 @@ interface Replacing extends Server {
 export async function replaceNode(
   { monitor, topology, operation }: Task<Provisioner>,
   node: NodeSnapshot,
-  changes: Changes,
+  options: ReplacementOptions,
   remarks: Text[],
 ): Promise<string> {
   const engine = await monitor.connect();
-  const said: Remark[] = [];
-  let made: Replacement | undefined;
-  const replacement = (): Replacement => existing(made);
-  const replacing = { monitor, topology, node };
+  const takeDownRemarks: Remark[] = [];
+  let createdReplacement: ContainerReplacement | undefined;
+  const replacement = (): ContainerReplacement => requireExisting(createdReplacement);
+  const replacedNode = { monitor, topology, node };
   const steps = {
     async stop(beforeStop: () => Promise<void>): Promise<void> {
-      made = await answeringReplacement(replacing, engine, changes, beforeStop, operation.signal);
+      createdReplacement = await replaceAndWaitForServer(
+        replacedNode,
+        engine,
+        options,
+        beforeStop,
+        operation.signal,
+      );
     },
-    start: async (): Promise<void> => changes.restore?.(replacement().id),
+    start: async (): Promise<void> => options.restore?.(replacement().id),
   };
   try {
-    const policy = { comesBack: true, saves: !changes.needsNoSnapshot };
-    await takeDown({ monitor, operation }, [{ node, topology }], policy, steps, said);
+    const policy = { comesBack: true, saves: !options.needsNoSnapshot };
+    await takeDown({ monitor, operation }, [{ node, topology }], policy, steps, takeDownRemarks);
     await replacement().commit();
     return replacement().id;
   } finally {
-    remarks.push(...said.map(({ what }) => what));
-    await monitor.relistAfterwards();
+    remarks.push(...takeDownRemarks.map(({ what }) => what));
+    await monitor.relistAfterOperation();
   }
 }
 
-async function answeringReplacement(
-  replacing: Replacing,
+async function replaceAndWaitForServer(
+  replacedNode: ReplacedNode,
   engine: Engine,
-  { difference, fill, beforeStop, undo, confirm }: Changes,
+  { difference, fill, beforeStop, undo, confirm }: ReplacementOptions,
   proveSaved: () => Promise<void>,
   signal: AbortSignal,
-): Promise<Replacement> {
-  const { monitor, node } = replacing;
+): Promise<ContainerReplacement> {
+  const { monitor, node } = replacedNode;
   // The login is copied before the new container starts: if that fails, no write is lost.
-  const prepare = async (newId: string, filling: AbortSignal) => {
+  const prepare = async (newId: string, fillSignal: AbortSignal) => {
     await monitor.discovery.copyLogin(node, newId);
-    await fill(newId, filling);
+    await fill(newId, fillSignal);
   };
-  const oldIsBack = async (error: unknown): Promise<never> => {
-    if (!(error instanceof LockLost)) await returned(replacing);
+  const waitForOldAndRethrow = async (error: unknown): Promise<never> => {
+    if (!(error instanceof LockLost)) await waitForRestoredContainer(replacedNode);
     throw error;
   };
-  const mayStop = async (): Promise<void> => {
+  const assertMayStop = async (): Promise<void> => {
     await beforeStop?.();
     await proveSaved();
   };
-  const oldId = containerOf(node).id;
-  const replacement = await replaceContainer(engine, oldId, difference, mayStop, prepare, signal, undo).catch(
-    oldIsBack,
-  );
+  const oldId = requireContainer(node).id;
+  const replacement = await replaceContainer(
+    engine,
+    oldId,
+    difference,
+    assertMayStop,
+    prepare,
+    signal,
+    undo,
+  ).catch(waitForOldAndRethrow);
   try {
     // Not cancellable: once the new container runs, it may have accepted writes that the old one lacks.
-    await awaitServer(replacing, replacement.id);
+    await waitForServer(replacedNode, replacement.id);
     await confirm?.(replacement.id);
     return replacement;
   } catch (error) {
-    if (await mayHaveNewWrites(engine, node, replacement.id)) throw notReached(node, error);
+    if (await mayHaveNewWrites(engine, node, replacement.id)) throw notRespondingFailure(node, error);
     await replacement.rollback(error);
     const what = text('The new container of {0} did not respond; the old one was restored', node.name);
-    return oldIsBack(new Failure(what, { why: errorMessage(error), remedies: ['showLog'], cause: error }));
+    return waitForOldAndRethrow(
+      new Failure(what, { why: errorMessage(error), remedies: ['showLog'], cause: error }),
+    );
   }
 }
 
@@ -107,13 +121,15 @@ async function mayHaveNewWrites(engine: Engine, { answer }: NodeSnapshot, newId:
  * Waits for the restored old container, which may have forgotten whose replica it was. Errors are only logged: the
  * original failure is more important.
  */
-async function returned(replacing: Replacing): Promise<void> {
-  const { name, container } = replacing.node;
+async function waitForRestoredContainer(replacedNode: ReplacedNode): Promise<void> {
+  const { name, container } = replacedNode.node;
   if (container?.state !== 'running') return;
-  await awaitServer(replacing, container.id).catch(warnOf(replacing.monitor.log, `${name} after its return`));
+  await waitForServer(replacedNode, container.id).catch(
+    warnOnError(replacedNode.monitor.log, `${name} after its return`),
+  );
 }
 
-const notReached = (node: NodeSnapshot, error: unknown): Failure =>
+const notRespondingFailure = (node: NodeSnapshot, error: unknown): Failure =>
   new Failure(text('The new container of {0} has not responded yet', node.name), {
     ...causedBy(error),
     next: text(
@@ -122,7 +138,7 @@ const notReached = (node: NodeSnapshot, error: unknown): Failure =>
     remedies: ['showLog'],
   });
 
-export interface Changes {
+export interface ReplacementOptions {
   readonly difference: ContainerDifference;
   readonly fill: (newId: string, signal: AbortSignal) => Promise<void>;
   /** Only for a replica: its next server would not load one. */
@@ -138,35 +154,38 @@ export interface Changes {
 }
 
 /** The server has to load its data, and a discovered container has to be discovered again. In ms. */
-const UP_MS = 90_000;
+const SERVER_START_TIMEOUT_MS = 90_000;
 
 /**
  * Waits for the server in a node's new container, and restores its role. Not cancellable: the node must not stay missing.
  * @throws Failure
  */
-async function awaitServer(replacing: Replacing, containerId: string): Promise<void> {
-  const { monitor, topology, node } = replacing;
+async function waitForServer(replacedNode: ReplacedNode, containerId: string): Promise<void> {
+  const { monitor, topology, node } = replacedNode;
   const outcome = await waitUntil(
     text('{0}: waiting for its server to respond', node.name),
     async () => {
       try {
         // Fails while the engine is away for a moment, which says nothing about the server.
         await monitor.relist();
-        const now = monitor.store.get(topology.id)?.nodes.find((n) => n.container?.id === containerId);
-        if (!now) return new NotYet(`${node.name}: its new container is not listed`);
-        const exit = await exitReport(await monitor.connect(), containerId);
-        if (exit !== undefined) return new Failure(text('{0}: its server exited', node.name), { why: exit });
-        const connection = await monitor.connectionTo(now.id);
-        const role = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
-        const [reply] = await connection.batch(role, 2000);
+        const currentNode = monitor.store
+          .get(topology.id)
+          ?.nodes.find((n) => n.container?.id === containerId);
+        if (!currentNode) return new NotYet(`${node.name}: its new container is not listed`);
+        const exitReason = await readExitReport(await monitor.connect(), containerId);
+        if (exitReason !== undefined)
+          return new Failure(text('{0}: its server exited', node.name), { why: exitReason });
+        const connection = await monitor.connectionTo(currentNode.id);
+        const commands = node.answer.kind === 'sentinel' ? [['SENTINEL', 'MYID']] : [['ROLE']];
+        const [reply] = await connection.batch(commands, 2000);
         if (reply instanceof Error) return new NotYet(`${node.name}: ${reply.message}`);
-        await restoreRole(replacing, connection, reply);
+        await restoreRole(replacedNode, connection, reply);
         return true;
       } catch (error) {
         return new NotYet(`${node.name}: ${errorMessage(error)}`);
       }
     },
-    { signal: NEVER, timeoutMs: UP_MS, everyMs: 100 },
+    { signal: NEVER_ABORTED, timeoutMs: SERVER_START_TIMEOUT_MS, everyMs: 100 },
   );
   if (outcome instanceof Failure) throw outcome;
 }
@@ -177,22 +196,28 @@ async function awaitServer(replacing: Replacing, containerId: string): Promise<v
  * @param role the server's reply to ROLE
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-async function restoreRole(replacing: Replacing, connection: NodeConnection, role: unknown): Promise<void> {
-  const { node } = replacing;
+async function restoreRole(
+  replacedNode: ReplacedNode,
+  connection: NodeConnection,
+  role: unknown,
+): Promise<void> {
+  const { node } = replacedNode;
   if (node.answer.kind !== 'data' || node.answer.cluster || !Array.isArray(role)) return;
-  const was = node.answer.replication;
-  const [is, host, port] = role;
-  const wasFollowing =
-    was.role === 'replica' &&
-    replicaOfCommand({ ...nodeRef(node), ip: was.masterHost, port: was.masterPort });
-  if (is === 'master') return wasFollowing ? void (await connection.run(wasFollowing)) : undefined;
-  if (was.role === 'replica' && host === was.masterHost && Number(port) === was.masterPort) return;
+  const previous = node.answer.replication;
+  const [currentRole, host, port] = role;
+  const previousReplicaOf =
+    previous.role === 'replica' &&
+    replicaOfCommand({ ...nodeRef(node), ip: previous.masterHost, port: previous.masterPort });
+  if (currentRole === 'master')
+    return previousReplicaOf ? void (await connection.run(previousReplicaOf)) : undefined;
+  if (previous.role === 'replica' && host === previous.masterHost && Number(port) === previous.masterPort)
+    return;
   // After a failover, the sentinels decide whom it follows.
-  if (await hasNewMaster(replacing)) return;
-  await connection.run(wasFollowing || ['REPLICAOF', 'NO', 'ONE']);
+  if (await hasNewMaster(replacedNode)) return;
+  await connection.run(previousReplicaOf || ['REPLICAOF', 'NO', 'ONE']);
 }
 
-async function hasNewMaster({ monitor, topology: before }: Replacing): Promise<boolean> {
-  const known = mastersOf(before).map(({ name }) => name);
-  return mastersOf(await monitor.query(before.id)).some(({ name }) => !known.includes(name));
+async function hasNewMaster({ monitor, topology: before }: ReplacedNode): Promise<boolean> {
+  const formerMasters = mastersOf(before).map(({ name }) => name);
+  return mastersOf(await monitor.query(before.id)).some(({ name }) => !formerMasters.includes(name));
 }

@@ -4,11 +4,11 @@ import { OWN_CLIENT_NAME } from '../../../core/model/parse/client-list';
 import { text } from '../../../core/model/text';
 import { runIdOf } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
-import { scaled } from '../../../core/time-limits';
-import { rest } from '../../../core/wait';
-import { isForeseen, isServerTrouble, type Work } from '../../nodes/node-handle';
-import { type DataMasters, dataMasters } from '../data-masters';
-import { openTarget, type RestoreTarget } from '../restore/restore-target';
+import { scaleTimeout } from '../../../core/time-limits';
+import { cancelableDelay } from '../../../core/wait';
+import { isExpectedError, isServerRequestError, type Work } from '../../nodes/node-handle';
+import { type DataMasters, findDataMasters } from '../data-masters';
+import { openRestoreTarget, type RestoreTarget } from '../restore/restore-target';
 
 /** Keys are no longer where they were when the work began. */
 export class MastersChanged extends Failure {
@@ -21,18 +21,20 @@ export class MastersChanged extends Failure {
 }
 
 /** What servers reply during a failover or a slot move, to a command or within a script. */
-const PASSING =
+const TRANSIENT_ERROR_PATTERN =
   /\b(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|LOADING|READONLY|MASTERDOWN|UNBLOCKED|NOREPLICAS)\b|non local key|cluster is down|migrat|replica instances/;
 
-function isPassing(error: unknown): boolean {
+function isTransientError(error: unknown): boolean {
   if (error instanceof MastersChanged) return true;
-  if (error instanceof ServerError) return PASSING.test(error.message);
-  return isServerTrouble(error) || (error instanceof Failure && PASSING.test(error.why ?? ''));
+  if (error instanceof ServerError) return TRANSIENT_ERROR_PATTERN.test(error.message);
+  return (
+    isServerRequestError(error) || (error instanceof Failure && TRANSIENT_ERROR_PATTERN.test(error.why ?? ''))
+  );
 }
 
 /** Sentinels with default settings need 30 s to begin a failover. In ms. */
-const SETTLED_MS = 60_000;
-const RETRY_MS = 250;
+const SETTLE_TIMEOUT_MS = 60_000;
+const RETRY_INTERVAL_MS = 250;
 
 const layoutOf = ({ masters }: DataMasters): string =>
   JSON.stringify(masters.map((node) => [node.id, runIdOf(node), ownSlots(node)]).sort());
@@ -46,10 +48,10 @@ export class CurrentMasters {
   /** @throws Failure if a slot has no owner */
   constructor(
     private readonly work: Work,
-    found: DataMasters,
+    masters: DataMasters,
   ) {
-    this.#target = openTarget(work.monitor, found, OWN_CLIENT_NAME);
-    this.#layout = layoutOf(found);
+    this.#target = openRestoreTarget(work.monitor, masters, OWN_CLIENT_NAME);
+    this.#layout = layoutOf(masters);
     // Otherwise, a frozen server would delay a cancellation by minutes.
     work.operation.signal.addEventListener('abort', this.#close);
   }
@@ -60,8 +62,8 @@ export class CurrentMasters {
 
   /** Asks the nodes. @throws MastersChanged if a master was replaced or restarted, or if slots have moved; Failure */
   async assertUnchanged(): Promise<void> {
-    const now = await this.#find();
-    if (now instanceof Error || layoutOf(now) !== this.#layout)
+    const current = await this.#findMasters();
+    if (current instanceof Error || layoutOf(current) !== this.#layout)
       throw new MastersChanged(this.#target.topology.name);
   }
 
@@ -70,18 +72,18 @@ export class CurrentMasters {
    * @param canRetry false once repeating cannot help, whatever the masters do
    * @throws what `act` throws; Failure if the topology does not settle; Cancelled
    */
-  async retry<T>(act: (target: RestoreTarget) => Promise<T>, canRetry: () => boolean): Promise<T> {
+  async retry<T>(action: (target: RestoreTarget) => Promise<T>, canRetry: () => boolean): Promise<T> {
     const { signal, step } = this.work.operation;
-    for (let patienceMs = scaled(SETTLED_MS); ;) {
+    for (let remainingMs = scaleTimeout(SETTLE_TIMEOUT_MS); ;) {
       try {
-        return await act(this.#target);
+        return await action(this.#target);
       } catch (error) {
         throwIfCancelled(signal);
-        if (!isPassing(error) || !canRetry() || patienceMs <= 0) throw error;
+        if (!isTransientError(error) || !canRetry() || remainingMs <= 0) throw error;
         step(text('Waiting for the masters of {0}', this.#target.topology.name));
-        const deadline = performance.now() + patienceMs;
+        const deadline = performance.now() + remainingMs;
         await this.#reconnect(deadline);
-        patienceMs = deadline - performance.now();
+        remainingMs = deadline - performance.now();
       }
     }
   }
@@ -89,23 +91,23 @@ export class CurrentMasters {
   async #reconnect(deadline: number): Promise<void> {
     const { monitor, operation } = this.work;
     for (;;) {
-      await rest(RETRY_MS, operation.signal);
+      await cancelableDelay(RETRY_INTERVAL_MS, operation.signal);
       try {
-        const found = await dataMasters(monitor, this.#target.topology.id);
-        const target = openTarget(monitor, found, OWN_CLIENT_NAME);
+        const masters = await findDataMasters(monitor, this.#target.topology.id);
+        const target = openRestoreTarget(monitor, masters, OWN_CLIENT_NAME);
         this.#close();
         this.#target = target;
-        this.#layout = layoutOf(found);
+        this.#layout = layoutOf(masters);
         return;
       } catch (error) {
-        if (!isForeseen(error) || performance.now() > deadline) throw error;
+        if (!isExpectedError(error) || performance.now() > deadline) throw error;
       }
     }
   }
 
   /** @returns the failure if a shard has no master now, or has two */
-  #find(): Promise<DataMasters | Failure> {
-    return dataMasters(this.work.monitor, this.#target.topology.id).catch((error: unknown) => {
+  #findMasters(): Promise<DataMasters | Failure> {
+    return findDataMasters(this.work.monitor, this.#target.topology.id).catch((error: unknown) => {
       if (error instanceof Failure) return error;
       throw error;
     });

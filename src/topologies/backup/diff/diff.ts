@@ -1,6 +1,6 @@
 import type { Application } from '../../../core/application';
 import type { Backup } from '../../../core/model/backup';
-import { assertPossible } from '../../../core/model/conditions';
+import { assertActionPossible } from '../../../core/model/conditions';
 import { formatBytes, formatCount } from '../../../core/model/format';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
@@ -11,7 +11,7 @@ import { runOperation } from '../../run-operation';
 import {
   type BackupDiff,
   type DifferenceKind,
-  findDifferences,
+  findKeyDifferences,
   type KeyDifference,
 } from './find-differences';
 
@@ -23,14 +23,14 @@ export function diffBackup(
   limit: number,
   operation: OperationContext,
 ): Promise<BackupDiff> {
-  assertPossible(topology, 'restore');
-  const shown = { doing: comparingWith(backup, topology), leavesNothing: true };
-  return runOperation(app, topology, shown, operation, (own) =>
-    findDifferences({ monitor: app.monitor, operation: own }, backup, topology.id, limit),
+  assertActionPossible(topology, 'restore');
+  const operationOptions = { doing: describeComparing(backup, topology), leavesNothing: true };
+  return runOperation(app, topology, operationOptions, operation, (context) =>
+    findKeyDifferences({ monitor: app.monitor, operation: context }, backup, topology.id, limit),
   );
 }
 
-export const comparingWith = (backup: Backup, topology: TopologySnapshot): Text =>
+export const describeComparing = (backup: Backup, topology: TopologySnapshot): Text =>
   text('Comparing "{0}" with {1}', backup.name, topology.name);
 
 export const hasDifferences = ({ counts }: BackupDiff): boolean =>
@@ -64,12 +64,12 @@ export function kindHeading(kind: DifferenceKind, { counts, keys }: BackupDiff, 
     unchecked: text('Values not comparable'),
     onlyInTopology: text('Only in {0}', topology),
   }[kind];
-  const listed = keys.filter((key) => key.kind === kind).length;
-  const all = formatCount(counts[kind]);
+  const listedCount = keys.filter((key) => key.kind === kind).length;
+  const total = formatCount(counts[kind]);
   return text(
     '{0} ({1})',
     heading,
-    listed < counts[kind] ? text('{0} of {1}', formatCount(listed), all) : all,
+    listedCount < counts[kind] ? text('{0} of {1}', formatCount(listedCount), total) : total,
   );
 }
 
@@ -78,10 +78,10 @@ export const keyLabel = ({ db, key }: Pick<KeyDifference, 'db' | 'key'>): string
   db === 0 ? shortKey(key) : `[db ${db}] ${shortKey(key)}`;
 
 /** The last time that a Date can hold, in ms since 1970. A key may expire later. */
-const LAST_DATE = 8.64e15;
+const MAX_DATE = 8.64e15;
 
 export const expiryDate = (expiresAt: number): string =>
-  new Date(Math.min(expiresAt, LAST_DATE)).toISOString();
+  new Date(Math.min(expiresAt, MAX_DATE)).toISOString();
 
 /** A value on one line. Undefined stands for one that has gone since it was compared. */
 export function describeValue(value: ValuePreview | undefined): Text {

@@ -1,22 +1,22 @@
 import type { Backup } from '../../../core/model/backup';
 import { ownSlots } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
-import { keysIn } from '../../../core/model/parse/info';
+import { keyCountIn } from '../../../core/model/parse/info';
 import { eachSlot, SLOT_COUNT, type SlotRange } from '../../../core/model/slot-ranges';
-import { type Bytes, slotOf } from '../../../core/model/slots/key-names';
+import { type ByteString, slotOf } from '../../../core/model/slots/key-names';
 import { text } from '../../../core/model/text';
 import { groupBy } from '../../../core/model/util/collections';
-import type { Verdict } from '../../compare-data/compare-keys';
+import type { KeyVerdict } from '../../compare-data/compare-keys';
 import type { DigestLine } from '../../compare-data/key-digests';
-import { existingKeys, type KeyPage, scanPages } from '../../compare-data/key-pages';
-import { infoOf, keyCounts, readingAhead, sum } from '../../compare-data/keyspace';
-import { previewsOf, type ValuePreview } from '../../compare-data/value-previews';
-import { explained, type Work } from '../../nodes/node-handle';
+import { checkKeysExist, type KeyPage, scanPages } from '../../compare-data/key-pages';
+import { forEachWithReadAhead, keyCounts, queryInfo, sum } from '../../compare-data/keyspace';
+import { readValuePreviews, type ValuePreview } from '../../compare-data/value-previews';
+import { type Work, wrapServerError } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
-import { isOneShard } from '../one-shard';
+import { isOneShardBackup } from '../one-shard';
 import type { LoadedServer } from '../restore/loaded-server';
-import { type Master, progressCounter, type RestoreTarget } from '../restore/restore-target';
-import { askOwners, type Comparison, withComparison } from './comparison';
+import { progressCounter, type RestoreTarget, type TargetMaster } from '../restore/restore-target';
+import { type BackupComparison, queryOwners, withBackupComparison } from './comparison';
 
 /** `unchecked`: type and expiry are the same, but equal values of this type may look different, as those of modules do. */
 export const DIFFERENCE_KINDS = ['onlyInBackup', 'different', 'unchecked', 'onlyInTopology'] as const;
@@ -26,7 +26,7 @@ export type DifferenceKind = (typeof DIFFERENCE_KINDS)[number];
 export interface KeyDifference {
   readonly kind: DifferenceKind;
   readonly db: number;
-  readonly key: Bytes;
+  readonly key: ByteString;
   readonly inBackup: ValuePreview | undefined;
   readonly inTopology: ValuePreview | undefined;
   /** Of the topology's value. A restore of this key replaces no other value than that. Undefined if it had none. */
@@ -39,7 +39,7 @@ export interface BackupDiff {
   readonly keys: readonly KeyDifference[];
 }
 
-const KINDS: Readonly<Partial<Record<Verdict, DifferenceKind | 'same'>>> = {
+const KIND_BY_VERDICT: Readonly<Partial<Record<KeyVerdict, DifferenceKind | 'same'>>> = {
   same: 'same',
   missing: 'onlyInBackup',
   different: 'different',
@@ -52,23 +52,23 @@ const KINDS: Readonly<Partial<Record<Verdict, DifferenceKind | 'same'>>> = {
  * @param limit how many keys of each kind are listed; all are counted
  * @throws Failure, Cancelled
  */
-export function findDifferences(
+export function findKeyDifferences(
   work: Work,
   backup: Backup,
   topologyId: string,
   limit: number,
 ): Promise<BackupDiff> {
-  return withComparison(work, backup, topologyId, (comparison) =>
+  return withBackupComparison(work, backup, topologyId, (comparison) =>
     comparison.retry((target) => new DifferenceSearch(work, comparison, target, backup, limit).run()),
   ).catch((error: unknown) => {
-    throw explained(text('"{0}" could not be compared', backup.name), error);
+    throw wrapServerError(text('"{0}" could not be compared', backup.name), error);
   });
 }
 
 const WRITE_COUNTERS = ['rdb_changes_since_last_save', 'rdb_last_save_time', 'master_repl_offset'];
 
 /** Keeps both servers busy while this process handles their replies. */
-const PAGES_AT_ONCE = 3;
+const MAX_CONCURRENT_PAGES = 3;
 
 interface ListedKey extends Pick<KeyDifference, 'kind' | 'db' | 'key'> {
   readonly source: LoadedServer | undefined;
@@ -76,39 +76,42 @@ interface ListedKey extends Pick<KeyDifference, 'kind' | 'db' | 'key'> {
 
 class DifferenceSearch {
   readonly #counts = { same: 0, onlyInBackup: 0, different: 0, unchecked: 0, onlyInTopology: 0 };
-  readonly #listed: ListedKey[] = [];
+  readonly #listedKeys: ListedKey[] = [];
   /** How many keys of the backup the masters were seen to have. */
-  #present = 0;
+  #presentKeyCount = 0;
   /** For each temporary server, a 1 for each slot in which it has keys. */
-  readonly #slots: readonly Uint8Array[];
+  readonly #slotsBySource: readonly Uint8Array[];
 
   constructor(
     private readonly work: Work,
-    private readonly comparison: Comparison,
+    private readonly comparison: BackupComparison,
     private readonly target: RestoreTarget,
     private readonly backup: Backup,
     private readonly limit: number,
   ) {
-    this.#slots = comparison.sources.map(() => new Uint8Array(SLOT_COUNT));
+    this.#slotsBySource = comparison.sources.map(() => new Uint8Array(SLOT_COUNT));
   }
 
   async run(): Promise<BackupDiff> {
     const { sources, masters } = this.comparison;
     const { operation } = this.work;
     const total = formatCount(sum(sources.map(({ keys }) => sum(keys.values()))));
-    const compared = progressCounter(operation, (count) =>
+    const onCompared = progressCounter(operation, (count) =>
       text('Checking keys: {0} of {1}', formatCount(count), total),
     );
-    const before = await this.#readState();
-    await settleAll(sources.map((source, i) => this.#compareSavedKeys(source, i, compared)));
-    const scanned = progressCounter(operation, (count) =>
+    const stateBefore = await this.#readState();
+    await settleAll(sources.map((source, i) => this.#compareBackupKeys(source, i, onCompared)));
+    const onScanned = progressCounter(operation, (count) =>
       text('Looking for keys that the backup lacks: {0} checked', formatCount(count)),
     );
-    const scope = this.#scope();
+    const coveredSlotFlags = this.#coveredSlotFlags();
     // If nobody has written, and all keys of the topology were met, it has no others.
-    const hasNoOthers = this.#present === before.keys && (await this.#readState()).writes === before.writes;
+    const hasNoOthers =
+      this.#presentKeyCount === stateBefore.keys && (await this.#readState()).writes === stateBefore.writes;
     if (!hasNoOthers)
-      await settleAll(this.target.masters.map((master) => this.#findNewKeys(master, scope, scanned)));
+      await settleAll(
+        this.target.masters.map((master) => this.#findNewKeys(master, coveredSlotFlags, onScanned)),
+      );
     const keys = await this.#describeListed();
     await masters.assertUnchanged();
     return { counts: this.#counts, keys };
@@ -116,126 +119,143 @@ class DifferenceSearch {
 
   /** The masters' number of keys, and a text that changes with every write. */
   async #readState(): Promise<{ readonly keys: number; readonly writes: string }> {
-    const infos = await settleAll(this.target.masters.map((master) => infoOf(master)));
+    const infos = await settleAll(this.target.masters.map((master) => queryInfo(master)));
     const writes = infos.flatMap((info) => WRITE_COUNTERS.map((field) => info.get(field))).join();
-    return { keys: sum(infos.map(keysIn)), writes };
+    return { keys: sum(infos.map(keyCountIn)), writes };
   }
 
-  #add(kind: DifferenceKind | 'same', db: number, key: Bytes, source?: LoadedServer): void {
-    if (++this.#counts[kind] <= this.limit && kind !== 'same') this.#listed.push({ kind, db, key, source });
+  #add(kind: DifferenceKind | 'same', db: number, key: ByteString, source?: LoadedServer): void {
+    if (++this.#counts[kind] <= this.limit && kind !== 'same')
+      this.#listedKeys.push({ kind, db, key, source });
   }
 
-  async #compareSavedKeys(
+  async #compareBackupKeys(
     source: LoadedServer,
     index: number,
-    compared: (keys: number) => void,
+    onCompared: (keys: number) => void,
   ): Promise<void> {
     const { comparison, target } = this;
-    const slots = this.#slots[index] ?? [];
+    const slots = this.#slotsBySource[index] ?? [];
     const pages = scanPages(await comparison.sideOf(source), source.keys.keys(), comparison.signal);
-    await readingAhead(
+    await forEachWithReadAhead(
       pages,
       async (page) => {
         const verdicts = await comparison.compare(target, source, page, (count) => {
-          this.#present += count;
+          this.#presentKeyCount += count;
         });
         page.keys.forEach((key, i) => {
           slots[slotOf(key)] = 1;
-          const kind = KINDS[verdicts[i] ?? 'unchecked'];
+          const kind = KIND_BY_VERDICT[verdicts[i] ?? 'unchecked'];
           if (kind) this.#add(kind, page.db, key, source);
         });
-        compared(page.keys.length);
+        onCompared(page.keys.length);
       },
-      PAGES_AT_ONCE,
+      MAX_CONCURRENT_PAGES,
     );
   }
 
   /** A 1 for each slot that the backup covers. Call it once the backup's keys have been read. */
-  #scope(): Uint8Array {
-    if (!isOneShard(this.backup)) return new Uint8Array(SLOT_COUNT).fill(1);
-    const scope = Uint8Array.from(this.#slots[0] ?? []);
-    for (const slot of eachSlot(coveredSlots(this.backup, this.target))) scope[slot] = 1;
-    return scope;
+  #coveredSlotFlags(): Uint8Array {
+    if (!isOneShardBackup(this.backup)) return new Uint8Array(SLOT_COUNT).fill(1);
+    const coveredSlotFlags = Uint8Array.from(this.#slotsBySource[0] ?? []);
+    for (const slot of eachSlot(coveredSlots(this.backup, this.target))) coveredSlotFlags[slot] = 1;
+    return coveredSlotFlags;
   }
 
-  async #findNewKeys(master: Master, scope: Uint8Array, scanned: (keys: number) => void): Promise<void> {
+  async #findNewKeys(
+    master: TargetMaster,
+    coveredSlotFlags: Uint8Array,
+    onScanned: (keys: number) => void,
+  ): Promise<void> {
     const { comparison, target } = this;
     const isCluster = target.topology.shape === 'cluster';
-    if (isCluster && !eachSlot(ownSlots(master.node)).some((slot) => scope[slot] === 1)) return;
+    if (isCluster && !eachSlot(ownSlots(master.node)).some((slot) => coveredSlotFlags[slot] === 1)) return;
     const side = await comparison.sideOf(master);
-    const databases = keyCounts(await infoOf(master, 'keyspace')).keys();
-    await readingAhead(
+    const databases = keyCounts(await queryInfo(master, 'keyspace')).keys();
+    await forEachWithReadAhead(
       scanPages(side, databases, comparison.signal),
       async ({ db, keys }) => {
         // No client sees what a master has left in the slots of another.
-        const visible = keys.filter((key) => scope[slotOf(key)] === 1 && target.ownerOf(key) === master);
-        const unsaved = await this.#withoutSaved({ db, keys: visible });
+        const visible = keys.filter(
+          (key) => coveredSlotFlags[slotOf(key)] === 1 && target.ownerOf(key) === master,
+        );
+        const notInBackup = await this.#withoutBackupKeys({ db, keys: visible });
         // A key that is in neither place by now has expired in both.
-        const exists = await existingKeys(side, { db, keys: unsaved }, isCluster ? 'singly' : 'together');
-        for (const [i, key] of unsaved.entries()) if (exists[i]) this.#add('onlyInTopology', db, key);
-        scanned(keys.length);
+        const exists = await checkKeysExist(
+          side,
+          { db, keys: notInBackup },
+          isCluster ? 'singly' : 'together',
+        );
+        for (const [i, key] of notInBackup.entries()) if (exists[i]) this.#add('onlyInTopology', db, key);
+        onScanned(keys.length);
       },
-      PAGES_AT_ONCE,
+      MAX_CONCURRENT_PAGES,
     );
   }
 
-  async #withoutSaved({ db, keys }: KeyPage): Promise<readonly Bytes[]> {
-    let unsaved = keys;
+  async #withoutBackupKeys({ db, keys }: KeyPage): Promise<readonly ByteString[]> {
+    let notInBackup = keys;
     for (const [i, source] of this.comparison.sources.entries()) {
       if (!source.keys.has(db)) continue;
-      const slots = this.#slots[i] ?? [];
-      const { yes = [], no = [] } = Object.groupBy(unsaved, (key) => (slots[slotOf(key)] ? 'yes' : 'no'));
-      const exists = await existingKeys(await this.comparison.sideOf(source), { db, keys: yes }, 'together');
-      unsaved = no.concat(yes.filter((_, at) => !exists[at]));
+      const slots = this.#slotsBySource[i] ?? [];
+      const { yes = [], no = [] } = Object.groupBy(notInBackup, (key) => (slots[slotOf(key)] ? 'yes' : 'no'));
+      const exists = await checkKeysExist(
+        await this.comparison.sideOf(source),
+        { db, keys: yes },
+        'together',
+      );
+      notInBackup = no.concat(yes.filter((_, index) => !exists[index]));
     }
-    return unsaved;
+    return notInBackup;
   }
 
   async #describeListed(): Promise<KeyDifference[]> {
     const { sources } = this.comparison;
     const groups = groupBy(
-      this.#listed,
+      this.#listedKeys,
       ({ kind, db, source }) => `${kind} ${db} ${source && sources.indexOf(source)}`,
     );
-    const described: KeyDifference[][] = [];
+    const differences: KeyDifference[][] = [];
     for (const group of groups)
-      for (let at = 0; at < group.length; at += PAGE_KEYS)
-        described.push(
+      for (let offset = 0; offset < group.length; offset += KEYS_PER_PAGE)
+        differences.push(
           await this.#describe(
             group[0],
-            group.slice(at, at + PAGE_KEYS).map(({ key }) => key),
+            group.slice(offset, offset + KEYS_PER_PAGE).map(({ key }) => key),
           ),
         );
-    return described.flat().sort(inListOrder);
+    return differences.flat().sort(inListOrder);
   }
 
-  async #describe({ kind, db, source }: ListedKey, keys: readonly Bytes[]): Promise<KeyDifference[]> {
+  async #describe({ kind, db, source }: ListedKey, keys: readonly ByteString[]): Promise<KeyDifference[]> {
     const { comparison, target } = this;
     const page = { db, keys };
     // The fingerprints come first, so that they are never newer than what the user sees.
     const fingerprints =
       kind === 'different' || kind === 'unchecked'
-        ? await askOwners(target, page, (owned) => comparison.fingerprints(owned.master, owned))
+        ? await queryOwners(target, page, (owned) => comparison.fingerprints(owned.master, owned))
         : [];
-    const saved = source ? await previewsOf(await comparison.sideOf(source), page, comparison.signal) : [];
-    const live =
+    const backupPreviews = source
+      ? await readValuePreviews(await comparison.sideOf(source), page, comparison.signal)
+      : [];
+    const livePreviews =
       kind === 'onlyInBackup'
         ? []
-        : await askOwners(target, page, async (owned) =>
-            previewsOf(await comparison.sideOf(owned.master), owned, comparison.signal),
+        : await queryOwners(target, page, async (owned) =>
+            readValuePreviews(await comparison.sideOf(owned.master), owned, comparison.signal),
           );
     return keys.map((key, i) => ({
       kind,
       db,
       key,
-      inBackup: saved[i],
-      inTopology: live[i],
+      inBackup: backupPreviews[i],
+      inTopology: livePreviews[i],
       fingerprint: fingerprints[i],
     }));
   }
 }
 
-const PAGE_KEYS = 1000;
+const KEYS_PER_PAGE = 1000;
 
 const inListOrder = (a: KeyDifference, b: KeyDifference): number =>
   DIFFERENCE_KINDS.indexOf(a.kind) - DIFFERENCE_KINDS.indexOf(b.kind) ||

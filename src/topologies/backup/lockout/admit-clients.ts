@@ -1,28 +1,38 @@
 /** Ends the lockout of a restore (topologies/backup/lockout/lockout.ts), whichever process began it. */
 
 import { posix } from 'node:path';
-import { readFile } from '../../../core/docker/files/files';
+import { readContainerFile } from '../../../core/docker/files/files';
 import { readChangeNotes } from '../../../core/docker/records/change-notes';
-import { parseUsers } from '../../../core/model/config/server-settings';
+import { parseAclList } from '../../../core/model/config/server-settings';
 import { Failure } from '../../../core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
+import { requireContainer } from '../../../core/model/topology';
 import type { EngineAccess } from '../../../core/monitor/roles';
-import type { Command } from '../../../core/redis/reply';
+import type { RedisCommand } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
-import { infoOf, listOf, runIn, type Server, settingOf } from '../../compare-data/keyspace';
-import { admissionCommands, type Users } from './lockout';
+import {
+  type ConnectedServer,
+  queryInfo,
+  querySetting,
+  replyItems,
+  runInDatabase,
+} from '../../compare-data/keyspace';
+import { type AclUsers, admissionCommands } from './lockout';
 
 /** Sends batches one after another. @throws Failure at the first with a rejected command; NoRoute, NoReply */
-export async function runBatches(server: Server, batches: readonly (readonly Command[])[]): Promise<void> {
-  for (const batch of batches) if (batch.length > 0) await runIn(server, 0, batch, timeLimits.stalledReply);
+export async function runBatches(
+  server: ConnectedServer,
+  batches: readonly (readonly RedisCommand[])[],
+): Promise<void> {
+  for (const batch of batches)
+    if (batch.length > 0) await runInDatabase(server, 0, batch, timeLimits.stalledReply);
 }
 
 /** @throws Failure, NoRoute, NoReply */
-export async function usersOf(server: Server): Promise<Users> {
-  const [lines] = await runIn(server, 0, [['ACL', 'LIST']], timeLimits.stalledReply);
-  return parseUsers(listOf(lines).map(String));
+export async function readAclUsers(server: ConnectedServer): Promise<AclUsers> {
+  const [lines] = await runInDatabase(server, 0, [['ACL', 'LIST']], timeLimits.stalledReply);
+  return parseAclList(replyItems(lines).map(String));
 }
 
 /**
@@ -33,24 +43,24 @@ export async function usersOf(server: Server): Promise<Users> {
 export async function admitClients(
   monitor: EngineAccess,
   node: NodeSnapshot,
-  server: Server,
+  server: ConnectedServer,
   loader: string,
 ): Promise<boolean> {
-  const [restore, remove] = admissionCommands(await usersOf(server), loader);
-  const isLocked = remove.length > 0;
-  await runBatches(server, [restore, remove]);
+  const [restoreCommands, removeCommands] = admissionCommands(await readAclUsers(server), loader);
+  const isLocked = removeCommands.length > 0;
+  await runBatches(server, [restoreCommands, removeCommands]);
 
   // A file into which the lockout was saved, as sentinels do in a failover, is rewritten. The others stay untouched,
   // because saving would also make other settings permanent.
   const engine = await monitor.connect();
   const [info, aclFile, folder = '/'] = await Promise.all([
-    infoOf(server, 'server'),
-    settingOf(server, 'aclfile'),
-    settingOf(server, 'dir'),
+    queryInfo(server, 'server'),
+    querySetting(server, 'aclfile'),
+    querySetting(server, 'dir'),
   ]);
   const file = aclFile || info.get('config_file');
   const content = file
-    ? await readFile(engine, containerOf(node).id, posix.resolve(folder, file))
+    ? await readContainerFile(engine, requireContainer(node).id, posix.resolve(folder, file))
     : undefined;
   if (content?.includes(loader))
     await runBatches(server, [[aclFile ? ['ACL', 'SAVE'] : ['CONFIG', 'REWRITE']]]);
@@ -64,7 +74,7 @@ export const isRestoring = async (monitor: EngineAccess, topologyId: string): Pr
       topology === topologyId && creator !== undefined && changes.some(({ kind }) => kind === 'lockout'),
   );
 
-export const lockedOut = (topology: string): Text =>
+export const lockedOutMessage = (topology: string): Text =>
   text('Clients cannot use {0} during a restore', topology);
 
 /** A restore may take far longer than anybody waits for a topology to be ready. @throws Failure */
@@ -73,5 +83,5 @@ export async function refuseWhileRestoring(
   { id, name }: TopologySnapshot,
 ): Promise<void> {
   if (await isRestoring(monitor, id))
-    throw new Failure(lockedOut(name), { next: text('Try again when the restore has finished.') });
+    throw new Failure(lockedOutMessage(name), { next: text('Try again when the restore has finished.') });
 }

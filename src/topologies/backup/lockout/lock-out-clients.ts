@@ -2,30 +2,36 @@
 
 import type { RestoreRecord } from '../../../core/docker/records/restore-records';
 import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
-import { parseUsers, rolesIn } from '../../../core/model/config/server-settings';
-import { errorMessage, warnOf } from '../../../core/model/failure';
-import { changedNode, type LockoutChange } from '../../../core/model/observed/change-note';
-import { addressOf, parseClientList } from '../../../core/model/parse/client-list';
+import { aclRolesIn, parseAclList } from '../../../core/model/config/server-settings';
+import { errorMessage, warnOnError } from '../../../core/model/failure';
+import { type LockoutChange, toChangedNode } from '../../../core/model/observed/change-note';
+import { clientAddressOf, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
-import { infoOf, listOf, runIn, type Server, tryIn } from '../../compare-data/keyspace';
-import { ownConnection } from '../../nodes/node-handle';
+import {
+  type ConnectedServer,
+  queryInfo,
+  replyItems,
+  runInDatabase,
+  tryInDatabase,
+} from '../../compare-data/keyspace';
+import { openDedicatedConnection } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import { noteChanges } from '../../temporary-changes/note-changes';
-import { describeProblems } from '../../temporary-changes/undo-changes';
-import type { Restore } from '../restore/restore-target';
-import { runBatches, usersOf } from './admit-clients';
+import { describeUndoProblems } from '../../temporary-changes/undo-changes';
+import type { RestoreWork } from '../restore/restore-target';
+import { readAclUsers, runBatches } from './admit-clients';
 import {
   admissionCommands,
-  denyingRules,
+  createLoaderUser,
+  denyDataRules,
+  denySaveRules,
   type KnownCommand,
-  type Loader,
+  type LoaderUser,
   lockoutCommands,
-  newLoader,
-  unsavableRules,
 } from './lockout';
 
 /** The nodes that clients must be locked out of, or why that is impossible. */
@@ -41,11 +47,11 @@ export async function planLockout(monitor: ServerAccess, topology: TopologySnaps
   const nodes = topology.nodes.filter(
     ({ answer }) => answer.kind === 'data' || (answer.kind === 'unreachable' && answer.reason === 'loading'),
   );
-  const [loss] = (await settleAll(nodes.map((node) => obstacleOn(monitor, node)))).flat();
+  const [loss] = (await settleAll(nodes.map((node) => findLockoutObstacle(monitor, node)))).flat();
   return loss ? { nodes: [], losses: [loss] } : { nodes, losses: [] };
 }
 
-async function obstacleOn(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<Text[]> {
+async function findLockoutObstacle(monitor: ServerAccess, { id, name }: NodeSnapshot): Promise<Text[]> {
   const replies = await (await monitor.connectionTo(id)).batch(
     [
       ['ACL', 'LIST'],
@@ -57,8 +63,8 @@ async function obstacleOn(monitor: ServerAccess, { id, name }: NodeSnapshot): Pr
     timeLimits.stalledReply,
   );
   const refusal = replies.find((reply) => reply instanceof ServerError && !/modifier/.test(reply.message));
-  const users = parseUsers(Array.isArray(replies[0]) ? replies[0].map(String) : []);
-  const hasRoles = [...users.values()].some((rules) => rolesIn(rules).length > 0);
+  const users = parseAclList(Array.isArray(replies[0]) ? replies[0].map(String) : []);
+  const hasRoles = [...users.values()].some((rules) => aclRolesIn(rules).length > 0);
   if (!refusal && !hasRoles) return [];
   return [
     text(
@@ -69,7 +75,7 @@ async function obstacleOn(monitor: ServerAccess, { id, name }: NodeSnapshot): Pr
   ];
 }
 
-type Lockout = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'>;
+type LockoutOptions = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'>;
 
 /**
  * Runs `act` while only the connections of `to` can read or write. If this process dies, a note lets the next
@@ -78,29 +84,29 @@ type Lockout = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'no
  * @throws what `act` throws; Failure, NoRoute, NoReply
  */
 export async function withLockout<T>(
-  { monitor, to, operation }: Restore,
-  { nodes, source, creator }: Lockout,
-  act: () => Promise<T>,
+  { monitor, to: target, operation }: RestoreWork,
+  { nodes, source, creator }: LockoutOptions,
+  action: () => Promise<T>,
 ): Promise<{ result: T; problems: readonly Text[] }> {
-  if (nodes.length === 0) return { result: await act(), problems: [] };
-  const { topology } = to;
-  const loader = newLoader();
-  const servers = nodes.map((node) => ({ ...node, connection: ownConnection(monitor, node) }));
+  if (nodes.length === 0) return { result: await action(), problems: [] };
+  const { topology } = target;
+  const loader = createLoaderUser();
+  const servers = nodes.map((node) => ({ ...node, connection: openDedicatedConnection(monitor, node) }));
   try {
     const lockouts = nodes.map(
-      (node): LockoutChange => ({ kind: 'lockout', ...changedNode(node), loader: loader.user, source }),
+      (node): LockoutChange => ({ kind: 'lockout', ...toChangedNode(node), loader: loader.user, source }),
     );
     await operation.proveLock?.();
-    const noted = await noteChanges(monitor, lockouts, { creator });
-    const admit = async (): Promise<Text[]> => describeProblems(await noted.undo());
+    const changeNote = await noteChanges(monitor, lockouts, { creator });
+    const admit = async (): Promise<Text[]> => describeUndoProblems(await changeNote.undo());
     const run = async (): Promise<T> => {
       await settleAll(servers.map((server) => lockOut(server, topology, loader)));
-      await to.logIn(loader);
-      return act();
+      await target.logIn(loader);
+      return action();
     };
     const result = await run().catch(async (error: unknown) => {
       const problems = await admit().catch(
-        warnOf(monitor.log, `the lockout of ${topology.name} is still recorded`),
+        warnOnError(monitor.log, `the lockout of ${topology.name} is still recorded`),
       );
       for (const problem of problems ?? []) (operation.onRemark ?? operation.step)(problem);
       throw error;
@@ -112,49 +118,49 @@ export async function withLockout<T>(
 }
 
 async function lockOut(
-  server: Server,
+  server: ConnectedServer,
   { shape }: TopologySnapshot,
-  { user, passwordHash }: Loader,
+  { user, passwordHash }: LoaderUser,
 ): Promise<void> {
   // The restricted rules of an earlier lockout, whose note was deleted, must not be saved as the users' own.
-  await runBatches(server, admissionCommands(await usersOf(server), LOCKOUT_PREFIX));
-  const [[like], users, commands, hasSentinels] = await Promise.all([
-    runIn(server, 0, [['ACL', 'WHOAMI']]),
-    usersOf(server),
-    commandsOf(server),
+  await runBatches(server, admissionCommands(await readAclUsers(server), LOCKOUT_PREFIX));
+  const [[currentUser], users, commands, hasSentinels] = await Promise.all([
+    runInDatabase(server, 0, [['ACL', 'WHOAMI']]),
+    readAclUsers(server),
+    readKnownCommands(server),
     shape === 'sentinel' || mayBeMonitored(server),
   ]);
-  const loader = { name: user, passwordHash, like: String(like) };
-  const denied = [...denyingRules(commands), ...unsavableRules(commands ?? [], hasSentinels)];
+  const loader = { name: user, passwordHash, like: String(currentUser) };
+  const denied = [...denyDataRules(commands), ...denySaveRules(commands ?? [], hasSentinels)];
   await runBatches(server, lockoutCommands(users, loader, denied));
   await disconnectBlocked(server);
 }
 
 /** Sentinels that we do not know of subscribe to this channel too. */
-async function mayBeMonitored(server: Server): Promise<boolean> {
-  const [reply] = await tryIn(server, 0, [['PUBSUB', 'NUMSUB', '__sentinel__:hello']]);
-  return reply instanceof ServerError || Number(listOf(reply)[1]) > 0;
+async function mayBeMonitored(server: ConnectedServer): Promise<boolean> {
+  const [reply] = await tryInDatabase(server, 0, [['PUBSUB', 'NUMSUB', '__sentinel__:hello']]);
+  return reply instanceof ServerError || Number(replyItems(reply)[1]) > 0;
 }
 
-async function commandsOf(server: Server): Promise<KnownCommand[] | undefined> {
-  const [reply] = await tryIn(server, 0, [['COMMAND']]);
+async function readKnownCommands(server: ConnectedServer): Promise<KnownCommand[] | undefined> {
+  const [reply] = await tryInDatabase(server, 0, [['COMMAND']]);
   if (reply instanceof ServerError) return undefined;
-  return listOf(reply)
-    .map(listOf)
+  return replyItems(reply)
+    .map(replyItems)
     .map(([name, , flags, , , , categories, , , subcommands]) => ({
       name: String(name).toLowerCase(),
-      flags: listOf(flags).map(String),
-      categories: listOf(categories).map(String),
-      subcommands: listOf(subcommands).map((one) => String(listOf(one)[0]).toLowerCase()),
+      flags: replyItems(flags).map(String),
+      categories: replyItems(categories).map(String),
+      subcommands: replyItems(subcommands).map((one) => String(replyItems(one)[0]).toLowerCase()),
     }));
 }
 
 /** Before Redis 7.2, a waiting BLPOP is served without another look at the ACL, and would take what is being loaded. */
-async function disconnectBlocked(server: Server): Promise<void> {
-  if ((await infoOf(server, 'clients')).get('blocked_clients') === '0') return;
-  const [list] = await runIn(server, 0, [['CLIENT', 'LIST', 'TYPE', 'normal']]);
+async function disconnectBlocked(server: ConnectedServer): Promise<void> {
+  if ((await queryInfo(server, 'clients')).get('blocked_clients') === '0') return;
+  const [list] = await runInDatabase(server, 0, [['CLIENT', 'LIST', 'TYPE', 'normal']]);
   const blocked = parseClientList(String(list)).filter(
     ({ blocked, command }) => blocked && !command.startsWith('wait'),
   );
-  await runBatches(server, [blocked.map((client) => ['CLIENT', 'KILL', 'ADDR', addressOf(client)])]);
+  await runBatches(server, [blocked.map((client) => ['CLIENT', 'KILL', 'ADDR', clientAddressOf(client)])]);
 }

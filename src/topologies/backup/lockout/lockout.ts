@@ -10,7 +10,7 @@ import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
  */
 
 /** The rules of each user, as ACL LIST has them. */
-export type Users = ReadonlyMap<string, readonly string[]>;
+export type AclUsers = ReadonlyMap<string, readonly string[]>;
 
 /** An entry of the reply to COMMAND. */
 export interface KnownCommand {
@@ -22,7 +22,7 @@ export interface KnownCommand {
 }
 
 /** Not all of @scripting, because sentinels need SCRIPT KILL. */
-const RUNS_CODE = /^(eval(sha)?|fcall)(_ro)?$|^function$/;
+const SCRIPT_COMMAND_PATTERN = /^(eval(sha)?|fcall)(_ro)?$|^function$/;
 
 /** Modules need not put their commands into a category. */
 const isUncategorized = ({ flags, categories }: KnownCommand): boolean =>
@@ -30,11 +30,11 @@ const isUncategorized = ({ flags, categories }: KnownCommand): boolean =>
   !categories.some((category) => category === '@write' || category === '@read');
 
 /** The rules that keep a user from the data. @param commands undefined if the server does not list them */
-export const denyingRules = (commands: readonly KnownCommand[] | undefined): string[] => [
+export const denyDataRules = (commands: readonly KnownCommand[] | undefined): string[] => [
   '-@read',
   '-@write',
   ...(commands
-    ?.filter((command) => RUNS_CODE.test(command.name) || isUncategorized(command))
+    ?.filter((command) => SCRIPT_COMMAND_PATTERN.test(command.name) || isUncategorized(command))
     .map(({ name }) => `-${name}`) ?? ['-@scripting']),
 ];
 
@@ -43,7 +43,7 @@ export const denyingRules = (commands: readonly KnownCommand[] | undefined): str
  * skip parts of its append-only file (core/model/config/acl.ts).
  * @param hasSentinels they send CONFIG REWRITE in one transaction with each change of role, so it has to stay allowed
  */
-export const unsavableRules = (commands: readonly KnownCommand[], hasSentinels: boolean): string[] =>
+export const denySaveRules = (commands: readonly KnownCommand[], hasSentinels: boolean): string[] =>
   commands
     .flatMap(({ subcommands }) => subcommands)
     .filter((name) => name === 'acl|save' || (name === 'config|rewrite' && !hasSentinels))
@@ -72,7 +72,7 @@ const setUser = (name: string, rules: readonly string[]): string[] => ['ACL', 'S
  * @param loader gets the permissions of the user `like`, and no more
  */
 export function lockoutCommands(
-  users: Users,
+  users: AclUsers,
   loader: { readonly name: string; readonly passwordHash: string; readonly like: string },
   denied: readonly string[],
 ): [save: string[][], restrict: string[][]] {
@@ -90,25 +90,28 @@ export function lockoutCommands(
  * The same for ending a lockout. Both are empty if there is none.
  * @param prefix the name of its loader, or {@link LOCKOUT_PREFIX} for any
  */
-export function admissionCommands(users: Users, prefix: string): [restore: string[][], remove: string[][]] {
-  const ours = [...users].filter(([name]) => name.startsWith(prefix));
+export function admissionCommands(
+  users: AclUsers,
+  prefix: string,
+): [restore: string[][], remove: string[][]] {
+  const lockoutUsers = [...users].filter(([name]) => name.startsWith(prefix));
   return [
-    ours.flatMap(([name, rules]) => {
+    lockoutUsers.flatMap(([name, rules]) => {
       const [, user] = /:(.*)/.exec(name) ?? [];
       return user !== undefined && users.has(user) ? [setUser(user, commandRules(rules))] : [];
     }),
-    ours.map(([name]) => ['ACL', 'DELUSER', name]),
+    lockoutUsers.map(([name]) => ['ACL', 'DELUSER', name]),
   ];
 }
 
 /** The temporary user who may read and write while clients are locked out. Only this process knows its password. */
-export interface Loader {
+export interface LoaderUser {
   readonly user: string;
   readonly password: string;
   readonly passwordHash: string;
 }
 
-export function newLoader(): Loader {
+export function createLoaderUser(): LoaderUser {
   const password = randomBytes(24).toString('hex');
   return {
     user: LOCKOUT_PREFIX + randomBytes(4).toString('hex'),

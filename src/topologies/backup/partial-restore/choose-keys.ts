@@ -3,27 +3,27 @@
 import { inspectContainer } from '../../../core/docker/containers/containers';
 import { Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
-import { containerRoomProblem, roomProblem } from '../../../core/model/memory-limits';
-import type { Bytes } from '../../../core/model/slots/key-names';
+import { describeContainerMemoryShortage, describeMemoryShortage } from '../../../core/model/memory-limits';
+import type { ByteString } from '../../../core/model/slots/key-names';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
-import { type DigestLine, digestLine, NO_KEY } from '../../compare-data/key-digests';
+import { type DigestLine, digestLine, NO_KEY_DIGEST } from '../../compare-data/key-digests';
 import {
-  existingKeys,
+  checkKeysExist,
   type KeyPage,
   keyBuffer,
   packStrings,
   scanPages,
   unpackStrings,
 } from '../../compare-data/key-pages';
-import { runIn, type Server, sum } from '../../compare-data/keyspace';
+import { type ConnectedServer, runInDatabase, sum } from '../../compare-data/keyspace';
 import type { Work } from '../../nodes/node-handle';
 import { readMemory } from '../../nodes/node-state';
-import { askOwners, type Comparison } from '../diff/comparison';
+import { type BackupComparison, queryOwners } from '../diff/comparison';
 import type { KeyDifference } from '../diff/find-differences';
 import type { LoadedServer } from '../restore/loaded-server';
-import { type Master, progressCounter, type RestoreTarget } from '../restore/restore-target';
+import { progressCounter, type RestoreTarget, type TargetMaster } from '../restore/restore-target';
 
 /** Which keys of a backup to restore. With both `missing` and `pattern`, only the missing keys that match are added. */
 export interface KeySelection {
@@ -35,7 +35,7 @@ export interface KeySelection {
   readonly listed?: readonly Pick<KeyDifference, 'db' | 'key' | 'fingerprint'>[];
 }
 
-export const ABSENT: DigestLine = digestLine(NO_KEY);
+export const ABSENT_DIGEST: DigestLine = digestLine(NO_KEY_DIGEST);
 
 /** Keys to write. They stay packed, because there may be millions. */
 export class ChosenPage {
@@ -48,12 +48,12 @@ export class ChosenPage {
   constructor(
     readonly source: LoadedServer,
     readonly db: number,
-    chosen: readonly (readonly [key: Bytes, fingerprint: DigestLine])[],
+    entries: readonly (readonly [key: ByteString, fingerprint: DigestLine])[],
   ) {
-    this.#keys = packStrings(chosen.map(([key]) => key));
-    this.#fingerprints = packStrings(chosen.map(([, fingerprint]) => fingerprint));
-    this.count = chosen.length;
-    this.replacements = chosen.filter(([, fingerprint]) => fingerprint !== ABSENT).length;
+    this.#keys = packStrings(entries.map(([key]) => key));
+    this.#fingerprints = packStrings(entries.map(([, fingerprint]) => fingerprint));
+    this.count = entries.length;
+    this.replacements = entries.filter(([, fingerprint]) => fingerprint !== ABSENT_DIGEST).length;
   }
 
   unpack(): KeyPage & { readonly fingerprints: readonly DigestLine[] } {
@@ -69,51 +69,55 @@ export interface ChosenKeys {
   readonly expired: number;
 }
 
-const PAGE_KEYS = 1000;
+const KEYS_PER_PAGE = 1000;
 
 /** @throws Failure if the topology lacks the database of a key; Cancelled */
 export async function chooseKeys(
   { operation }: Work,
-  comparison: Comparison,
+  comparison: BackupComparison,
   { missing, pattern, listed = [] }: KeySelection,
 ): Promise<ChosenKeys> {
   const pages: ChosenPage[] = [];
-  let selected = listed.length;
-  let expired = listed.length;
-  const checked = progressCounter(operation, (count) =>
+  let selectedCount = listed.length;
+  let expiredCount = listed.length;
+  const onChecked = progressCounter(operation, (count) =>
     text('Looking for keys to restore: {0} checked', formatCount(count)),
   );
   for (const source of comparison.sources) {
     const side = await comparison.sideOf(source);
     const databases = missing || pattern !== undefined ? source.keys.keys() : [];
     for await (const page of scanPages(side, databases, operation.signal, pattern)) {
-      const chosen = await comparison.retry(async (target) => {
+      const entries = await comparison.retry(async (target) => {
         await assertDatabase(comparison, page.db);
         return missing
-          ? absentKeys(comparison, target, page)
-          : differingKeys(comparison, target, source, page);
+          ? findAbsentKeys(comparison, target, page)
+          : findDifferingKeys(comparison, target, source, page);
       });
-      pages.push(new ChosenPage(source, page.db, chosen));
-      selected += page.keys.length;
-      checked(page.keys.length);
+      pages.push(new ChosenPage(source, page.db, entries));
+      selectedCount += page.keys.length;
+      onChecked(page.keys.length);
     }
     for (const group of groupBy(listed, ({ db }) => db))
-      for (let at = 0; at < group.length; at += PAGE_KEYS) {
+      for (let offset = 0; offset < group.length; offset += KEYS_PER_PAGE) {
         const { db } = group[0];
-        const some = group.slice(at, at + PAGE_KEYS);
+        const listedPage = group.slice(offset, offset + KEYS_PER_PAGE);
         await assertDatabase(comparison, db);
-        const isHere = await existingKeys(side, { db, keys: some.map(({ key }) => key) }, 'together');
-        const chosen = some
-          .filter((_, i) => isHere[i])
-          .map(({ key, fingerprint = ABSENT }) => [key, fingerprint] as const);
-        pages.push(new ChosenPage(source, db, chosen));
-        expired -= chosen.length;
+        const existsInSource = await checkKeysExist(
+          side,
+          { db, keys: listedPage.map(({ key }) => key) },
+          'together',
+        );
+        const entries = listedPage
+          .filter((_, i) => existsInSource[i])
+          .map(({ key, fingerprint = ABSENT_DIGEST }) => [key, fingerprint] as const);
+        pages.push(new ChosenPage(source, db, entries));
+        expiredCount -= entries.length;
       }
   }
-  return { pages: pages.filter(({ count }) => count > 0), selected, expired };
+  return { pages: pages.filter(({ count }) => count > 0), selected: selectedCount, expired: expiredCount };
 }
 
-async function assertDatabase(comparison: Comparison, db: number): Promise<void> {
+async function assertDatabase(comparison: BackupComparison, db: number): Promise<void> {
   if (await comparison.hasDatabase(db)) return;
   const { name } = comparison.masters.target.topology;
   throw new Failure(text('{0} has no database {1}, but the data has keys in it', name, db), {
@@ -123,34 +127,36 @@ async function assertDatabase(comparison: Comparison, db: number): Promise<void>
   });
 }
 
-async function absentKeys(
-  comparison: Comparison,
+async function findAbsentKeys(
+  comparison: BackupComparison,
   target: RestoreTarget,
   page: KeyPage,
-): Promise<[Bytes, DigestLine][]> {
-  const how = target.topology.shape === 'cluster' ? 'singly' : 'together';
-  const exists = await askOwners(target, page, async (owned) =>
-    existingKeys(await comparison.sideOf(owned.master), owned, how),
+): Promise<[ByteString, DigestLine][]> {
+  const mode = target.topology.shape === 'cluster' ? 'singly' : 'together';
+  const exists = await queryOwners(target, page, async (owned) =>
+    checkKeysExist(await comparison.sideOf(owned.master), owned, mode),
   );
-  return page.keys.filter((_, i) => !exists[i]).map((key) => [key, ABSENT]);
+  return page.keys.filter((_, i) => !exists[i]).map((key) => [key, ABSENT_DIGEST]);
 }
 
-async function differingKeys(
-  comparison: Comparison,
+async function findDifferingKeys(
+  comparison: BackupComparison,
   target: RestoreTarget,
   source: LoadedServer,
   page: KeyPage,
-): Promise<[Bytes, DigestLine][]> {
+): Promise<[ByteString, DigestLine][]> {
   // The fingerprints come first. Otherwise, a client's write after the comparison would pass for the value to replace.
-  const fingerprints = await askOwners(target, page, (owned) => comparison.fingerprints(owned.master, owned));
+  const fingerprints = await queryOwners(target, page, (owned) =>
+    comparison.fingerprints(owned.master, owned),
+  );
   const verdicts = await comparison.compare(target, source, page);
-  return page.keys.flatMap((key, i): [Bytes, DigestLine][] =>
-    verdicts[i] === 'same' || verdicts[i] === 'extra' ? [] : [[key, fingerprints[i] ?? ABSENT]],
+  return page.keys.flatMap((key, i): [ByteString, DigestLine][] =>
+    verdicts[i] === 'same' || verdicts[i] === 'extra' ? [] : [[key, fingerprints[i] ?? ABSENT_DIGEST]],
   );
 }
 
 /** A sentence for each shard that would have to evict or refuse keys to take the chosen ones. @throws Failure, Cancelled */
-export async function roomProblems(
+export async function findMemoryProblems(
   { monitor }: Work,
   target: RestoreTarget,
   pages: readonly ChosenPage[],
@@ -166,18 +172,20 @@ export async function roomProblems(
       })),
     );
     if (memory.limit === 0 && containers.every(({ limit }) => limit === 0)) continue;
-    const bytes = await growthOf(master, target, pages);
+    const bytes = await estimateGrowthBytes(master, target, pages);
     const problem =
-      roomProblem(master.name, memory, bytes) ??
-      containers.flatMap(({ name, limit }) => containerRoomProblem(name, memory, bytes, limit) ?? [])[0];
+      describeMemoryShortage(master.name, memory, bytes) ??
+      containers.flatMap(
+        ({ name, limit }) => describeContainerMemoryShortage(name, memory, bytes, limit) ?? [],
+      )[0];
     if (problem) problems.push(problem);
   }
   return problems;
 }
 
 /** By how many bytes a master's data grows. */
-async function growthOf(
-  master: Master,
+async function estimateGrowthBytes(
+  master: TargetMaster,
   target: RestoreTarget,
   pages: readonly ChosenPage[],
 ): Promise<number> {
@@ -187,10 +195,10 @@ async function growthOf(
     const commands = keys
       .filter((key) => target.ownerOf(key) === master)
       .map((key) => ['MEMORY', 'USAGE', keyBuffer(key)]);
-    const usageOn = async (server: Server, ...options: string[]): Promise<number> =>
+    const usageOn = async (server: ConnectedServer, ...options: string[]): Promise<number> =>
       sum(
         (
-          await runIn(
+          await runInDatabase(
             server,
             db,
             commands.map((command) => [...command, ...options]),

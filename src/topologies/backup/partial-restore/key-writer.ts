@@ -1,27 +1,27 @@
 import { formatCount } from '../../../core/model/format';
-import { evictionReport, type Memory } from '../../../core/model/memory-limits';
+import { describeEvictions, type ServerMemory } from '../../../core/model/memory-limits';
 import { parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { poll } from '../../../core/wait';
 import type { KeyBatch } from '../../compare-data/key-batch';
-import { existingKeys, packStrings } from '../../compare-data/key-pages';
-import { infoOf, type Server, sum, tryIn } from '../../compare-data/keyspace';
-import { isServerTrouble, type Work } from '../../nodes/node-handle';
+import { checkKeysExist, packStrings } from '../../compare-data/key-pages';
+import { type ConnectedServer, queryInfo, sum, tryInDatabase } from '../../compare-data/keyspace';
+import { isServerRequestError, type Work } from '../../nodes/node-handle';
 import { readMemory } from '../../nodes/node-state';
 import { settleAll } from '../../nodes/wait';
-import type { Comparison } from '../diff/comparison';
+import type { BackupComparison } from '../diff/comparison';
 import {
   copyWithProtection,
   hasProtectedKeys,
-  lostProtection,
-  type Send,
+  lostProtectionRemark,
+  type SendBatch,
 } from '../restore/eviction-protection';
-import { unconfirmedReplicas } from '../restore/load-snapshot';
+import { unconfirmedReplicasRemark } from '../restore/load-snapshot';
 import type { LoadedServer } from '../restore/loaded-server';
-import { batchesIn } from '../restore/restore-keys';
-import { type Master, progressCounter, type RestoreTarget } from '../restore/restore-target';
-import { ABSENT, type ChosenPage } from './choose-keys';
+import { readKeyBatches } from '../restore/restore-keys';
+import { progressCounter, type RestoreTarget, type TargetMaster } from '../restore/restore-target';
+import { ABSENT_DIGEST, type ChosenPage } from './choose-keys';
 import { writeUnlessChanged } from './write-unless-changed';
 
 /** The numbers of keys, as they were read back from the masters. */
@@ -39,7 +39,7 @@ export interface WrittenKeys {
 }
 
 /** A place in the replication stream of a shard. */
-interface Position {
+interface StreamPosition {
   readonly replicationId: string;
   readonly offset: number;
 }
@@ -49,23 +49,23 @@ interface PageState {
   readonly page: ChosenPage;
   readonly isWritten: Uint8Array;
   /** Where its master's stream was once the key had been written or skipped. Undefined while it has to be tried. */
-  readonly positions: (Position | undefined)[];
+  readonly positions: (StreamPosition | undefined)[];
 }
 
 /** Enough for a replica that is connected, but not for a full synchronization. In ms. */
-const REPLICAS_MS = 10_000;
+const REPLICA_ACK_TIMEOUT_MS = 10_000;
 
 /** Writes the chosen keys. After a failover, it writes again what the new master had not received. */
 export class KeyWriter {
   readonly total: number;
   readonly #states: readonly PageState[];
   /** By node id, from before the first write. */
-  readonly #memoryBefore = new Map<string, Memory>();
-  #unprotected: Text | undefined;
+  readonly #memoryBefore = new Map<string, ServerMemory>();
+  #lostProtectionRemark: Text | undefined;
 
   constructor(
     private readonly work: Work,
-    private readonly comparison: Comparison,
+    private readonly comparison: BackupComparison,
     pages: readonly ChosenPage[],
   ) {
     this.total = sum(pages.map(({ count }) => count));
@@ -87,32 +87,32 @@ export class KeyWriter {
       await this.#forgetLostWrites(target);
       for (const { node, connection } of target.masters)
         if (!this.#memoryBefore.has(node.id)) this.#memoryBefore.set(node.id, await readMemory(connection));
-      const copied = progressCounter(operation, (count) =>
+      const onCopied = progressCounter(operation, (count) =>
         text('Restoring keys: {0} of {1}', formatCount(count), formatCount(this.total)),
       );
       for (const state of this.#states) {
         await this.#writePage(target, state);
-        copied(state.page.count);
+        onCopied(state.page.count);
       }
       const remarks =
-        this.total === 0 ? [] : await settleAll(target.masters.map((one) => this.#remarksOn(one)));
-      const found = await this.#readBack(target);
+        this.total === 0 ? [] : await settleAll(target.masters.map((one) => this.#waitForReplicas(one)));
+      const result = await this.#verifyWrites(target);
       await this.comparison.masters.assertUnchanged();
-      const unprotected = this.#unprotected ? [this.#unprotected] : [];
-      return { ...found, remarks: [...found.remarks, ...remarks.flat(), ...unprotected] };
+      const protectionRemarks = this.#lostProtectionRemark ? [this.#lostProtectionRemark] : [];
+      return { ...result, remarks: [...result.remarks, ...remarks.flat(), ...protectionRemarks] };
     });
   }
 
   /** Writing the others again would bring back a key that a client has deleted since. */
   async #forgetLostWrites({ masters }: RestoreTarget): Promise<void> {
-    const reached = new Map<string | undefined, number>();
-    for (const info of await settleAll(masters.map((master) => infoOf(master, 'replication')))) {
-      reached.set(info.get('master_replid2'), Number(info.get('second_repl_offset')) - 1);
-      reached.set(info.get('master_replid'), Number(info.get('master_repl_offset')));
+    const offsetByReplicationId = new Map<string | undefined, number>();
+    for (const info of await settleAll(masters.map((master) => queryInfo(master, 'replication')))) {
+      offsetByReplicationId.set(info.get('master_replid2'), Number(info.get('second_repl_offset')) - 1);
+      offsetByReplicationId.set(info.get('master_replid'), Number(info.get('master_repl_offset')));
     }
     for (const { positions, isWritten } of this.#states)
       positions.forEach((position, i) => {
-        if (!position || position.offset <= (reached.get(position.replicationId) ?? -1)) return;
+        if (!position || position.offset <= (offsetByReplicationId.get(position.replicationId) ?? -1)) return;
         positions[i] = undefined;
         isWritten[i] = 0;
       });
@@ -125,49 +125,54 @@ export class KeyWriter {
     const pending = keys.filter((_, i) => positions[i] === undefined);
     if (pending.length === 0) return;
     const indexOf = new Map(keys.map((key, i) => [key, i]));
-    const write = async (master: Master, batch: KeyBatch): Promise<void> => {
+    const write = async (master: TargetMaster, batch: KeyBatch): Promise<void> => {
       const names = batch.keys();
       const indexes = names.map((key) => indexOf.get(key.toString('latin1')) ?? 0);
       await writeUnlessChanged(this.work, this.comparison, {
         source,
         master,
         batch,
-        fingerprints: indexes.map((i) => fingerprints[i] ?? ABSENT),
-        onWritten(at) {
-          isWritten[indexes[at] ?? 0] = 1;
+        fingerprints: indexes.map((i) => fingerprints[i] ?? ABSENT_DIGEST),
+        onWritten(index) {
+          isWritten[indexes[index] ?? 0] = 1;
         },
       });
-      const written = names.filter((_, at) => isWritten[indexes[at] ?? 0]);
-      await this.#protect(source, master, db, written);
-      const position = await positionOf(master);
+      const writtenKeys = names.filter((_, at) => isWritten[indexes[at] ?? 0]);
+      await this.#copyEvictionProtection(source, master, db, writtenKeys);
+      const position = await readStreamPosition(master);
       for (const i of indexes) positions[i] = position;
     };
-    for await (const batch of batchesIn(source, db, packStrings(pending), operation.signal)) {
+    for await (const batch of readKeyBatches(source, db, packStrings(pending), operation.signal)) {
       await operation.proveLock?.();
-      await settleAll(batch.groupBy(target.ownerOf).map(([master, own]) => write(master, own)));
+      await settleAll(batch.groupBy(target.ownerOf).map(([master, ownedKeys]) => write(master, ownedKeys)));
     }
   }
 
-  async #protect(source: LoadedServer, master: Master, db: number, keys: readonly Buffer[]): Promise<void> {
+  async #copyEvictionProtection(
+    source: LoadedServer,
+    master: TargetMaster,
+    db: number,
+    keys: readonly Buffer[],
+  ): Promise<void> {
     if (!(await hasProtectedKeys(source.connection))) return;
     const sendTo =
-      (server: Server): Send =>
+      (server: ConnectedServer): SendBatch =>
       (commands) =>
-        tryIn(server, db, commands);
+        tryInDatabase(server, db, commands);
     await copyWithProtection(
       keys,
       { source: sendTo(source), target: sendTo(master) },
       async () => {},
       (why) => {
-        this.#unprotected ??= lostProtection(master.name, why);
+        this.#lostProtectionRemark ??= lostProtectionRemark(master.name, why);
       },
     );
   }
 
   /** Waits for the master's replicas. WAIT cannot do that, because large keys went over other connections. */
-  async #remarksOn(master: Master): Promise<Text[]> {
+  async #waitForReplicas(master: TargetMaster): Promise<Text[]> {
     const { monitor, operation } = this.work;
-    const { replicationId, offset } = await positionOf(master);
+    const { replicationId, offset } = await readStreamPosition(master);
     const hasReceived = async ({ id }: NodeSnapshot): Promise<boolean> => {
       try {
         const info = parseInfo(String(await (await monitor.connectionTo(id)).run(['INFO', 'replication'])));
@@ -175,44 +180,47 @@ export class KeyWriter {
           info.get('master_replid') === replicationId && Number(info.get('master_repl_offset')) >= offset
         );
       } catch (error) {
-        if (isServerTrouble(error)) return false;
+        if (isServerRequestError(error)) return false;
         throw error;
       }
     };
-    const all = master.replicas.length;
-    const confirmed = await poll(
+    const replicaCount = master.replicas.length;
+    const confirmedCount = await poll(
       async () => sum((await settleAll(master.replicas.map(hasReceived))).map(Number)),
-      (count) => count === all,
-      { timeoutMs: REPLICAS_MS, everyMs: 20, signal: operation.signal },
+      (count) => count === replicaCount,
+      { timeoutMs: REPLICA_ACK_TIMEOUT_MS, everyMs: 20, signal: operation.signal },
     );
-    const before = this.#memoryBefore.get(master.node.id);
-    const evictions = before && evictionReport(master.name, before, await readMemory(master.connection));
+    const memoryBefore = this.#memoryBefore.get(master.node.id);
+    const evictions =
+      memoryBefore && describeEvictions(master.name, memoryBefore, await readMemory(master.connection));
     return [
       ...(evictions ? [evictions] : []),
-      ...(confirmed < all ? [unconfirmedReplicas(master, confirmed, all)] : []),
+      ...(confirmedCount < replicaCount
+        ? [unconfirmedReplicasRemark(master, confirmedCount, replicaCount)]
+        : []),
     ];
   }
 
-  async #readBack(target: RestoreTarget): Promise<WrittenKeys> {
+  async #verifyWrites(target: RestoreTarget): Promise<WrittenKeys> {
     const { comparison } = this;
     const counts = { added: 0, replaced: 0, skipped: 0, changedSince: 0, expired: 0 };
     let unchecked = 0;
-    const checked = progressCounter(this.work.operation, (count) =>
+    const onChecked = progressCounter(this.work.operation, (count) =>
       text('Checking keys: {0} of {1}', formatCount(count), formatCount(this.total)),
     );
     for (const { page, isWritten } of this.#states) {
       const { fingerprints, ...keys } = page.unpack();
       const verdicts = await comparison.compare(target, page.source, keys);
-      const isAlive = await existingKeys(await comparison.sideOf(page.source), keys, 'together');
+      const isAlive = await checkKeysExist(await comparison.sideOf(page.source), keys, 'together');
       for (const [i, verdict] of verdicts.entries()) {
         const isPlausible = verdict === 'unchecked' && isWritten[i] === 1;
         if (isPlausible) unchecked++;
         if (!isAlive[i]) counts.expired++;
         else if (verdict === 'same' || isPlausible)
-          counts[fingerprints[i] === ABSENT ? 'added' : 'replaced']++;
+          counts[fingerprints[i] === ABSENT_DIGEST ? 'added' : 'replaced']++;
         else counts[isWritten[i] ? 'changedSince' : 'skipped']++;
       }
-      checked(page.count);
+      onChecked(page.count);
     }
     const remark = text(
       'For {0} keys with module data types, only the type and expiry could be checked.',
@@ -222,7 +230,7 @@ export class KeyWriter {
   }
 }
 
-async function positionOf(master: Server): Promise<Position> {
-  const info = await infoOf(master, 'replication');
+async function readStreamPosition(master: ConnectedServer): Promise<StreamPosition> {
+  const info = await queryInfo(master, 'replication');
   return { replicationId: info.get('master_replid') ?? '', offset: Number(info.get('master_repl_offset')) };
 }

@@ -1,14 +1,14 @@
 import type { Application } from '../../../core/application';
 import type { Backup } from '../../../core/model/backup';
-import { assertPossible } from '../../../core/model/conditions';
+import { assertActionPossible } from '../../../core/model/conditions';
 import { formatCount } from '../../../core/model/format';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import { queryTopology } from '../../find-topologies';
-import type { Proposal, Question } from '../../proposal';
-import { endedWith, runOperation } from '../../run-operation';
-import { keptAs, withSafetyBackup } from '../backup-layout';
+import type { Confirmation, Proposal } from '../../proposal';
+import { outcomeWithRemarks, runOperation } from '../../run-operation';
+import { describeSafetyBackup, withSafetyBackup } from '../backup-layout';
 import { keyLabel } from '../diff/diff';
 import type { KeySelection } from './choose-keys';
 import {
@@ -25,7 +25,7 @@ export interface KeyRestoreResult extends RestoredKeys {
 
 export interface KeyRestoreProposal extends Proposal<KeyRestoreResult> {
   /** Loads the backup to find the keys that would be written now. Changes nothing. @throws Failure, Cancelled */
-  preview(operation: OperationContext): Promise<Question & { readonly losses: readonly Text[] }>;
+  preview(operation: OperationContext): Promise<Confirmation & { readonly losses: readonly Text[] }>;
 }
 
 /** Plans to bring back some keys of a backup. @throws Failure */
@@ -35,7 +35,7 @@ export async function proposeKeyRestore(
   backup: Backup,
   selection: KeySelection,
 ): Promise<KeyRestoreProposal> {
-  assertPossible(await queryTopology(app, topology.id), 'restore');
+  assertActionPossible(await queryTopology(app, topology.id), 'restore');
   const { missing, pattern, listed = [] } = selection;
   const mayReplace = (pattern !== undefined && !missing) || listed.some(({ fingerprint }) => fingerprint);
   const title = text('Restore keys of "{0}" into {1}?', backup.name, topology.name);
@@ -57,24 +57,25 @@ export async function proposeKeyRestore(
         topology.id,
         selection,
       );
-      const lines = examples.map((one) =>
-        one.replaces ? text('Replace {0}', keyLabel(one)) : text('Add {0}', keyLabel(one)),
+      const lines = examples.map((example) =>
+        example.replaces ? text('Replace {0}', keyLabel(example)) : text('Add {0}', keyLabel(example)),
       );
-      const more = additions + replacements - lines.length;
+      const remainingCount = additions + replacements - lines.length;
       return {
         title,
-        remarks: [describeCounts(additions, replacements), ...remarksFor(replacements > 0)],
-        lines: more > 0 ? [...lines, text('and {0} more', formatCount(more))] : lines,
+        remarks: [describeKeyCounts(additions, replacements), ...remarksFor(replacements > 0)],
+        lines: remainingCount > 0 ? [...lines, text('and {0} more', formatCount(remainingCount))] : lines,
         losses,
       };
     },
   };
 }
 
-export const describeCounts = (additions: number, replacements: number): Text =>
+export const describeKeyCounts = (additions: number, replacements: number): Text =>
   text('Keys to add: {0}; to replace: {1}.', formatCount(additions), formatCount(replacements));
 
-export const restoringKeys = ({ name }: TopologySnapshot): Text => text('Restoring keys into {0}', name);
+export const describeRestoringKeys = ({ name }: TopologySnapshot): Text =>
+  text('Restoring keys into {0}', name);
 
 async function restoreKeysInto(
   app: Application,
@@ -83,29 +84,29 @@ async function restoreKeysInto(
   selection: KeySelection,
   operation: OperationContext,
 ): Promise<KeyRestoreResult> {
-  const { monitor, timeline } = app;
+  const { monitor, activity } = app;
   const progress: KeyRestoreProgress = {};
   try {
     const restored = await runOperation(
       app,
       topology,
-      { doing: restoringKeys(topology), effects: {} },
+      { doing: describeRestoringKeys(topology), effects: {} },
       operation,
-      (own) => restoreSomeKeys({ monitor, operation: own }, backup, topology.id, selection, progress),
+      (context) => restoreSomeKeys({ monitor, operation: context }, backup, topology.id, selection, progress),
     );
-    const ending = endedWith(summaryOf(restored, backup, selection))(remarksOn(restored));
-    const what = withSafetyBackup(ending, restored.safetyBackup);
-    timeline.note(topology.id, { severity: ending.severity, topic: 'data', what, nodes: [] });
+    const outcome = outcomeWithRemarks(summaryOf(restored, backup, selection))(remarksOn(restored));
+    const what = withSafetyBackup(outcome, restored.safetyBackup);
+    activity.addEvent(topology.id, { severity: outcome.severity, topic: 'data', what, nodes: [] });
     return { ...restored, what };
   } catch (error) {
     const what = describeInterruption(backup, progress);
     if (!what) throw error;
-    timeline.note(topology.id, { severity: 'warning', topic: 'data', what, nodes: [] });
+    activity.addEvent(topology.id, { severity: 'warning', topic: 'data', what, nodes: [] });
     (operation.onRemark ?? app.notify)(what);
     throw error;
   } finally {
-    await monitor.relistAfterwards();
-    await monitor.askAll(topology.id);
+    await monitor.relistAfterOperation();
+    await monitor.queryNodes(topology.id);
   }
 }
 
@@ -124,7 +125,7 @@ function summaryOf(
 }
 
 function remarksOn({ skipped, changedSince, expired, remarks }: RestoredKeys): Text[] {
-  const counted: [number, Text][] = [
+  const countedRemarks: [number, Text][] = [
     [skipped, text('Keys that changed meanwhile were left as they are: {0}.', formatCount(skipped))],
     [
       changedSince,
@@ -132,7 +133,7 @@ function remarksOn({ skipped, changedSince, expired, remarks }: RestoredKeys): T
     ],
     [expired, text('Keys that expired meanwhile: {0}.', formatCount(expired))],
   ];
-  return [...counted.flatMap(([count, remark]) => (count > 0 ? [remark] : [])), ...remarks];
+  return [...countedRemarks.flatMap(([count, remark]) => (count > 0 ? [remark] : [])), ...remarks];
 }
 
 /** Undefined if nothing was written. */
@@ -141,10 +142,13 @@ function describeInterruption(
   { written, safetyBackup }: KeyRestoreProgress,
 ): Text | undefined {
   if (written === undefined) return undefined;
-  const stay = text(
+  const message = text(
     'Restoring keys of "{0}" did not finish. Those that were written stay: at least {1}.',
     name,
     formatCount(written),
   );
-  return joinTexts([stay, ...(safetyBackup === undefined ? [] : [keptAs(safetyBackup)])], ' ');
+  return joinTexts(
+    [message, ...(safetyBackup === undefined ? [] : [describeSafetyBackup(safetyBackup)])],
+    ' ',
+  );
 }

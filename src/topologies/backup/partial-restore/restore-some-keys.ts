@@ -4,18 +4,18 @@ import { formatCount } from '../../../core/model/format';
 import { refuseLoss } from '../../../core/model/operation-context';
 import { type Text, text } from '../../../core/model/text';
 import { sum } from '../../compare-data/keyspace';
-import { explained, type Work } from '../../nodes/node-handle';
-import { nameBeforeRestore } from '../backup-layout';
+import { type Work, wrapServerError } from '../../nodes/node-handle';
+import { safetyBackupName } from '../backup-layout';
 import { createBackup } from '../create-backup';
-import { type Comparison, withComparison } from '../diff/comparison';
+import { type BackupComparison, withBackupComparison } from '../diff/comparison';
 import type { KeyDifference } from '../diff/find-differences';
 import {
-  ABSENT,
+  ABSENT_DIGEST,
   type ChosenKeys,
   type ChosenPage,
   chooseKeys,
+  findMemoryProblems,
   type KeySelection,
-  roomProblems,
 } from './choose-keys';
 import { KeyWriter, type WrittenKeys } from './key-writer';
 
@@ -43,7 +43,7 @@ export interface KeyRestoreProgress {
   safetyBackup?: string;
 }
 
-const EXAMPLES = 20;
+const MAX_EXAMPLES = 20;
 
 /** Changes nothing. @throws Failure, Cancelled */
 export function planKeyRestore(
@@ -54,14 +54,14 @@ export function planKeyRestore(
 ): Promise<KeyRestorePlan> {
   return withChosenKeys(work, backup, topologyId, selection, async (_, { pages }, losses) => {
     const replacements = sum(pages.map((page) => page.replacements));
-    const examples = pages.values().flatMap(keysOf).take(EXAMPLES).toArray();
+    const examples = pages.values().flatMap(examplesOf).take(MAX_EXAMPLES).toArray();
     return { additions: sum(pages.map(({ count }) => count)) - replacements, replacements, examples, losses };
   });
 }
 
-function keysOf(page: ChosenPage): KeyRestorePlan['examples'] {
+function examplesOf(page: ChosenPage): KeyRestorePlan['examples'] {
   const { db, keys, fingerprints } = page.unpack();
-  return keys.map((key, i) => ({ db, key, replaces: fingerprints[i] !== ABSENT }));
+  return keys.map((key, i) => ({ db, key, replaces: fingerprints[i] !== ABSENT_DIGEST }));
 }
 
 /**
@@ -87,16 +87,16 @@ export function restoreSomeKeys(
       refuseLoss(operation, losses, text('Raise the memory limit.'));
       if (pages.some(({ replacements }) => replacements > 0)) {
         const { saved } = await listBackups(await monitor.connect(), operation.signal);
-        const name = nameBeforeRestore(comparison.masters.target.topology.name, monitor.now(), saved);
+        const name = safetyBackupName(comparison.masters.target.topology.name, monitor.now(), saved);
         progress.safetyBackup = (await createBackup(monitor, topologyId, name, operation)).name;
       }
       const writer = new KeyWriter(work, comparison, pages);
       operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.total)));
       try {
-        const written = await writer.run();
+        const writtenKeys = await writer.run();
         return {
-          ...written,
-          expired: expired + written.expired,
+          ...writtenKeys,
+          expired: expired + writtenKeys.expired,
           selected,
           safetyBackup: progress.safetyBackup,
         };
@@ -112,16 +112,16 @@ function withChosenKeys<T>(
   backup: Backup,
   topologyId: string,
   selection: KeySelection,
-  act: (comparison: Comparison, chosen: ChosenKeys, losses: readonly Text[]) => Promise<T>,
+  action: (comparison: BackupComparison, chosen: ChosenKeys, losses: readonly Text[]) => Promise<T>,
 ): Promise<T> {
-  return withComparison(work, backup, topologyId, async (comparison) => {
-    const chosen = await chooseKeys(work, comparison, selection);
-    return act(
+  return withBackupComparison(work, backup, topologyId, async (comparison) => {
+    const chosenKeys = await chooseKeys(work, comparison, selection);
+    return action(
       comparison,
-      chosen,
-      await comparison.retry((target) => roomProblems(work, target, chosen.pages)),
+      chosenKeys,
+      await comparison.retry((target) => findMemoryProblems(work, target, chosenKeys.pages)),
     );
   }).catch((error: unknown) => {
-    throw explained(text('{0} was not restored', backup.name), error);
+    throw wrapServerError(text('{0} was not restored', backup.name), error);
   });
 }

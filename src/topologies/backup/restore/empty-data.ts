@@ -1,36 +1,36 @@
 /** Tells without a server whether a snapshot or an append-only file is empty. What is not understood counts as data. */
 
-import { NEVER } from '../../../core/model/operation-context';
-import { type DataFile, measure, readText } from '../data-file';
-import { decodeBeginning } from '../snapshots/decode-snapshot';
+import { NEVER_ABORTED } from '../../../core/model/operation-context';
+import { type LocalDataFile, measureDataFile, readFileStart } from '../data-file';
+import { decodeSnapshotHeader } from '../snapshots/decode-snapshot';
 
 /** Files without keys are tiny, unless commands deleted them. Longer ones are not searched. */
-const MAX_BYTES = 16 * 1024 * 1024;
+const MAX_SCANNED_BYTES = 16 * 1024 * 1024;
 
 /**
  * Whether a server that loads these parts is certain to end up without keys.
  * @throws the errors of the file system, and of a damaged compression
  */
-export async function hasNoKeys(parts: readonly DataFile[]): Promise<boolean> {
+export async function hasNoKeys(parts: readonly LocalDataFile[]): Promise<boolean> {
   const keys = new PossibleKeys();
   for (const part of parts) {
-    const content = await readText(part, MAX_BYTES);
+    const content = await readFileStart(part, MAX_SCANNED_BYTES);
     if (part.hasEnvelope) {
       if (!(await isEmptyWhenDecoded(part, content))) keys.addUnknown();
       continue;
     }
     const start = part.content === 'snapshot' ? endOfEmptySnapshot(content) : 0;
-    if (start === undefined || content.length >= MAX_BYTES || !replay(content, start, keys))
+    if (start === undefined || content.length >= MAX_SCANNED_BYTES || !replay(content, start, keys))
       keys.addUnknown();
   }
   return keys.isEmpty;
 }
 
 /** For a snapshot that Valkey has compressed as a whole. Commands after it count as data. */
-async function isEmptyWhenDecoded(part: DataFile, content: string): Promise<boolean> {
-  const { bytes } = await decodeBeginning(Buffer.from(content, 'latin1'));
+async function isEmptyWhenDecoded(part: LocalDataFile, content: string): Promise<boolean> {
+  const { bytes } = await decodeSnapshotHeader(Buffer.from(content, 'latin1'));
   if (!bytes || endOfEmptySnapshot(bytes.toString('latin1')) === undefined) return false;
-  return (await measure(part, NEVER)).isSnapshot;
+  return (await measureDataFile(part, NEVER_ABORTED)).isSnapshot;
 }
 
 /** Commands that create no key but the one in their first argument. */
@@ -68,27 +68,27 @@ class PossibleKeys {
 
 /** Applies the commands of an append-only file. @returns whether all of it could be read */
 function replay(content: string, start: number, keys: PossibleKeys): boolean {
-  let at = start;
+  let offset = start;
   const read = (pattern: RegExp): string | undefined => {
-    pattern.lastIndex = at;
-    const found = pattern.exec(content);
-    at += found?.[0].length ?? 0;
-    return found?.[1];
+    pattern.lastIndex = offset;
+    const match = pattern.exec(content);
+    offset += match?.[0].length ?? 0;
+    return match?.[1];
   };
-  while (at < content.length) {
+  while (offset < content.length) {
     if (read(/(#TS):\d+\r\n/y)) continue;
     const count = read(/\*(\d+)\r\n/y);
     if (count === undefined) return false;
-    const words: string[] = [];
-    while (words.length < Number(count)) {
+    const args: string[] = [];
+    while (args.length < Number(count)) {
       const length = read(/\$(\d+)\r\n/y);
       if (length === undefined) return false;
-      words.push(content.slice(at, at + Number(length)));
-      at += Number(length) + 2;
+      args.push(content.slice(offset, offset + Number(length)));
+      offset += Number(length) + 2;
     }
-    keys.apply(words);
+    keys.apply(args);
   }
-  return at === content.length;
+  return offset === content.length;
 }
 
 /** From rdb.h: the records that precede the first database, and the end of a snapshot. */
@@ -101,38 +101,38 @@ const CHECKSUM_BYTES = 8;
 
 /** @returns where a snapshot ends, if it has no database */
 function endOfEmptySnapshot(content: string): number | undefined {
-  let at = HEADER_BYTES;
+  let offset = HEADER_BYTES;
   // Past the end, bytes are NaN, which ends every loop.
-  const byte = (): number => content.charCodeAt(at++);
+  const readByte = (): number => content.charCodeAt(offset++);
   const skip = (bytes: number): void => {
-    at += bytes;
+    offset += bytes;
   };
-  const length = (first = byte()): number => {
+  const readLength = (first = readByte()): number => {
     if (first < 0x40) return first;
-    if (first < 0x80) return (first - 0x40) * 256 + byte();
-    return Array.from({ length: first === 0x80 ? 4 : 8 }, byte).reduce((high, low) => high * 256 + low);
+    if (first < 0x80) return (first - 0x40) * 256 + readByte();
+    return Array.from({ length: first === 0x80 ? 4 : 8 }, readByte).reduce((high, low) => high * 256 + low);
   };
   const skipString = (): void => {
-    const first = byte();
+    const first = readByte();
     if (first === 0xc3) {
-      const compressed = length();
-      length();
-      skip(compressed);
-    } else skip(first >= 0xc0 ? 2 ** (first - 0xc0) : length(first));
+      const compressedLength = readLength();
+      readLength();
+      skip(compressedLength);
+    } else skip(first >= 0xc0 ? 2 ** (first - 0xc0) : readLength(first));
   };
   const skipModuleAux = (): void => {
     // The module's id, then typed values.
-    length();
-    for (let type = length(); type > MODULE_OPCODE.end; type = length()) {
+    readLength();
+    for (let type = readLength(); type > MODULE_OPCODE.end; type = readLength()) {
       if (type === MODULE_OPCODE.string) skipString();
       else if (type === MODULE_OPCODE.float) skip(4);
       else if (type === MODULE_OPCODE.double) skip(8);
-      else length();
+      else readLength();
     }
   };
   for (;;) {
-    const opcode = byte();
-    if (opcode === OPCODE.end) return at + CHECKSUM_BYTES;
+    const opcode = readByte();
+    if (opcode === OPCODE.end) return offset + CHECKSUM_BYTES;
     if (opcode === OPCODE.moduleAux) skipModuleAux();
     else if (opcode === OPCODE.function) skipString();
     else if (opcode === OPCODE.aux) {

@@ -5,21 +5,21 @@ import { stageFile } from '../../../core/docker/files/file-streams';
 import { errorMessage, Failure, throwIfCancelled } from '../../../core/model/failure';
 import { LockLost, type OperationContext } from '../../../core/model/operation-context';
 import { text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
+import { requireContainer } from '../../../core/model/topology';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
-import { runIn, settingOf } from '../../compare-data/keyspace';
-import { StartOver } from '../../create/create-topology';
-import { isForeseen } from '../../nodes/node-handle';
+import { querySetting, runInDatabase } from '../../compare-data/keyspace';
+import { CreationRestartNeeded } from '../../create/create-topology';
+import { isExpectedError } from '../../nodes/node-handle';
 import { DUMP_FILE } from '../backup-layout';
-import { measure } from '../data-file';
-import { dataMasters } from '../data-masters';
+import { measureDataFile } from '../data-file';
+import { findDataMasters } from '../data-masters';
 import type { DataSource, FoundData } from '../data-sources';
-import { assertCanDecompress, checkBeginnings, copyIn } from '../import-data';
-import { dumpFileOf, written } from '../snapshots/consistent-save';
-import { loadSnapshot, unconfirmedReplicas } from './load-snapshot';
-import { unfitNodes, unfitServers } from './prepare-loading';
-import type { Restored } from './restore-backup';
-import { type Master, openTarget, type Restore } from './restore-target';
+import { assertCanDecompress, checkSnapshotHeads, uploadSource } from '../import-data';
+import { readDumpFileLocation, waitForSnapshot } from '../snapshots/consistent-save';
+import { loadSnapshot, unconfirmedReplicasRemark } from './load-snapshot';
+import { whyNodesPreventLoading, whyServersPreventLoading } from './prepare-loading';
+import type { RestoreOutcome } from './restore-backup';
+import { openRestoreTarget, type RestoreWork, type TargetMaster } from './restore-target';
 
 /**
  * @returns undefined if the data has to be imported instead; nothing was changed then
@@ -31,9 +31,9 @@ export async function loadSeed(
   { sources, remarks }: FoundData,
   topologyId: string,
   operation: OperationContext,
-): Promise<Restored | undefined> {
-  const to = openTarget(monitor, await dataMasters(monitor, topologyId));
-  const { topology } = to;
+): Promise<RestoreOutcome | undefined> {
+  const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
+  const { topology } = target;
   const decline = (why: string): undefined => {
     monitor.log.info(`${topology.name}: importing the seed instead of loading it directly: ${why}`);
   };
@@ -42,69 +42,81 @@ export async function loadSeed(
     const [file, ...others] = sources.flatMap(({ parts }) => parts);
     if (!source || !file || others.length > 0) return decline('it has several files');
     if (topology.shape === 'cluster') return decline('keys have to be distributed');
-    const [master] = to.masters;
+    const [master] = target.masters;
     assertCanDecompress([master.node], sources);
     const causeOf = (error: unknown): string => {
       throwIfCancelled(operation.signal);
-      if (error instanceof LockLost || !isForeseen(error)) throw error;
+      if (error instanceof LockLost || !isExpectedError(error)) throw error;
       return errorMessage(error);
     };
     const obstacle =
-      unfitNodes(topology.nodes) ??
-      (await unfitServers(monitor, master).catch(causeOf)) ??
-      (await unfitSettings(monitor, master).catch(causeOf));
+      whyNodesPreventLoading(topology.nodes) ??
+      (await whyServersPreventLoading(monitor, master).catch(causeOf)) ??
+      (await whySettingsPreventLoading(monitor, master).catch(causeOf));
     if (obstacle) return decline(obstacle);
-    await checkBeginnings(await monitor.connect(), [master.node], sources, operation.signal);
+    await checkSnapshotHeads(await monitor.connect(), [master.node], sources, operation.signal);
     if (file.isCompressed) operation.step(text('Unpacking {0}', source.name));
-    const { bytes, isSnapshot, hasChecksum } = await measure(file, operation.signal);
+    const { bytes, isSnapshot, hasChecksum } = await measureDataFile(file, operation.signal);
     if (!isSnapshot || !hasChecksum) return decline('it is not a snapshot with a checksum');
 
-    const counts = await load({ monitor, to, operation }, source, bytes).catch((error: unknown) => {
-      throw new StartOver(text('{0} was not restored', source.name), { why: causeOf(error), cause: error });
-    });
-    await monitor.askAll(topologyId);
+    const counts = await loadIntoMaster({ monitor, to: target, operation }, source, bytes).catch(
+      (error: unknown) => {
+        throw new CreationRestartNeeded(text('{0} was not restored', source.name), {
+          why: causeOf(error),
+          cause: error,
+        });
+      },
+    );
+    await monitor.queryNodes(topologyId);
     return { ...counts, ...(remarks.length > 0 && { remarks }) };
   } finally {
-    to.close();
+    target.close();
   }
 }
 
 /** Only a temporary server can tell beforehand whether the data fits. All containers of a new topology have one limit. */
-async function unfitSettings(monitor: EngineAccess, master: Master): Promise<string | undefined> {
-  const { HostConfig } = await inspectContainer(await monitor.connect(), containerOf(master.node).id);
-  if (HostConfig.Memory || (await settingOf(master, 'maxmemory')) !== '0') return 'memory is limited';
-  return (await settingOf(master, 'rdbchecksum')) === 'yes' ? undefined : 'the master ignores checksums';
+async function whySettingsPreventLoading(
+  monitor: EngineAccess,
+  master: TargetMaster,
+): Promise<string | undefined> {
+  const { HostConfig } = await inspectContainer(await monitor.connect(), requireContainer(master.node).id);
+  if (HostConfig.Memory || (await querySetting(master, 'maxmemory')) !== '0') return 'memory is limited';
+  return (await querySetting(master, 'rdbchecksum')) === 'yes' ? undefined : 'the master ignores checksums';
 }
 
-async function load(
-  { monitor, to, operation }: Restore,
+async function loadIntoMaster(
+  { monitor, to: target, operation }: RestoreWork,
   source: DataSource,
   bytes: number,
-): Promise<Restored> {
-  const [master] = to.masters;
+): Promise<RestoreOutcome> {
+  const [master] = target.masters;
   const { signal } = operation;
   const engine = await monitor.connect();
-  const container = containerOf(master.node).id;
-  const dumpFile = await dumpFileOf(master);
+  const container = requireContainer(master.node).id;
+  const dumpFile = await readDumpFileLocation(master);
   const file = await stageFile(
     engine,
     {
       name: DUMP_FILE,
       copyTo: (folder) =>
-        copyIn(engine, container, source, { path: `${folder}/${DUMP_FILE}`, bytes }, operation),
+        uploadSource(engine, container, source, { path: `${folder}/${DUMP_FILE}`, bytes }, operation),
     },
-    { container, path: `${dumpFile.folder}/${dumpFile.file}`, stays: dumpFile.itsOwn },
+    { container, path: `${dumpFile.folder}/${dumpFile.file}`, stays: dumpFile.hasSavePoints },
     signal,
   );
   try {
     const staged = { master, file, dumpFile, compresses: false };
-    const { counts, replicas, synchronized } = await loadSnapshot({ monitor, operation }, staged, true);
+    const { counts, replicas, synchronizedCount } = await loadSnapshot({ monitor, operation }, staged, true);
     if (!counts) throw new Failure(text('The backup could not be read'), { why: 'the master saved over it' });
-    if (synchronized < replicas) throw new Failure(unconfirmedReplicas(master, synchronized, replicas));
+    if (synchronizedCount < replicas)
+      throw new Failure(unconfirmedReplicasRemark(master, synchronizedCount, replicas));
     // The file has another server's replication id, which a restart would adopt. A synchronization has replaced it.
-    if (dumpFile.itsOwn && (replicas === 0 || (await settingOf(master, 'repl-diskless-sync')) !== 'no')) {
-      await runIn(master, 0, [['BGSAVE']]);
-      await written(master, signal);
+    if (
+      dumpFile.hasSavePoints &&
+      (replicas === 0 || (await querySetting(master, 'repl-diskless-sync')) !== 'no')
+    ) {
+      await runInDatabase(master, 0, [['BGSAVE']]);
+      await waitForSnapshot(master, signal);
     }
     return counts;
   } finally {

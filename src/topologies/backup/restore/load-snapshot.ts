@@ -1,39 +1,50 @@
 /** Makes a running master load its snapshot file. Unlike a restart, that keeps its role, clients, users and settings. */
 
 import type { StagedFile } from '../../../core/docker/files/file-streams';
-import { errorMessage, Failure, throwIfCancelled, warnOf } from '../../../core/model/failure';
-import { keysIn, parseInfo } from '../../../core/model/parse/info';
+import { errorMessage, Failure, throwIfCancelled, warnOnError } from '../../../core/model/failure';
+import { keyCountIn, parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf } from '../../../core/model/topology';
+import { requireContainer } from '../../../core/model/topology';
 import type { ServerAccess, TopologyReader } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
-import { rest } from '../../../core/wait';
-import { infoOf, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
-import { ownConnection, targetOf, type Work } from '../../nodes/node-handle';
+import { cancelableDelay } from '../../../core/wait';
+import {
+  type ConnectedServer,
+  queryInfo,
+  querySetting,
+  runInDatabase,
+  tryInDatabase,
+} from '../../compare-data/keyspace';
+import { openDedicatedConnection, targetOf, type Work } from '../../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
-import { LOADED_MS } from '../../servers/temporary-server';
-import { changeSettings } from '../../temporary-changes/note-changes';
-import { type DumpFile, idle, isSaving, tidy } from '../snapshots/consistent-save';
-import type { Master } from './restore-target';
+import { DATA_LOAD_TIMEOUT_MS } from '../../servers/temporary-server';
+import { changeSettingsTemporarily } from '../../temporary-changes/note-changes';
+import {
+  type DumpFile,
+  isSaving,
+  removeUnwantedSnapshot,
+  waitUntilNotSaving,
+} from '../snapshots/consistent-save';
+import type { TargetMaster } from './restore-target';
 
 /** How long replicas may take to receive the last writes, or to begin a synchronization, in ms. */
-export const REPLICAS_MS = 30_000;
+export const REPLICA_SYNC_TIMEOUT_MS = 30_000;
 
 /** A snapshot that waits in its master's folder. */
 export interface StagedSnapshot {
-  readonly master: Master;
+  readonly master: TargetMaster;
   readonly file: StagedFile;
   readonly dumpFile: DumpFile;
   /** Whether the shard's nodes go on compressing snapshots during the restore. */
   readonly compresses: boolean;
 }
 
-export interface LoadedShard extends Pick<Reloaded, 'counts'> {
-  readonly master: Master;
+export interface LoadedShard extends Pick<ReloadResult, 'counts'> {
+  readonly master: TargetMaster;
   /** The number of its replicas, and of those that have loaded and stored the data. */
   readonly replicas: number;
-  readonly synchronized: number;
+  readonly synchronizedCount: number;
 }
 
 /**
@@ -51,47 +62,59 @@ export async function loadSnapshot(
   const { master, file, dumpFile } = shard;
   const replicas = master.replicas.map((node) => ({
     name: node.name,
-    connection: ownConnection(monitor, node),
+    connection: openDedicatedConnection(monitor, node),
   }));
   // Only speed and the size of files depend on this, so the errors of a node are just logged.
-  await using _ = await changeSettings(
+  await using _ = await changeSettingsTemporarily(
     monitor,
     shard.compresses ? [] : [master.node, ...master.replicas],
     { rdbcompression: 'no' },
-    ({ name }, error) => warnOf(monitor.log, `${name}: rdbcompression was not set`)(error),
+    ({ name }, error) => warnOnError(monitor.log, `${name}: rdbcompression was not set`)(error),
   );
   try {
     operation.step(text('{0} is loading its snapshot', master.name));
-    const loaded = await reload(work, master, file.install, isExpendable);
+    const reloadResult = await reloadSnapshot(work, master, file.install, isExpendable);
     if (isExpendable) await rewriteAfterSync(master, replicas.length, operation.signal);
-    const { history } = loaded;
-    const following = settleAll(replicas.map((replica) => follows(monitor, replica, master, history)));
+    const { replicationId } = reloadResult;
+    const replicaSyncs = settleAll(
+      replicas.map((replica) => waitForReplicaSync(monitor, replica, master, replicationId)),
+    );
     operation.step(text('Waiting for the nodes to store the data'));
-    await Promise.allSettled([following]);
+    await Promise.allSettled([replicaSyncs]);
     // Also after a failure or cancellation: the synchronization has left a snapshot of the new data.
     await operation.proveLock?.();
-    await tidy(await monitor.connect(), containerOf(master.node).id, master, dumpFile, monitor.log);
-    await following;
-    await rewritten(master, operation.signal);
-    historyOf(master, await infoOf(master, 'replication'), history);
+    await removeUnwantedSnapshot(
+      await monitor.connect(),
+      requireContainer(master.node).id,
+      master,
+      dumpFile,
+      monitor.log,
+    );
+    await replicaSyncs;
+    await waitForAofRewrite(master, operation.signal);
+    requireMasterReplicationId(master, await queryInfo(master, 'replication'), replicationId);
 
     throwIfCancelled(operation.signal);
     return {
       master,
-      counts: loaded.counts,
+      counts: reloadResult.counts,
       replicas: replicas.length,
-      synchronized: (await following).filter(Boolean).length,
+      synchronizedCount: (await replicaSyncs).filter(Boolean).length,
     };
   } finally {
     for (const { connection } of replicas) connection.close();
   }
 }
 
-export const unconfirmedReplicas = ({ name }: Server, confirmed: number, all: number): Text =>
+export const unconfirmedReplicasRemark = (
+  { name }: ConnectedServer,
+  confirmed: number,
+  total: number,
+): Text =>
   text(
     'Only {0} of the {1} replicas of {2} have confirmed that they received the data.',
     confirmed,
-    all,
+    total,
     name,
   );
 
@@ -100,28 +123,28 @@ export const unconfirmedReplicas = ({ name }: Server, confirmed: number, all: nu
  * @returns false if it stops working on that
  * @throws Failure if the master has been replaced or restarted
  */
-async function follows(
+async function waitForReplicaSync(
   { log }: Pick<TopologyReader, 'log'>,
-  replica: Server,
-  master: Server,
-  history: string,
+  replica: ConnectedServer,
+  master: ConnectedServer,
+  replicationId: string,
 ): Promise<boolean> {
-  const end = performance.now() + LOADED_MS;
+  const deadline = performance.now() + DATA_LOAD_TIMEOUT_MS;
   let activeAt = performance.now();
   let why = 'it did not finish in time';
-  while (performance.now() < Math.min(end, activeAt + REPLICAS_MS)) {
-    const ofMaster = await infoOf(master);
-    historyOf(master, ofMaster, history);
+  while (performance.now() < Math.min(deadline, activeAt + REPLICA_SYNC_TIMEOUT_MS)) {
+    const masterInfo = await queryInfo(master);
+    requireMasterReplicationId(master, masterInfo, replicationId);
     try {
-      const info = parseInfo(String(await replica.connection.run(['INFO'], REPLICAS_MS)));
-      const hasData = info.get('master_replid') === history && info.get('master_link_status') === 'up';
+      const info = parseInfo(String(await replica.connection.run(['INFO'], REPLICA_SYNC_TIMEOUT_MS)));
+      const hasData = info.get('master_replid') === replicationId && info.get('master_link_status') === 'up';
       if (hasData && (hasFailedRewrite(info) || !isSaving(info))) return !hasFailedRewrite(info);
-      if (info.get('master_sync_in_progress') === '1' || isSaving(info) || isSaving(ofMaster))
+      if (info.get('master_sync_in_progress') === '1' || isSaving(info) || isSaving(masterInfo))
         activeAt = performance.now();
     } catch (error) {
       why = errorMessage(error);
     }
-    await rest(100);
+    await cancelableDelay(100);
   }
   log.warn(`${replica.name} has not synchronized: ${why}`);
   return false;
@@ -131,19 +154,21 @@ async function follows(
  * Connects from inside the container, as `enable-debug-command local` requires. Not as the loader of a lockout: deleting
  * that user would drop the commands that wait behind a reload.
  */
-async function locally<T>(
+async function withLocalConnection<T>(
   monitor: ServerAccess,
-  { name, node }: Master,
-  act: (server: Server) => Promise<T>,
+  { name, node }: TargetMaster,
+  action: (server: ConnectedServer) => Promise<T>,
 ): Promise<T> {
   const target = targetOf(monitor, node);
   using connection = new NodeConnection({ ...target, address: undefined, published: undefined });
-  return await act({ name, connection });
+  return await action({ name, connection });
 }
 
-export async function allowsDebug(monitor: ServerAccess, master: Master): Promise<boolean> {
+export async function allowsDebug(monitor: ServerAccess, master: TargetMaster): Promise<boolean> {
   try {
-    const [help] = await locally(monitor, master, (server) => tryIn(server, 0, [['DEBUG', 'HELP']]));
+    const [help] = await withLocalConnection(monitor, master, (server) =>
+      tryInDatabase(server, 0, [['DEBUG', 'HELP']]),
+    );
     return Array.isArray(help);
   } catch (error) {
     // It does not listen on its loopback address.
@@ -155,9 +180,9 @@ export async function allowsDebug(monitor: ServerAccess, master: Master): Promis
 /** Not all versions count a snapshot that is saved in the foreground. */
 const SAVE_FIELDS = ['rdb_saves', 'rdb_last_save_time'];
 
-interface Reloaded {
+interface ReloadResult {
   /** The master's new replication id. */
-  readonly history: string;
+  readonly replicationId: string;
   /**
    * The keys that it had right after loading, and those in the file that had expired. Undefined if it may have replaced the
    * file by a snapshot of its own, or does not verify checksums.
@@ -172,22 +197,22 @@ interface Reloaded {
  * @param isExpendable lets replicas synchronize first, and leaves the rewrite to {@link rewriteAfterSync}
  * @throws Failure, Cancelled
  */
-export function reload(
+export function reloadSnapshot(
   { monitor, operation: { signal, proveLock } }: Work,
-  master: Master,
+  master: TargetMaster,
   putFile: () => Promise<void>,
   isExpendable = false,
-): Promise<Reloaded> {
-  return locally(monitor, master, async (server) => {
-    const verifies = (await settingOf(server, 'rdbchecksum')) === 'yes';
-    await idle(master, signal);
-    const before = await infoOf(server, 'persistence');
+): Promise<ReloadResult> {
+  return withLocalConnection(monitor, master, async (server) => {
+    const verifiesChecksum = (await querySetting(server, 'rdbchecksum')) === 'yes';
+    await waitUntilNotSaving(master, signal);
+    const before = await queryInfo(server, 'persistence');
     const hasAof = before.get('aof_enabled') === '1';
     await proveLock?.();
     await putFile();
     await proveLock?.();
     // As the loader, which fails if clients have been let in again.
-    historyOf(master, await infoOf(master, 'replication'));
+    requireMasterReplicationId(master, await queryInfo(master, 'replication'));
     const commands = [
       // First, so that a master that is replaced while it loads cannot continue its successor's history.
       ['DEBUG', 'CHANGE-REPL-ID'],
@@ -196,11 +221,14 @@ export function reload(
       ...(hasAof && !isExpendable ? [['BGREWRITEAOF']] : []),
       ['INFO'],
     ];
-    const after = parseInfo(String((await runIn(server, 0, commands, LOADED_MS)).at(-1)));
+    const after = parseInfo(String((await runInDatabase(server, 0, commands, DATA_LOAD_TIMEOUT_MS)).at(-1)));
     const isUntouched =
       !isSaving(before) && SAVE_FIELDS.every((field) => before.get(field) === after.get(field));
-    const counts = { keys: keysIn(after), expired: Number(after.get('rdb_last_load_keys_expired')) };
-    return { history: historyOf(master, after), counts: verifies && isUntouched ? counts : undefined };
+    const counts = { keys: keyCountIn(after), expired: Number(after.get('rdb_last_load_keys_expired')) };
+    return {
+      replicationId: requireMasterReplicationId(master, after),
+      counts: verifiesChecksum && isUntouched ? counts : undefined,
+    };
   });
 }
 
@@ -209,37 +237,45 @@ export function reload(
  * @param expected the id that it has unless it has restarted, or was a replica for a while
  * @throws Failure if it has another id or role
  */
-function historyOf({ name }: Server, info: ReadonlyMap<string, string>, expected?: string): string {
+function requireMasterReplicationId(
+  { name }: ConnectedServer,
+  info: ReadonlyMap<string, string>,
+  expected?: string,
+): string {
   const id = info.get('master_replid') ?? '';
   if (info.get('role') === 'master' && id === (expected ?? id)) return id;
-  throw noLongerMaster(name);
+  throw noLongerMasterFailure(name);
 }
 
-export const noLongerMaster = (name: string): Failure =>
+export const noLongerMasterFailure = (name: string): Failure =>
   new Failure(text('{0} stopped being master during the restore', name), { remedies: ['retry'] });
 
 /**
  * A server saves one file at a time. If the replicas' snapshot comes first, they load it during the rewrite.
  * @throws Failure, Cancelled
  */
-async function rewriteAfterSync(master: Server, replicas: number, signal: AbortSignal): Promise<void> {
+async function rewriteAfterSync(
+  master: ConnectedServer,
+  replicaCount: number,
+  signal: AbortSignal,
+): Promise<void> {
   const info = await waitUntil(
     text('Waiting for the nodes to store the data'),
     async () => {
-      const now = await infoOf(master);
-      return Number(now.get('connected_slaves')) >= replicas
-        ? now
+      const currentInfo = await queryInfo(master);
+      return Number(currentInfo.get('connected_slaves')) >= replicaCount
+        ? currentInfo
         : new NotYet('a replica has not reconnected');
     },
-    { signal, timeoutMs: REPLICAS_MS, everyMs: 10 },
+    { signal, timeoutMs: REPLICA_SYNC_TIMEOUT_MS, everyMs: 10 },
   );
-  if (info.get('aof_enabled') === '1') await runIn(master, 0, [['BGREWRITEAOF']]);
+  if (info.get('aof_enabled') === '1') await runInDatabase(master, 0, [['BGREWRITEAOF']]);
 }
 
 /** Waits until what was reloaded is in the append-only file, if there is one. @throws Failure, Cancelled */
-export async function rewritten(master: Server, signal: AbortSignal): Promise<void> {
-  await idle(master, signal);
-  if (!hasFailedRewrite(await infoOf(master, 'persistence'))) return;
+export async function waitForAofRewrite(master: ConnectedServer, signal: AbortSignal): Promise<void> {
+  await waitUntilNotSaving(master, signal);
+  if (!hasFailedRewrite(await queryInfo(master, 'persistence'))) return;
   throw new Failure(text('{0} could not write its snapshot', master.name), {
     why: 'aof_last_bgrewrite_status:err',
     next: text('A full disk is the usual cause. The node’s log has the exact error.'),

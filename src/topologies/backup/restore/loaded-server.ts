@@ -1,44 +1,48 @@
 import type { Engine } from '../../../core/docker/engine';
-import { putFiles, readFile } from '../../../core/docker/files/files';
+import { putFiles, readContainerFile } from '../../../core/docker/files/files';
 import type { BackupShard } from '../../../core/model/backup';
 import { errorMessage, Failure } from '../../../core/model/failure';
-import { memoryOf } from '../../../core/model/memory-limits';
+import { parseServerMemory } from '../../../core/model/memory-limits';
 import { parseInfo } from '../../../core/model/parse/info';
-import { configWord, shellWord } from '../../../core/model/quoting';
-import { loadFailure } from '../../../core/model/rdb/load-failure';
+import { quoteConfigArg, quoteShellArg } from '../../../core/model/quoting';
+import { snapshotLoadFailure } from '../../../core/model/rdb/load-failure';
 import { type Text, text } from '../../../core/model/text';
-import { deleteKeys, keyCounts, runIn } from '../../compare-data/keyspace';
+import { deleteKeys, keyCounts, runInDatabase } from '../../compare-data/keyspace';
 import { generatePassword } from '../../create/new-secrets';
 import { NotYet, waitUntil } from '../../nodes/wait';
-import { serverVersionOf } from '../../servers/inspect-image';
-import { LOADED_MS, startTemporaryServer, type TemporaryServer } from '../../servers/temporary-server';
+import { readServerVersion } from '../../servers/inspect-image';
+import {
+  DATA_LOAD_TIMEOUT_MS,
+  startTemporaryServer,
+  type TemporaryServer,
+} from '../../servers/temporary-server';
 import {
   APPEND_ONLY_FILE,
-  backupVolume,
+  BACKUP_MOUNT_DIR,
+  backupVolumeName,
   DUMP_FILE,
-  SAVED_DIR,
-  type Snapshots,
+  type SnapshotFiles,
   shardPath,
 } from '../backup-layout';
-import { assertVolume } from '../backup-volume';
-import { REPLAY_LINES, replayFailure, replayLosses } from '../snapshots/replay';
-import type { Module } from './modules';
+import { assertBackupVolumeExists } from '../backup-volume';
+import { AOF_REPLAY_CONFIG, replayFailure, replayLosses } from '../snapshots/replay';
+import type { LoadedModule } from './modules';
 import { argumentsForDump } from './time-series';
 
-const CONFIG = 'saved-data.conf';
+const CONFIG_FILE = 'saved-data.conf';
 
 /** The server's folder. It has a link to the snapshot, which SAVE replaces without touching the backup. */
 const WORK_DIR = '/loaded';
 
-export const SAVED_SNAPSHOT = `${WORK_DIR}/${DUMP_FILE}`;
+export const LOADED_SNAPSHOT_PATH = `${WORK_DIR}/${DUMP_FILE}`;
 
 /** More than servers in use have; databases without keys cost next to nothing. */
-export const DATABASES = 1024;
+export const DATABASE_COUNT = 1024;
 
 /** What a temporary server runs. Without a module, its data types cannot be read. */
-export interface Software {
+export interface ServerSoftware {
   readonly image: string;
-  readonly modules: readonly Module[];
+  readonly modules: readonly LoadedModule[];
 }
 
 /** A temporary server that has loaded a snapshot, for reading from. */
@@ -64,7 +68,7 @@ export interface LoadedServer extends TemporaryServer {
  */
 async function loadShard(
   engine: Engine,
-  software: Software,
+  software: ServerSoftware,
   volume: string,
   shard: BackupShard,
   index: number,
@@ -72,44 +76,46 @@ async function loadShard(
 ): Promise<LoadedServer> {
   const { image, modules } = software;
   const loadAgain = (): Promise<LoadedServer> => loadShard(engine, software, volume, shard, index, signal);
-  const { product } = await serverVersionOf(engine, image, signal);
+  const { product } = await readServerVersion(engine, image, signal);
   const password = generatePassword();
-  const isLog = shard.file === APPEND_ONLY_FILE;
-  const file = shellWord(shardPath(shard, index));
+  const isAof = shard.file === APPEND_ONLY_FILE;
+  const file = quoteShellArg(shardPath(shard, index));
   // A server writes to its append-only file.
-  const provide = isLog ? `cp ${file} ${WORK_DIR}` : `ln -s ${file} ${WORK_DIR}/${DUMP_FILE}`;
-  const conf = { path: CONFIG, mode: 0o600, uid: 0, gid: 0 };
+  const provideFileCommand = isAof ? `cp ${file} ${WORK_DIR}` : `ln -s ${file} ${WORK_DIR}/${DUMP_FILE}`;
+  const conf = { path: CONFIG_FILE, mode: 0o600, uid: 0, gid: 0 };
   const options = {
     name: shard.node,
     image,
-    volume: { name: volume, target: SAVED_DIR, readOnly: true },
+    volume: { name: volume, target: BACKUP_MOUNT_DIR, readOnly: true },
     // Without its file, a server would start empty.
-    setup: `ls ${file} && mkdir ${WORK_DIR} && ${provide}`,
-    command: `${product}-server /${CONFIG}`,
+    setup: `ls ${file} && mkdir ${WORK_DIR} && ${provideFileCommand}`,
+    command: `${product}-server /${CONFIG_FILE}`,
     waitingFor: text('Loading the backup of {0}', shard.node),
     fill: (id: string, port: number) =>
-      putFiles(engine, id, '/', [{ ...conf, content: configuration(port, password, modules, isLog) }], {
+      putFiles(engine, id, '/', [{ ...conf, content: loadedServerConfig(port, password, modules, isAof) }], {
         signal,
       }),
     login: async () => ({ password }),
     failure: (output: string) =>
-      replayFailure(shard.node, image, output) ?? loadFailure(shard.node, image, output),
+      replayFailure(shard.node, image, output) ?? snapshotLoadFailure(shard.node, image, output),
   };
   const server = await startTemporaryServer(engine, options, signal);
   try {
     // On a busy engine, the first tunnels to many servers can time out.
-    const ask = () =>
+    const pollInfo = () =>
       server.connection.run(['INFO']).then(String, (error: unknown) => {
         if (server.hasEnded()) throw options.failure(server.output());
         return new NotYet(errorMessage(error));
       });
-    const info = parseInfo(await waitUntil(options.waitingFor, ask, { signal, timeoutMs: LOADED_MS }));
+    const info = parseInfo(
+      await waitUntil(options.waitingFor, pollInfo, { signal, timeoutMs: DATA_LOAD_TIMEOUT_MS }),
+    );
     return {
       ...server,
       keys: keyCounts(info),
       expired: Number(info.get('rdb_last_load_keys_expired') ?? 0) + Number(info.get('expired_keys') ?? 0),
-      losses: isLog ? replayLosses(shard.node, image, server.output()) : [],
-      bytes: memoryOf(info).data,
+      losses: isAof ? replayLosses(shard.node, image, server.output()) : [],
+      bytes: parseServerMemory(info).data,
       fileBytes: shard.bytes,
       snapshotWithoutKeys: async () => saveWithoutKeys(engine, await loadAgain(), signal),
     };
@@ -119,17 +125,24 @@ async function loadShard(
   }
 }
 
-function configuration(port: number, password: string, modules: readonly Module[], isLog: boolean): string {
+function loadedServerConfig(
+  port: number,
+  password: string,
+  modules: readonly LoadedModule[],
+  isAof: boolean,
+): string {
   return [
     `port ${port}`,
     `requirepass ${password}`,
     `dir ${WORK_DIR}`,
-    `databases ${DATABASES}`,
-    ...(isLog ? REPLAY_LINES : ['appendonly no']),
+    `databases ${DATABASE_COUNT}`,
+    ...(isAof ? AOF_REPLAY_CONFIG : ['appendonly no']),
     'save ""',
     ...modules
-      .filter(({ load }) => load.length > 0)
-      .map((module) => ['loadmodule', ...module.load, ...argumentsForDump(module)].map(configWord).join(' ')),
+      .filter(({ loadArgs }) => loadArgs.length > 0)
+      .map((module) =>
+        ['loadmodule', ...module.loadArgs, ...argumentsForDump(module)].map(quoteConfigArg).join(' '),
+      ),
     '',
   ].join('\n');
 }
@@ -138,8 +151,8 @@ function configuration(port: number, password: string, modules: readonly Module[
 async function saveWithoutKeys(engine: Engine, server: LoadedServer, signal: AbortSignal): Promise<Buffer> {
   try {
     await deleteKeys(server, signal);
-    await runIn(server, 0, [['SAVE']]);
-    const snapshot = await readFile(engine, server.containerId, SAVED_SNAPSHOT, signal);
+    await runInDatabase(server, 0, [['SAVE']]);
+    const snapshot = await readContainerFile(engine, server.containerId, LOADED_SNAPSHOT_PATH, signal);
     if (!snapshot) throw new Failure(text('The backup could not be read'));
     return snapshot;
   } finally {
@@ -151,22 +164,22 @@ async function saveWithoutKeys(engine: Engine, server: LoadedServer, signal: Abo
  * Loads each snapshot into a temporary server while `act` runs.
  * @throws Failure, Cancelled; no server is left behind
  */
-export async function withLoaded<T>(
+export async function withLoadedServers<T>(
   engine: Engine,
-  software: Software,
-  backup: Snapshots,
+  software: ServerSoftware,
+  backup: SnapshotFiles,
   signal: AbortSignal,
-  act: (from: LoadedServer[]) => Promise<T>,
+  action: (servers: LoadedServer[]) => Promise<T>,
 ): Promise<T> {
-  await assertVolume(engine, backup);
-  const loading = await Promise.allSettled(
-    backup.shards.map((shard, i) => loadShard(engine, software, backupVolume(backup), shard, i, signal)),
+  await assertBackupVolumeExists(engine, backup);
+  const results = await Promise.allSettled(
+    backup.shards.map((shard, i) => loadShard(engine, software, backupVolumeName(backup), shard, i, signal)),
   );
-  const loaded = loading.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const loadedServers = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
   try {
-    for (const one of loading) if (one.status === 'rejected') throw one.reason;
-    return await act(loaded);
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    return await action(loadedServers);
   } finally {
-    await Promise.all(loaded.map((server) => server.end()));
+    await Promise.all(loadedServers.map((server) => server.end()));
   }
 }

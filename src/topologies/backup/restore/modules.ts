@@ -1,19 +1,19 @@
-import { fieldOf, listOf, type Server, tryIn } from '../../compare-data/keyspace';
+import { type ConnectedServer, replyField, replyItems, tryInDatabase } from '../../compare-data/keyspace';
 
-export interface Module {
+export interface LoadedModule {
   readonly name: string;
   /** Its file and arguments; empty if it is built in. Servers before 7.0 do not report them. */
-  readonly load: readonly string[];
+  readonly loadArgs: readonly string[];
 }
 
 /** The modules that a server has loaded. @throws NoRoute, NoReply */
-export async function loadedModules(server: Server): Promise<Module[]> {
-  const [reply] = await tryIn(server, 0, [['MODULE', 'LIST']]);
-  return listOf(reply).map((module) => {
-    const path = String(fieldOf(module, 'path'));
+export async function readLoadedModules(server: ConnectedServer): Promise<LoadedModule[]> {
+  const [reply] = await tryInDatabase(server, 0, [['MODULE', 'LIST']]);
+  return replyItems(reply).map((module) => {
+    const path = String(replyField(module, 'path'));
     return {
-      name: String(fieldOf(module, 'name')),
-      load: path.startsWith('/') ? [path, ...listOf(fieldOf(module, 'args')).map(String)] : [],
+      name: String(replyField(module, 'name')),
+      loadArgs: path.startsWith('/') ? [path, ...replyItems(replyField(module, 'args')).map(String)] : [],
     };
   });
 }

@@ -1,41 +1,41 @@
 /** Decides whether the masters can load the data as snapshots instead of receiving each key. */
 
 import { createHash } from 'node:crypto';
-import { exec } from '../../../core/docker/exec/exec';
+import { execInContainer } from '../../../core/docker/exec/exec';
 import { DATA_DIR } from '../../../core/model/config/node-paths';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
-import { containerOf } from '../../../core/model/topology';
+import { requireContainer } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import {
-  fieldOf,
-  infoOf,
-  listOf,
-  type Server,
+  type ConnectedServer,
+  queryInfo,
+  querySetting,
+  replyField,
+  replyItems,
   scanKeys,
-  settingOf,
   sum,
-  tryIn,
+  tryInDatabase,
 } from '../../compare-data/keyspace';
 import { settleAll } from '../../nodes/wait';
 import { allowsDebug } from './load-snapshot';
 import type { LoadedServer } from './loaded-server';
-import { type RestorePlan, roomCheck } from './prepare-restore';
-import type { Master, RestoreTarget } from './restore-target';
+import { createMemoryCheck, type RestorePlan } from './prepare-restore';
+import type { RestoreTarget, TargetMaster } from './restore-target';
 
 /** A master that gets all keys of one temporary server, and no others. */
 export interface ShardLoad {
   readonly source: LoadedServer;
-  readonly master: Master;
+  readonly master: TargetMaster;
 }
 
 /** Less data is copied about as fast, and without a full synchronization. In bytes of memory. */
-export const LOAD_FROM_BYTES = 8 * 2 ** 20;
+export const MIN_SNAPSHOT_LOAD_BYTES = 8 * 2 ** 20;
 
 /** A server that is loading answers its peers only after every 2 MB of the file. In ms. */
-const MIN_PATIENCE_MS = 5000;
+const MIN_FAILURE_DETECTION_TIMEOUT_MS = 5000;
 
 /** What loading and checking send. ACL DRYRUN also rejects commands that were renamed, and needs 7.0. */
-const COMMANDS = [
+const REQUIRED_COMMANDS = [
   'BGREWRITEAOF',
   'CLIENT KILL TYPE replica',
   'CONFIG GET dir',
@@ -59,40 +59,40 @@ const COMMANDS = [
  */
 export async function planLoading(
   plan: RestorePlan,
-  leastBytes: number,
+  minBytes: number,
   signal: AbortSignal,
 ): Promise<ShardLoad[] | string> {
-  const { monitor, from, to } = plan;
-  const { topology } = to;
-  if (plan.keys === 0 || sum(from.map(({ bytes }) => bytes)) < leastBytes) return 'there is little data';
+  const { monitor, from: sources, to: target } = plan;
+  const { topology } = target;
+  if (plan.keys === 0 || sum(sources.map(({ bytes }) => bytes)) < minBytes) return 'there is little data';
   if (topology.origin !== 'created') return 'its files belong to somebody else';
   if (plan.moduleData.kind !== 'flush') return 'modules keep data outside of keys';
-  const unfit = unfitNodes(topology.nodes);
-  if (unfit) return unfit;
+  const nodeObstacle = whyNodesPreventLoading(topology.nodes);
+  if (nodeObstacle) return nodeObstacle;
 
   const loads: ShardLoad[] = [];
-  for (const source of from.filter(({ keys }) => keys.size > 0)) {
-    const master = await soleOwner(source, to, signal);
+  for (const source of sources.filter(({ keys }) => keys.size > 0)) {
+    const master = await findSoleOwner(source, target, signal);
     if (!master || loads.some((load) => load.master === master)) return 'keys have to be redistributed';
     loads.push({ source, master });
   }
   const obstacles = await settleAll(
     loads.map(async (load) => {
-      const found = await settleAll([
-        unfitServers(monitor, load.master),
-        lackOfRoom(plan, load, loads, signal),
+      const reasons = await settleAll([
+        whyServersPreventLoading(monitor, load.master),
+        whyRoomIsShort(plan, load, loads, signal),
       ]);
-      return found.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
+      return reasons.flatMap((why) => (why ? [`${load.master.name}: ${why}`] : []));
     }),
   );
   return obstacles.flat()[0] ?? loads;
 }
 
-export function unfitNodes(nodes: readonly NodeSnapshot[]): string | undefined {
+export function whyNodesPreventLoading(nodes: readonly NodeSnapshot[]): string | undefined {
   const versions = new Set<string>();
   for (const { name, answer } of nodes) {
     if (answer.kind === 'sentinel') {
-      if (answer.views.some(({ downAfterMs }) => downAfterMs < MIN_PATIENCE_MS))
+      if (answer.views.some(({ downAfterMs }) => downAfterMs < MIN_FAILURE_DETECTION_TIMEOUT_MS))
         return `${name} could take a loading master for dead`;
       continue;
     }
@@ -106,30 +106,33 @@ export function unfitNodes(nodes: readonly NodeSnapshot[]): string | undefined {
 }
 
 /** Backups and files do not record their slots, so the names of the keys are read, up to the first that disagrees. */
-async function soleOwner(
-  source: Server,
-  to: RestoreTarget,
+async function findSoleOwner(
+  source: ConnectedServer,
+  target: RestoreTarget,
   signal: AbortSignal,
-): Promise<Master | undefined> {
-  if (to.masters.length === 1) return to.masters[0];
-  const owners = new Set<Master>();
+): Promise<TargetMaster | undefined> {
+  if (target.masters.length === 1) return target.masters[0];
+  const owners = new Set<TargetMaster>();
   for await (const { keys } of scanKeys(source, signal)) {
-    for (const key of keys) owners.add(to.ownerOf(key));
+    for (const key of keys) owners.add(target.ownerOf(key));
     if (owners.size > 1) return undefined;
   }
   return [...owners][0];
 }
 
-export async function unfitServers(monitor: ServerAccess, master: Master): Promise<string | undefined> {
+export async function whyServersPreventLoading(
+  monitor: ServerAccess,
+  master: TargetMaster,
+): Promise<string | undefined> {
   const { replicas } = master;
-  const [user] = await tryIn(master, 0, [['ACL', 'WHOAMI']]);
-  if (!(await mayRun(master, String(user), COMMANDS)) || !(await allowsDebug(monitor, master)))
+  const [user] = await tryInDatabase(master, 0, [['ACL', 'WHOAMI']]);
+  if (!(await mayRun(master, String(user), REQUIRED_COMMANDS)) || !(await allowsDebug(monitor, master)))
     return 'a command is not allowed';
-  const info = await infoOf(master);
+  const info = await queryInfo(master);
   if (Number(info.get('connected_slaves')) !== replicas.length) return 'it has other replicas than expected';
   if (Number(info.get('blocked_clients')) > 0) return 'loaded keys would not wake its blocked clients';
-  const timeout = Number(await settingOf(master, 'cluster-node-timeout'));
-  if (info.get('cluster_enabled') === '1' && timeout < MIN_PATIENCE_MS)
+  const timeout = Number(await querySetting(master, 'cluster-node-timeout'));
+  if (info.get('cluster_enabled') === '1' && timeout < MIN_FAILURE_DETECTION_TIMEOUT_MS)
     return 'the cluster could take it for dead while it loads';
   for (const { id, name } of replicas)
     if (!(await canReconnect({ name, connection: await monitor.connectionTo(id) }, master)))
@@ -137,24 +140,24 @@ export async function unfitServers(monitor: ServerAccess, master: Master): Promi
   return undefined;
 }
 
-async function mayRun(server: Server, user: string, commands: readonly string[]): Promise<boolean> {
-  const questions = commands.map((command) => ['ACL', 'DRYRUN', user, ...command.split(' ')]);
-  return (await tryIn(server, 0, questions)).every((reply) => String(reply) === 'OK');
+async function mayRun(server: ConnectedServer, user: string, commands: readonly string[]): Promise<boolean> {
+  const dryRuns = commands.map((command) => ['ACL', 'DRYRUN', user, ...command.split(' ')]);
+  return (await tryInDatabase(server, 0, dryRuns)).every((reply) => String(reply) === 'OK');
 }
 
 /** A link outlives a change of the password, but only until it is cut. */
-async function canReconnect(replica: Server, master: Server): Promise<boolean> {
-  const user = (await settingOf(replica, 'masteruser')) || 'default';
-  const password = await settingOf(replica, 'masterauth');
-  const [reply] = await tryIn(master, 0, [['ACL', 'GETUSER', user]]);
-  const has = (field: string, word: string): boolean =>
-    listOf(fieldOf(listOf(reply), field))
+async function canReconnect(replica: ConnectedServer, master: ConnectedServer): Promise<boolean> {
+  const user = (await querySetting(replica, 'masteruser')) || 'default';
+  const password = await querySetting(replica, 'masterauth');
+  const [reply] = await tryInDatabase(master, 0, [['ACL', 'GETUSER', user]]);
+  const userHas = (field: string, value: string): boolean =>
+    replyItems(replyField(replyItems(reply), field))
       .map(String)
-      .includes(word);
+      .includes(value);
   const isAccepted = password
-    ? has('passwords', createHash('sha256').update(password).digest('hex'))
-    : password === '' && has('flags', 'nopass');
-  return isAccepted && has('flags', 'on') && mayRun(master, user, ['PSYNC ? -1', 'REPLCONF']);
+    ? userHas('passwords', createHash('sha256').update(password).digest('hex'))
+    : password === '' && userHas('flags', 'nopass');
+  return isAccepted && userHas('flags', 'on') && mayRun(master, user, ['PSYNC ? -1', 'REPLCONF']);
 }
 
 /** On each node, a snapshot, its successor and an append-only file can exist at once. */
@@ -163,24 +166,24 @@ const FILES_PER_NODE = 3;
 /** A server that loads a snapshot ignores its maxmemory, and forks afterwards. */
 const SPARE_FACTOR = 1.5;
 
-async function lackOfRoom(
+async function whyRoomIsShort(
   plan: RestorePlan,
   { source, master }: ShardLoad,
-  all: readonly ShardLoad[],
+  allLoads: readonly ShardLoad[],
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const engine = await plan.monitor.connect();
-  const problemWith = await roomCheck(engine, plan, master);
+  const problemWith = await createMemoryCheck(engine, plan, master);
   if (problemWith(source.bytes * SPARE_FACTOR)) return 'memory is short';
   // All nodes and temporary servers may share one disk.
-  const needed = sum(
-    all.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length))),
+  const neededBytes = sum(
+    allLoads.map((load) => load.source.bytes * (1 + FILES_PER_NODE * (1 + load.master.replicas.length))),
   );
-  const containers = [master.node, ...master.replicas].map(containerOf);
+  const containers = [master.node, ...master.replicas].map(requireContainer);
   for (const id of new Map(containers.map(({ machine, id }) => [machine, id])).values()) {
-    const { stdout } = await exec(engine, id, ['stat', '-f', '-c', '%a %S', DATA_DIR], { signal });
+    const { stdout } = await execInContainer(engine, id, ['stat', '-f', '-c', '%a %S', DATA_DIR], { signal });
     const [blocks = 0, blockBytes = 0] = stdout.split(' ').map(Number);
-    if (!(blocks * blockBytes >= needed)) return 'disk space is short, or unknown';
+    if (!(blocks * blockBytes >= neededBytes)) return 'disk space is short, or unknown';
   }
   return undefined;
 }

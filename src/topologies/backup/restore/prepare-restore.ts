@@ -2,64 +2,82 @@ import { inspectContainer } from '../../../core/docker/containers/containers';
 import type { Engine } from '../../../core/docker/engine';
 import type { BackupShard } from '../../../core/model/backup';
 import { Failure } from '../../../core/model/failure';
-import { containerRoomProblem, type Memory, roomProblem } from '../../../core/model/memory-limits';
+import {
+  describeContainerMemoryShortage,
+  describeMemoryShortage,
+  type ServerMemory,
+} from '../../../core/model/memory-limits';
 import { type Text, text } from '../../../core/model/text';
 import { hasContainer } from '../../../core/model/topology';
 import { ServerError } from '../../../core/redis/reply';
-import { type Libraries, librariesOf } from '../../compare-data/beside-keys';
-import { runIn, type Server, scanKeys, sum, tryIn } from '../../compare-data/keyspace';
+import { type FunctionLibraries, readLibraries } from '../../compare-data/beside-keys';
+import {
+  type ConnectedServer,
+  runInDatabase,
+  scanKeys,
+  sum,
+  tryInDatabase,
+} from '../../compare-data/keyspace';
 import { readMemory } from '../../nodes/node-state';
 import type { LoadedServer } from './loaded-server';
 import { type ModuleDataPlan, planModuleData } from './module-data';
-import type { Module } from './modules';
-import { proveReadable } from './restore-keys';
-import type { Master, Restore, RestoreTarget } from './restore-target';
+import type { LoadedModule } from './modules';
+import { assertReadable } from './restore-keys';
+import type { RestoreTarget, RestoreWork, TargetMaster } from './restore-target';
 import { dropUnrestorableRules } from './time-series';
 
-export interface RestorePlan extends Restore {
+export interface RestorePlan extends RestoreWork {
   readonly from: readonly LoadedServer[];
   readonly keys: number;
-  readonly libraries: Libraries;
+  readonly libraries: FunctionLibraries;
   readonly moduleData: ModuleDataPlan;
   /** What cannot be carried over, in whole sentences. */
   readonly losses: readonly Text[];
   /** The lowest maxmemory under which the data was saved; 0: none. Undefined if unknown. */
-  readonly savedLimit: number | undefined;
+  readonly savedMaxMemory: number | undefined;
 }
 
 /** Finds out what can be restored, and how. Changes nothing in the target. @throws Failure, Cancelled */
 export async function planRestore(
-  restore: Restore,
-  from: readonly LoadedServer[],
-  modules: readonly Module[],
+  restore: RestoreWork,
+  sources: readonly LoadedServer[],
+  modules: readonly LoadedModule[],
   shards: readonly BackupShard[],
 ): Promise<RestorePlan> {
-  await refuseDatabases(from, restore.to);
-  for (const server of from) await proveReadable(server, restore.operation.signal);
-  const functions = await planFunctions(from);
-  const moduleData = await planModuleData(restore, from, modules);
-  const rules = await dropUnrestorableRules(restore, from, modules);
+  await assertDatabasesExist(sources, restore.to);
+  for (const server of sources) await assertReadable(server, restore.operation.signal);
+  const functions = await planFunctions(sources);
+  const moduleData = await planModuleData(restore, sources, modules);
+  const ruleLosses = await dropUnrestorableRules(restore, sources, modules);
   return {
     ...restore,
-    from,
-    keys: sum(from.map(({ keys }) => sum(keys.values()))),
+    from: sources,
+    keys: sum(sources.map(({ keys }) => sum(keys.values()))),
     libraries: functions.libraries,
     moduleData: moduleData.plan,
-    savedLimit: shards.some(({ limit }) => limit === undefined)
+    savedMaxMemory: shards.some(({ limit }) => limit === undefined)
       ? undefined
       : Math.min(...shards.map(({ limit = 0 }) => limit)),
-    losses: [...from.flatMap(({ losses }) => losses), ...functions.losses, ...moduleData.losses, ...rules],
+    losses: [
+      ...sources.flatMap(({ losses }) => losses),
+      ...functions.losses,
+      ...moduleData.losses,
+      ...ruleLosses,
+    ],
   };
 }
 
 /** Rejects data in databases that the target lacks: clusters usually have only database 0. */
-async function refuseDatabases(from: readonly LoadedServer[], { masters }: RestoreTarget): Promise<void> {
-  const highest = Math.max(0, ...from.flatMap(({ keys }) => [...keys.keys()]));
-  if (highest === 0) return;
+async function assertDatabasesExist(
+  sources: readonly LoadedServer[],
+  { masters }: RestoreTarget,
+): Promise<void> {
+  const highestDb = Math.max(0, ...sources.flatMap(({ keys }) => [...keys.keys()]));
+  if (highestDb === 0) return;
   for (const master of masters) {
-    const [reply] = await tryIn(master, 0, [['SELECT', String(highest)]]);
+    const [reply] = await tryInDatabase(master, 0, [['SELECT', String(highestDb)]]);
     if (!(reply instanceof ServerError)) continue;
-    throw new Failure(text('{0} has no database {1}, but the data has keys in it', master.name, highest), {
+    throw new Failure(text('{0} has no database {1}, but the data has keys in it', master.name, highestDb), {
       why: reply.message,
       next: text(
         'Nothing was changed. Choose a topology that has this database; most clusters have only database 0.',
@@ -69,10 +87,14 @@ async function refuseDatabases(from: readonly LoadedServer[], { masters }: Resto
 }
 
 /** The libraries of all shards together, since any key may end up on any master. */
-async function planFunctions(from: readonly Server[]): Promise<{ libraries: Libraries; losses: Text[] }> {
-  const all = (await Promise.all(from.map(librariesOf))).flatMap((libraries) => [...libraries]);
-  const libraries = new Map(all);
-  const conflicts = new Set(all.filter(([name, code]) => libraries.get(name) !== code).map(([name]) => name));
+async function planFunctions(
+  sources: readonly ConnectedServer[],
+): Promise<{ libraries: FunctionLibraries; losses: Text[] }> {
+  const allLibraries = (await Promise.all(sources.map(readLibraries))).flatMap((libraries) => [...libraries]);
+  const libraries = new Map(allLibraries);
+  const conflicts = new Set(
+    allLibraries.filter(([name, code]) => libraries.get(name) !== code).map(([name]) => name),
+  );
   const losses = [...conflicts].map((name) =>
     text(
       'The shards have different versions of the function library {0}; only the last one is restored.',
@@ -83,17 +105,17 @@ async function planFunctions(from: readonly Server[]): Promise<{ libraries: Libr
 }
 
 /** A sentence for each shard that has too little memory for its share of the data. @throws Failure, Cancelled */
-export async function roomProblems(plan: RestorePlan): Promise<Text[]> {
-  const { monitor, from, to } = plan;
+export async function findRestoreMemoryProblems(plan: RestorePlan): Promise<Text[]> {
+  const { monitor, from: sources, to: target } = plan;
   const engine = await monitor.connect();
-  const total = sum(from.map(({ bytes }) => bytes));
+  const dataBytes = sum(sources.map(({ bytes }) => bytes));
   const shards = await Promise.all(
-    to.masters.map(async (master) => ({ master, check: await roomCheck(engine, plan, master) })),
+    target.masters.map(async (master) => ({ master, check: await createMemoryCheck(engine, plan, master) })),
   );
-  const withAllData = shards.flatMap(({ check }) => check(total) ?? []);
-  if (withAllData.length === 0 || shards.length === 1) return withAllData;
+  const problemsWithAllData = shards.flatMap(({ check }) => check(dataBytes) ?? []);
+  if (problemsWithAllData.length === 0 || shards.length === 1) return problemsWithAllData;
   const usage = await usageByOwner(plan);
-  const scale = total / Math.max(1, sum(usage.values()));
+  const scale = dataBytes / Math.max(1, sum(usage.values()));
   return shards.flatMap(({ master, check }) => check(scale * (usage.get(master) ?? 0)) ?? []);
 }
 
@@ -102,18 +124,21 @@ export async function roomProblems(plan: RestorePlan): Promise<Text[]> {
  * spare, and drops a few keys for any client's buffers: that is its normal state, not a loss. Where the limit was not
  * recorded, a master counts that is evicting already.
  */
-export const isSameCache = ({ savedLimit }: RestorePlan, { policy, limit, evictedKeys }: Memory): boolean =>
+export const isSameCache = (
+  { savedMaxMemory }: RestorePlan,
+  { policy, limit, evictedKeys }: ServerMemory,
+): boolean =>
   policy !== 'noeviction' &&
-  (savedLimit === undefined ? evictedKeys > 0 : savedLimit > 0 && limit >= savedLimit);
+  (savedMaxMemory === undefined ? evictedKeys > 0 : savedMaxMemory > 0 && limit >= savedMaxMemory);
 
 /** Tells why a shard cannot take some bytes. Replicas ignore maxmemory, but not the limits of their containers. */
-export async function roomCheck(
+export async function createMemoryCheck(
   engine: Engine,
   plan: RestorePlan,
-  master: Master,
+  master: TargetMaster,
 ): Promise<(bytes: number) => Text | undefined> {
   const memory = await readMemory(master.connection);
-  const flushed = { ...memory, used: Math.max(0, memory.used - memory.data) };
+  const memoryAfterFlush = { ...memory, used: Math.max(0, memory.used - memory.data) };
   const containers = await Promise.all(
     [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
       name,
@@ -123,21 +148,27 @@ export async function roomCheck(
   return (bytes) =>
     (bytes <= memory.limit && isSameCache(plan, memory)
       ? undefined
-      : roomProblem(master.name, flushed, bytes)) ??
-    containers.flatMap(({ name, limit }) => containerRoomProblem(name, flushed, bytes, limit) ?? [])[0];
+      : describeMemoryShortage(master.name, memoryAfterFlush, bytes)) ??
+    containers.flatMap(
+      ({ name, limit }) => describeContainerMemoryShortage(name, memoryAfterFlush, bytes, limit) ?? [],
+    )[0];
 }
 
 /** Measures every key: with hash tags or a few large values, a master's number of slots says little. */
-async function usageByOwner({ from, to, operation }: RestorePlan): Promise<Map<Master, number>> {
-  const usage = new Map<Master, number>();
-  for (const server of from) {
+async function usageByOwner({
+  from: sources,
+  to: target,
+  operation,
+}: RestorePlan): Promise<Map<TargetMaster, number>> {
+  const usage = new Map<TargetMaster, number>();
+  for (const server of sources) {
     for await (const { db, keys } of scanKeys(server, operation.signal)) {
-      const sizes = await runIn(
+      const sizes = await runInDatabase(
         server,
         db,
         keys.map((key) => ['MEMORY', 'USAGE', key, 'SAMPLES', '0']),
       );
-      for (const [i, master] of keys.map(to.ownerOf).entries())
+      for (const [i, master] of keys.map(target.ownerOf).entries())
         usage.set(master, (usage.get(master) ?? 0) + Number(sizes[i]));
     }
   }

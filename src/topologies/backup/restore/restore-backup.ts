@@ -6,10 +6,15 @@ import {
   readRestoreRecords,
 } from '../../../core/docker/records/restore-records';
 import { listBackups, removeVolume } from '../../../core/docker/volumes/volumes';
-import { beginWork } from '../../../core/locks/work-lease';
+import { takeWorkLease } from '../../../core/locks/work-lease';
 import type { Backup } from '../../../core/model/backup';
-import { errorMessage, Failure, warnOf } from '../../../core/model/failure';
-import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
+import { errorMessage, Failure, warnOnError } from '../../../core/model/failure';
+import {
+  LockLost,
+  NEVER_ABORTED,
+  type OperationContext,
+  refuseLoss,
+} from '../../../core/model/operation-context';
 import { SENDER_KEY } from '../../../core/model/sample-traffic';
 import { type Text, text } from '../../../core/model/text';
 import { withAllowedSizes } from '../../../core/model/validate-spec';
@@ -19,23 +24,23 @@ import { sum } from '../../compare-data/keyspace';
 import { choosePorts } from '../../create/choose-ports';
 import { createTopology } from '../../create/create-topology';
 import { generatePassword } from '../../create/new-secrets';
-import { explained } from '../../nodes/node-handle';
+import { wrapServerError } from '../../nodes/node-handle';
 import { removeByLabel } from '../../removal/remove-topology';
 import { stopTrafficForRestore } from '../../traffic/restore-exclusion';
-import { nameBeforeRestore, type Snapshots, totalKeys } from '../backup-layout';
+import { type SnapshotFiles, safetyBackupName, totalKeys } from '../backup-layout';
 import { createBackup, discardBackup } from '../create-backup';
-import { areMixed, dataMasters, imageOf } from '../data-masters';
+import { findDataMasters, haveMixedReleases, mastersImage } from '../data-masters';
 import { type LockoutPlan, planLockout, withLockout } from '../lockout/lock-out-clients';
-import { withLoaded } from './loaded-server';
-import { loadedModules } from './modules';
+import { withLoadedServers } from './loaded-server';
+import { readLoadedModules } from './modules';
 import { type Overlap, removeHiddenDuplicates, removeOverlap } from './overlap';
-import { LOAD_FROM_BYTES } from './prepare-loading';
-import { planRestore, type RestorePlan, roomProblems } from './prepare-restore';
-import { type Replaced, replaceData } from './replace-data';
-import { openTarget, type Restore } from './restore-target';
+import { MIN_SNAPSHOT_LOAD_BYTES } from './prepare-loading';
+import { findRestoreMemoryProblems, planRestore, type RestorePlan } from './prepare-restore';
+import { type ReplaceDataResult, replaceData } from './replace-data';
+import { openRestoreTarget, type RestoreWork } from './restore-target';
 import { type StagedShard, type Staging, withStagedSnapshots } from './stage-snapshots';
 
-export interface Restored {
+export interface RestoreOutcome {
   readonly keys: number;
   /** Keys that have expired since the backup, and were not restored. */
   readonly expired: number;
@@ -54,31 +59,38 @@ export interface RestoreContext extends OperationContext {
  * Replaces the data of a topology by a backup, while clients are locked out. The current data is backed up first, and
  * restored on failure or cancellation; if this window crashes, it stays in the list of backups. Keys go to the owner of
  * their slot, so the topology may have another shape than the one that was saved.
- * @param loadFromBytes from this much data on, the masters load it as snapshots if they safely can
+ * @param minSnapshotLoadBytes from this much data on, the masters load it as snapshots if they safely can
  * @throws LossRefused if not everything fits or can be carried over
  * @throws Failure, Cancelled. The topology then has its previous data, or the failure names the backup that contains it
  */
 export function restoreBackup(
   monitor: NodeControl,
-  backup: Snapshots,
+  backup: SnapshotFiles,
   topologyId: string,
   operation: RestoreContext,
-  loadFromBytes = LOAD_FROM_BYTES,
-): Promise<Restored> {
-  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes, { nodes }) => {
+  minSnapshotLoadBytes = MIN_SNAPSHOT_LOAD_BYTES,
+): Promise<RestoreOutcome> {
+  return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, overlapRemarks, { nodes }) => {
     await stopTrafficForRestore(plan.to.ownerOf(Buffer.from(SENDER_KEY)).connection, operation);
-    const { creator, release } = await beginWork(await monitor.connect(), topologyId, monitor.log);
-    const what = { source: backup.name, creator };
-    const { result: replaced, problems } = await withStagedSnapshots(plan, loadFromBytes, (staging) => {
-      const lockout = { ...what, nodes };
-      return withLockout(plan, lockout, () => replaceSafely(plan, what, staging, operation));
-    }).finally(release);
-    const remarks = [...notes, ...replaced.remarks, ...problems];
+    const { creator, release } = await takeWorkLease(await monitor.connect(), topologyId, monitor.log);
+    const origin = { source: backup.name, creator };
+    const { result: replaced, problems } = await withStagedSnapshots(
+      plan,
+      minSnapshotLoadBytes,
+      (staging) => {
+        const lockout = { ...origin, nodes };
+        return withLockout(plan, lockout, () => replaceSafely(plan, origin, staging, operation));
+      },
+    ).finally(release);
+    const remarks = [...overlapRemarks, ...replaced.remarks, ...problems];
     // Imported files come without a number of keys.
-    const before = Math.max(totalKeys(backup) - plan.keys, sum(plan.from.map((server) => server.expired)));
+    const expiredBefore = Math.max(
+      totalKeys(backup) - plan.keys,
+      sum(plan.from.map((server) => server.expired)),
+    );
     return {
       keys: replaced.keys,
-      expired: before + replaced.expired,
+      expired: expiredBefore + replaced.expired,
       ...(remarks.length > 0 && { remarks }),
       ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
     };
@@ -88,7 +100,7 @@ export function restoreBackup(
 /** Checks that a backup can be restored whole, and leaves the topology as it is. @throws LossRefused, Failure, Cancelled */
 export function checkRestore(
   monitor: NodeControl,
-  backup: Snapshots,
+  backup: SnapshotFiles,
   topologyId: string,
   operation: OperationContext,
 ): Promise<void> {
@@ -97,59 +109,59 @@ export function checkRestore(
 
 async function withCheckedPlan<T>(
   monitor: NodeControl,
-  backup: Snapshots,
+  backup: SnapshotFiles,
   topologyId: string,
   operation: OperationContext,
-  act: (plan: RestorePlan, notes: readonly Text[], lockout: LockoutPlan) => Promise<T>,
+  action: (plan: RestorePlan, overlapRemarks: readonly Text[], lockout: LockoutPlan) => Promise<T>,
 ): Promise<T> {
-  const to = openTarget(monitor, await dataMasters(monitor, topologyId));
+  const target = openRestoreTarget(monitor, await findDataMasters(monitor, topologyId));
   try {
     operation.step(text('Loading {0}', backup.name));
-    return await withPlan({ monitor, to, operation }, backup, async (plan, overlaps) => {
+    return await withPlan({ monitor, to: target, operation }, backup, async (plan, overlaps) => {
       // If the user names a.rdb and b.rdb, they may be meant to be merged.
       // If we found them in a folder, one is more likely an older copy, which would bring back deleted keys.
       const isDoubtful = ({ differs, isComplete }: Overlap) =>
         differs || (backup.imported === 'found' && !isComplete);
       const doubts = overlaps.filter(isDoubtful).map(({ what }) => what);
-      const tooFull = await roomProblems(plan);
-      const otherwise =
+      const memoryProblems = await findRestoreMemoryProblems(plan);
+      const defaultAdvice =
         doubts.length > 0
           ? text('Nothing was changed. Choose only the file that you want.')
           : text('Nothing was changed.');
-      const advice = tooFull.length > 0 ? text('Raise the memory limit.') : otherwise;
-      const lockout = await planLockout(monitor, to.topology);
+      const advice = memoryProblems.length > 0 ? text('Raise the memory limit.') : defaultAdvice;
+      const lockout = await planLockout(monitor, target.topology);
       const losses = [...doubts, ...plan.losses, ...lockout.losses];
-      refuseLoss(operation, [...losses, ...tooFull], advice);
-      const notes = overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what);
-      return act({ ...plan, losses }, notes, lockout);
+      refuseLoss(operation, [...losses, ...memoryProblems], advice);
+      const overlapRemarks = overlaps.filter((one) => !isDoubtful(one)).map(({ what }) => what);
+      return action({ ...plan, losses }, overlapRemarks, lockout);
     });
   } catch (error) {
-    throw explained(text('{0} was not restored', backup.name), error);
+    throw wrapServerError(text('{0} was not restored', backup.name), error);
   } finally {
-    to.close();
-    await monitor.relistAfterwards();
-    await monitor.askAll(topologyId);
+    target.close();
+    await monitor.relistAfterOperation();
+    await monitor.queryNodes(topologyId);
   }
 }
 
 /** Keeps a backup loaded while `act` runs. Without a backup, the plan leaves the target empty. */
 async function withPlan<T>(
-  restore: Restore,
-  backup: Snapshots | undefined,
-  act: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
+  restore: RestoreWork,
+  backup: SnapshotFiles | undefined,
+  action: (plan: RestorePlan, overlaps: readonly Overlap[]) => Promise<T>,
 ): Promise<T> {
   const { masters } = restore.to;
   const { signal } = restore.operation;
-  const modules = await loadedModules(masters[0]);
-  if (!backup) return act(await planRestore(restore, [], modules, []), []);
+  const modules = await readLoadedModules(masters[0]);
+  if (!backup) return action(await planRestore(restore, [], modules, []), []);
   const engine = await restore.monitor.connect();
   const nodes = masters.map(({ node }) => node);
-  const image = await imageOf(engine, nodes, 'oldest');
-  return withLoaded(engine, { image, modules }, backup, signal, async (loaded) => {
-    const { from, overlaps } = backup.imported
-      ? await removeOverlap(loaded, signal)
-      : await removeHiddenDuplicates(loaded, backup.shards, signal);
-    return act(await planRestore(restore, from, modules, backup.shards), overlaps);
+  const image = await mastersImage(engine, nodes, 'oldest');
+  return withLoadedServers(engine, { image, modules }, backup, signal, async (loadedServers) => {
+    const { from: sources, overlaps } = backup.imported
+      ? await removeOverlap(loadedServers, signal)
+      : await removeHiddenDuplicates(loadedServers, backup.shards, signal);
+    return action(await planRestore(restore, sources, modules, backup.shards), overlaps);
   });
 }
 
@@ -159,13 +171,13 @@ async function withPlan<T>(
  * @param restore restores into the new topology, by its id
  * @throws Failure, Cancelled
  */
-export async function restoreAnew(
+export async function createAndRestore(
   monitor: Provisioner,
   backup: Backup,
   name: string,
   operation: OperationContext,
   restore = (id: string) => restoreBackup(monitor, backup, id, operation),
-): Promise<{ id: string; restored: Restored }> {
+): Promise<{ id: string; restored: RestoreOutcome }> {
   if (!backup.spec)
     throw new Failure(
       text('{0} was not created by this extension, so it cannot be recreated', backup.topology.name),
@@ -195,63 +207,79 @@ export async function restoreAnew(
  */
 async function replaceSafely(
   plan: RestorePlan,
-  what: Pick<RestoreRecord, 'source' | 'creator'>,
+  origin: Pick<RestoreRecord, 'source' | 'creator'>,
   staging: Staging,
   { keepsSafetyBackup }: RestoreContext,
-): Promise<Replaced & Pick<Restored, 'safetyBackup'>> {
+): Promise<ReplaceDataResult & Pick<RestoreOutcome, 'safetyBackup'>> {
   const { monitor, operation } = plan;
   const { topology, masters, connect } = plan.to;
   const engine = await monitor.connect();
   const { saved } = await listBackups(engine, operation.signal);
-  const name = nameBeforeRestore(topology.name, monitor.now(), saved);
-  const isNeeded =
+  const name = safetyBackupName(topology.name, monitor.now(), saved);
+  const needsSafetyBackup =
     plan.moduleData.kind !== 'flush' || (await Promise.all(masters.map(hasData))).includes(true);
-  const before = isNeeded
+  const safetyBackup = needsSafetyBackup
     ? await createBackup(monitor, topology.id, name, operation, {
-        ...(await dataMasters(monitor, topology.id)),
+        ...(await findDataMasters(monitor, topology.id)),
         connect,
       })
     : undefined;
-  const getReady = async (): Promise<readonly StagedShard[]> => {
+  const waitForStaging = async (): Promise<readonly StagedShard[]> => {
     // What the newer masters have saved may be unreadable for the others, and then could not be put back.
-    if (before && areMixed(masters.map(({ node }) => node))) await withPlan(plan, before, async () => {});
+    if (safetyBackup && haveMixedReleases(masters.map(({ node }) => node)))
+      await withPlan(plan, safetyBackup, async () => {});
     return staging;
   };
-  const staged = await getReady().catch(async (error: unknown) => {
-    if (before) await discardBackup(monitor, engine, before);
+  const staged = await waitForStaging().catch(async (error: unknown) => {
+    if (safetyBackup) await discardBackup(monitor, engine, safetyBackup);
     throw error;
   });
   // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
   const followsInterruption = (await readRestoreRecords(engine)).some((one) => one.topology === topology.id);
-  const record = await beginRestore(engine, topology, { ...what, backup: before?.name, at: monitor.now() });
+  const record = await beginRestore(engine, topology, {
+    ...origin,
+    backup: safetyBackup?.name,
+    at: monitor.now(),
+  });
   const replaced = await replaceData(plan, staged).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.
     await Promise.allSettled(plan.from.map((server) => server.end()));
-    const { isComplete } = await undo(plan, before, error).catch(async (both: unknown) => {
-      await abandonRestore(engine, topology, record).catch(
-        warnOf(monitor.log, `the restore into ${topology.name} was not marked as abandoned`),
-      );
-      throw both;
-    });
+    const { isComplete } = await restorePreviousData(plan, safetyBackup, error).catch(
+      async (undoError: unknown) => {
+        await abandonRestore(engine, topology, record).catch(
+          warnOnError(monitor.log, `the restore into ${topology.name} was not marked as abandoned`),
+        );
+        throw undoError;
+      },
+    );
     await removeVolume(engine, record.volume);
-    if (before && isComplete) await discardBackup(monitor, engine, before);
+    if (safetyBackup && isComplete) await discardBackup(monitor, engine, safetyBackup);
     throw error;
   });
   await finishRestores(engine, topology.id);
-  if (!before) return replaced;
+  if (!safetyBackup) return replaced;
   if (keepsSafetyBackup || !replaced.isComplete || followsInterruption)
     return { ...replaced, safetyBackup: name };
-  await discardBackup(monitor, engine, before);
+  await discardBackup(monitor, engine, safetyBackup);
   return replaced;
 }
 
 /** Restores the previous data. @throws Failure with both causes and the name of the backup when that fails too */
-async function undo(failed: Restore, before: Backup | undefined, first: unknown): Promise<Replaced> {
-  const { monitor, to, operation } = failed;
+async function restorePreviousData(
+  failedRestore: RestoreWork,
+  safetyBackup: Backup | undefined,
+  originalError: unknown,
+): Promise<ReplaceDataResult> {
+  const { monitor, to: target, operation } = failedRestore;
   operation.step(text('Restoring the previous data'));
-  const undoing: OperationContext = { ...operation, signal: NEVER, step: () => {}, acceptLoss: false };
+  const undoOperation: OperationContext = {
+    ...operation,
+    signal: NEVER_ABORTED,
+    step: () => {},
+    acceptLoss: false,
+  };
   try {
-    return await withPlan({ monitor, to, operation: undoing }, before, async (plan) => {
+    return await withPlan({ monitor, to: target, operation: undoOperation }, safetyBackup, async (plan) => {
       const replaced = await replaceData(plan);
       // As much as possible is put back before the rest is reported.
       const [loss] = plan.losses;
@@ -262,13 +290,16 @@ async function undo(failed: Restore, before: Backup | undefined, first: unknown)
     throw new Failure(
       text(
         '{0} contains only part of the backup, and its previous data could not be restored',
-        to.topology.name,
+        target.topology.name,
       ),
       {
-        why: `${errorMessage(first)}; ${errorMessage(error)}`,
+        why: `${errorMessage(originalError)}; ${errorMessage(error)}`,
         next:
-          before &&
-          text('The previous data is kept as "{0}". Restore it once the cause is resolved.', before.name),
+          safetyBackup &&
+          text(
+            'The previous data is kept as "{0}". Restore it once the cause is resolved.',
+            safetyBackup.name,
+          ),
         remedies: ['showLog'],
         cause: error,
       },

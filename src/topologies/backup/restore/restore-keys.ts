@@ -1,24 +1,29 @@
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
 import { type Text, text } from '../../../core/model/text';
-import type { Command } from '../../../core/redis/reply';
-import { KeyBatch, RECORD } from '../../compare-data/key-batch';
+import type { RedisCommand } from '../../../core/redis/reply';
+import { KEY_RECORD_FORMAT, KeyBatch } from '../../compare-data/key-batch';
 import {
-  BULK_MS,
-  infoOf,
+  BULK_TIMEOUT_MS,
+  type ConnectedServer,
+  forEachWithReadAhead,
   keyCounts,
   LATEST_EXPIRY,
-  listOf,
-  readingAhead,
-  runIn,
+  queryInfo,
+  replyItems,
+  runInDatabase,
   SCAN_COUNT,
-  type Server,
   sum,
-  tryIn,
+  tryInDatabase,
 } from '../../compare-data/keyspace';
 import { settleAll } from '../../nodes/wait';
-import { copyWithProtection, hasProtectedKeys, lostProtection, type Send } from './eviction-protection';
-import { DATABASES, type LoadedServer } from './loaded-server';
-import type { Restore } from './restore-target';
+import {
+  copyWithProtection,
+  hasProtectedKeys,
+  lostProtectionRemark,
+  type SendBatch,
+} from './eviction-protection';
+import { DATABASE_COUNT, type LoadedServer } from './loaded-server';
+import type { RestoreWork } from './restore-target';
 
 /** A batch ends with the value that reaches this size, and a larger value is read in pieces. That bounds our memory. */
 const BATCH_BYTES = 1024 * 1024;
@@ -30,123 +35,140 @@ interface CopiedKeys {
   /** How many were rejected for lack of memory. */
   readonly rejected: number;
   /** A remark if keys have lost their protection from eviction. */
-  readonly unprotected: Text | undefined;
+  readonly protectionRemark: Text | undefined;
 }
 
 /**
  * Copies every key of a server to the master that owns it, with its database, expiry and protection from eviction. Existing
  * keys are replaced.
- * @param copied called with the number of keys in each batch
+ * @param onCopied called with the number of keys in each batch
  * @throws Failure naming the server that failed to return or accept them; LockLost and Cancelled between two batches
  */
 export async function restoreKeys(
-  { to, operation: { signal, proveLock } }: Restore,
-  from: LoadedServer,
-  copied: (keys: number) => void,
+  { to: target, operation: { signal, proveLock } }: RestoreWork,
+  source: LoadedServer,
+  onCopied: (keys: number) => void,
 ): Promise<CopiedKeys> {
   let keys = 0;
   let hasModuleValues = false;
   let rejected = 0;
-  let unprotected: Text | undefined;
-  const protects = await hasProtectedKeys(from.connection);
+  let protectionRemark: Text | undefined;
+  const needsProtection = await hasProtectedKeys(source.connection);
   /** @returns the number of commands that were rejected for lack of memory */
-  const write = async ({ name, connection }: Server, batch: KeyBatch): Promise<number> => {
-    const errors = await connection.pipe(restoreCommands(from, batch), batch.count + 1, BULK_MS);
-    const other = errors.find(({ code }) => code !== 'OOM');
-    if (!other) return errors.length;
-    throw new Failure(text('{0} rejected the keys', name), { why: other.message, remedies: ['showLog'] });
+  const write = async ({ name, connection }: ConnectedServer, batch: KeyBatch): Promise<number> => {
+    const errors = await connection.pipe(
+      encodeRestoreCommands(source, batch),
+      batch.count + 1,
+      BULK_TIMEOUT_MS,
+    );
+    const otherError = errors.find(({ code }) => code !== 'OOM');
+    if (!otherError) return errors.length;
+    throw new Failure(text('{0} rejected the keys', name), {
+      why: otherError.message,
+      remedies: ['showLog'],
+    });
   };
-  const copy = (master: Server, batch: KeyBatch): Promise<number> => {
-    if (!protects) return write(master, batch);
-    const source: Send = (commands) => tryIn(from, batch.db, commands);
+  const copy = (master: ConnectedServer, batch: KeyBatch): Promise<number> => {
+    if (!needsProtection) return write(master, batch);
+    const sendToSource: SendBatch = (commands) => tryInDatabase(source, batch.db, commands);
     // Other sources may be piping keys through the same connection.
-    const target: Send = (commands) =>
+    const sendToTarget: SendBatch = (commands) =>
       master.connection.pipe(
-        [encode([['SELECT', String(batch.db)], ...commands])],
+        [encodeCommands([['SELECT', String(batch.db)], ...commands])],
         commands.length + 1,
-        BULK_MS,
+        BULK_TIMEOUT_MS,
       );
     return copyWithProtection(
       batch.keys(),
-      { source, target },
+      { source: sendToSource, target: sendToTarget },
       () => write(master, batch),
       (why) => {
-        unprotected ??= lostProtection(master.name, why);
+        protectionRemark ??= lostProtectionRemark(master.name, why);
       },
     );
   };
-  await readingAhead(batches(from, signal), async (batch) => {
+  await forEachWithReadAhead(readAllBatches(source, signal), async (batch) => {
     await proveLock?.();
-    rejected += sum(await settleAll(batch.groupBy(to.ownerOf).map(([master, own]) => copy(master, own))));
+    rejected += sum(
+      await settleAll(batch.groupBy(target.ownerOf).map(([master, ownedKeys]) => copy(master, ownedKeys))),
+    );
     keys += batch.count;
     hasModuleValues ||= batch.hasModuleValues();
-    copied(batch.count);
+    onCopied(batch.count);
   });
-  return { keys, hasModuleValues, rejected, unprotected };
+  return { keys, hasModuleValues, rejected, protectionRemark };
 }
 
 /** Reads the first batch, to know that reading works before anything is deleted. @throws Failure, Cancelled */
-export async function proveReadable(from: LoadedServer, signal: AbortSignal): Promise<void> {
-  await batches(from, signal).next();
-  const parking = parkingOf(from);
-  if (parking === undefined) return;
+export async function assertReadable(source: LoadedServer, signal: AbortSignal): Promise<void> {
+  await readAllBatches(source, signal).next();
+  const scratchDb = scratchDatabaseOf(source);
+  if (scratchDb === undefined) return;
   // FLUSHDB would also drop the search indexes.
-  const [parked] = await runIn(from, parking, [['RANDOMKEY']]);
-  if (Buffer.isBuffer(parked)) await runIn(from, parking, [['UNLINK', parked]]);
+  const [parkedKey] = await runInDatabase(source, scratchDb, [['RANDOMKEY']]);
+  if (Buffer.isBuffer(parkedKey)) await runInDatabase(source, scratchDb, [['UNLINK', parkedKey]]);
 }
 
 /** All keys of a server, except those that have expired in the meantime. */
-async function* batches(from: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> {
-  for (const db of keyCounts(await infoOf(from, 'keyspace')).keys())
-    yield* batchesIn(from, db, Buffer.alloc(0), signal);
+async function* readAllBatches(source: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> {
+  for (const db of keyCounts(await queryInfo(source, 'keyspace')).keys())
+    yield* readKeyBatches(source, db, Buffer.alloc(0), signal);
 }
 
-/** @param chosen packed names of keys; empty for all keys of the database. @throws Failure, Cancelled */
-export async function* batchesIn(
-  from: LoadedServer,
+/** @param packedKeys packed names of keys; empty for all keys of the database. @throws Failure, Cancelled */
+export async function* readKeyBatches(
+  source: LoadedServer,
   db: number,
-  chosen: Buffer,
+  packedKeys: Buffer,
   signal: AbortSignal,
 ): AsyncGenerator<KeyBatch> {
-  const script = readKeys(parkingOf(from));
+  const script = readKeysScript(scratchDatabaseOf(source));
   let cursor = '0';
-  let unread = chosen;
+  let unreadKeys = packedKeys;
   do {
     throwIfCancelled(signal);
-    const command = ['EVAL', script, '0', cursor, SCAN_COUNT, unread, String(BATCH_BYTES)];
-    const [reply] = await runIn(from, db, [command]);
-    const [next, records, left] = listOf(reply).filter(Buffer.isBuffer);
-    if (!records || !left) throw new Error('the script returned no keys');
-    cursor = String(next);
-    unread = left;
+    const command = ['EVAL', script, '0', cursor, SCAN_COUNT, unreadKeys, String(BATCH_BYTES)];
+    const [reply] = await runInDatabase(source, db, [command]);
+    const [nextCursor, records, remainingKeys] = replyItems(reply).filter(Buffer.isBuffer);
+    if (!records || !remainingKeys) throw new Error('the script returned no keys');
+    cursor = String(nextCursor);
+    unreadKeys = remainingKeys;
     yield KeyBatch.of(db, records);
-  } while (cursor !== '0' || unread.length > 0);
+  } while (cursor !== '0' || unreadKeys.length > 0);
 }
 
 /** Encodes the commands that restore a batch. Reading them deletes its parked DUMPs. */
-export const restoreCommands = (from: LoadedServer, batch: KeyBatch): AsyncGenerator<Buffer> =>
-  batch.restoreCommands((parked, bytes) => unpark(from, parkingOf(from) ?? 0, parked, bytes));
+export const encodeRestoreCommands = (source: LoadedServer, batch: KeyBatch): AsyncGenerator<Buffer> =>
+  batch.restoreCommands((parkedKey, bytes) =>
+    readParkedDump(source, scratchDatabaseOf(source) ?? 0, parkedKey, bytes),
+  );
 
 /** A database without keys. */
-const parkingOf = ({ keys }: LoadedServer): number | undefined =>
-  Array.from({ length: DATABASES }, (_, db) => db).find((db) => !keys.has(db));
+const scratchDatabaseOf = ({ keys }: LoadedServer): number | undefined =>
+  Array.from({ length: DATABASE_COUNT }, (_, db) => db).find((db) => !keys.has(db));
 
 /** Reads a parked DUMP, and deletes it. */
-async function* unpark(from: Server, db: number, name: Buffer, bytes: number): AsyncGenerator<Buffer> {
-  for (let at = 0; at < bytes; at += BATCH_BYTES) {
-    const end = Math.min(bytes, at + BATCH_BYTES);
-    const [piece] = await runIn(from, db, [
-      ['GETRANGE', name, String(at), String(end - 1)],
+async function* readParkedDump(
+  source: ConnectedServer,
+  db: number,
+  name: Buffer,
+  bytes: number,
+): AsyncGenerator<Buffer> {
+  for (let offset = 0; offset < bytes; offset += BATCH_BYTES) {
+    const end = Math.min(bytes, offset + BATCH_BYTES);
+    const [piece] = await runInDatabase(source, db, [
+      ['GETRANGE', name, String(offset), String(end - 1)],
       ...(end === bytes ? [['UNLINK', name]] : []),
     ]);
-    if (!Buffer.isBuffer(piece) || piece.length !== end - at) throw new Error('a parked value is incomplete');
+    if (!Buffer.isBuffer(piece) || piece.length !== end - offset)
+      throw new Error('a parked value is incomplete');
     yield piece;
   }
 }
 
-function encode(commands: readonly Command[]): Buffer {
+function encodeCommands(commands: readonly RedisCommand[]): Buffer {
   const bulk = (word: string | Buffer) => [`$${Buffer.byteLength(word)}\r\n`, word, '\r\n'];
-  const parts = commands.flatMap((words) => [`*${words.length}\r\n`, ...words.flatMap(bulk)]);
+  const parts = commands.flatMap((args) => [`*${args.length}\r\n`, ...args.flatMap(bulk)]);
   return Buffer.concat(parts.map((part) => Buffer.from(part)));
 }
 
@@ -154,7 +176,7 @@ function encode(commands: readonly Command[]): Buffer {
  * `expiry` gives a key's time of expiry in ms since 1970, or 0. Servers before 7.0 only report the time that is left,
  * and the clock moves on between two commands, so their results are not exact.
  */
-const EXPIRY = `
+const EXPIRY_FUNCTION = `
 local call, exact = redis.call, redis.REDIS_VERSION_NUM ~= nil
 local function expiry(key)
   local value = call(exact and 'PEXPIRETIME' or 'PTTL', key)
@@ -167,10 +189,10 @@ end`;
 /**
  * Reads keys with their DUMPs until ARGV[4] bytes are reached. Takes cursor and count of a SCAN, and the keys that the
  * last call left unread. Returns the next cursor, the records in one string, and the keys left unread, if any.
- * @param parking an empty database, in which a larger DUMP is left to be read in pieces. The batch ends with that key
+ * @param scratchDb an empty database, in which a larger DUMP is left to be read in pieces. The batch ends with that key
  */
-const readKeys = (parking: number | undefined): string => `${EXPIRY}
-local parking, most = ${parking ?? 'nil'}, tonumber(ARGV[4])
+const readKeysScript = (scratchDb: number | undefined): string => `${EXPIRY_FUNCTION}
+local parking, most = ${scratchDb ?? 'nil'}, tonumber(ARGV[4])
 local page = ARGV[3] == '' and call('SCAN', ARGV[1], 'COUNT', ARGV[2]) or {ARGV[1], cmsgpack.unpack(ARGV[3])}
 local keys, found, left, pack = page[2], {}, most, struct.pack
 while left > 0 and #keys > 0 do
@@ -185,7 +207,7 @@ while left > 0 and #keys > 0 do
       value = value:sub(1, 1) .. name
     end
     -- Not through pack, which copies byte by byte.
-    found[#found + 1] = pack(${RECORD}, #key, key, bytes, expires, #value, '')
+    found[#found + 1] = pack(${KEY_RECORD_FORMAT}, #key, key, bytes, expires, #value, '')
     found[#found + 1] = value
     left = left - bytes
   end

@@ -1,9 +1,9 @@
 import { Failure } from '../../../core/model/failure';
 import { formatBytes } from '../../../core/model/format';
 import type { OperationContext } from '../../../core/model/operation-context';
-import { RESTORE_CLIENT } from '../../../core/model/sample-traffic';
+import { RESTORE_CLIENT_PREFIX } from '../../../core/model/sample-traffic';
 import type { Login } from '../../../core/model/secrets';
-import type { Bytes } from '../../../core/model/slots/key-names';
+import type { ByteString } from '../../../core/model/slots/key-names';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -11,12 +11,12 @@ import { type Text, text } from '../../../core/model/text';
 import { masterOf } from '../../../core/model/topology';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
-import { runIn, type Server } from '../../compare-data/keyspace';
+import { type ConnectedServer, runInDatabase } from '../../compare-data/keyspace';
 import { targetOf, type Work } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import type { DataMasters } from '../data-masters';
 
-export interface Master extends Server {
+export interface TargetMaster extends ConnectedServer {
   readonly node: NodeSnapshot;
   readonly replicas: readonly NodeSnapshot[];
 }
@@ -24,8 +24,8 @@ export interface Master extends Server {
 /** The masters that a backup is restored to. */
 export interface RestoreTarget {
   readonly topology: TopologySnapshot;
-  readonly masters: readonly [Master, ...Master[]];
-  ownerOf(key: Buffer | Bytes): Master;
+  readonly masters: readonly [TargetMaster, ...TargetMaster[]];
+  ownerOf(key: Buffer | ByteString): TargetMaster;
   /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRoute, NoReply */
   logIn(login: Login & { readonly user: string }): Promise<void>;
   /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
@@ -34,7 +34,7 @@ export interface RestoreTarget {
 }
 
 /** What every step of a restore works with. */
-export interface Restore extends Work {
+export interface RestoreWork extends Work {
   readonly to: RestoreTarget;
 }
 
@@ -43,18 +43,18 @@ export interface Restore extends Work {
  * @param clientName by default the one for which sample traffic stays away
  * @throws Failure when a cluster slot has no owner, because its keys could not be restored
  */
-export function openTarget(
+export function openRestoreTarget(
   monitor: ServerAccess,
   { topology, masters: nodes }: DataMasters,
-  clientName = RESTORE_CLIENT,
+  clientName = RESTORE_CLIENT_PREFIX,
 ): RestoreTarget {
-  let user: Login | undefined;
+  let loginOverride: Login | undefined;
   const connect = (node: NodeSnapshot): NodeConnection => {
     const target = targetOf(monitor, node);
-    const login = async (): Promise<Login | undefined> => user ?? target.login?.();
+    const login = async (): Promise<Login | undefined> => loginOverride ?? target.login?.();
     return new NodeConnection({ ...target, clientName, login });
   };
-  const [first, ...others] = nodes.map((node): Master => {
+  const [first, ...others] = nodes.map((node): TargetMaster => {
     const replicas = topology.nodes.filter((one) => masterOf(one, topology)?.id === node.id);
     return { node, replicas, name: node.name, connection: connect(node) };
   });
@@ -64,8 +64,10 @@ export function openTarget(
     for (const { connection } of masters) connection.close();
   };
   const logIn: RestoreTarget['logIn'] = async (login) => {
-    user = login;
-    await settleAll(masters.map((master) => runIn(master, 0, [['AUTH', login.user, login.password]])));
+    loginOverride = login;
+    await settleAll(
+      masters.map((master) => runInDatabase(master, 0, [['AUTH', login.user, login.password]])),
+    );
   };
   const target = { topology, masters, logIn, connect, close };
   if (topology.shape !== 'cluster') return { ...target, ownerOf: () => first };
@@ -84,7 +86,7 @@ export function openTarget(
 }
 
 /** Progress is reported at this interval in ms, because each step is also logged. */
-const STEP_EVERY_MS = 1000;
+const PROGRESS_INTERVAL_MS = 1000;
 
 /** Returns a function that adds to a count, and reports the count now and then, starting with the first call. */
 export function progressCounter(
@@ -95,7 +97,7 @@ export function progressCounter(
   let reportedAt = Number.NEGATIVE_INFINITY;
   return (amount) => {
     count += amount;
-    if (performance.now() - reportedAt < STEP_EVERY_MS) return;
+    if (performance.now() - reportedAt < PROGRESS_INTERVAL_MS) return;
     reportedAt = performance.now();
     operation.step(describe(count));
   };
@@ -107,12 +109,12 @@ export function copyProgress(
   name: string,
   bytes: number,
 ): (content: AsyncIterable<Buffer>) => AsyncGenerator<Buffer> {
-  const copied = progressCounter(operation, (count) =>
+  const onCopied = progressCounter(operation, (count) =>
     text('Copying {0}: {1} of {2}', name, formatBytes(count), formatBytes(bytes)),
   );
   return async function* (content) {
     for await (const chunk of content) {
-      copied(chunk.length);
+      onCopied(chunk.length);
       yield chunk;
     }
   };

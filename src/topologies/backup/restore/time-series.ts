@@ -3,28 +3,35 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatCount } from '../../../core/model/format';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { type Text, text } from '../../../core/model/text';
-import { fieldOf, listOf, runIn, runOnEach, type Server, scanKeys } from '../../compare-data/keyspace';
-import type { Module } from './modules';
-import type { Restore } from './restore-target';
+import {
+  type ConnectedServer,
+  replyField,
+  replyItems,
+  runInDatabase,
+  runOnEachKey,
+  scanKeys,
+} from '../../compare-data/keyspace';
+import type { LoadedModule } from './modules';
+import type { RestoreWork } from './restore-target';
 
-const MODULE = 'timeseries';
+const TIME_SERIES_MODULE = 'timeseries';
 export const SERIES_TYPE = 'TSDB-TYPE';
 
 /**
  * DUMP leaves out compaction rules unless the module is loaded with this option, misspelled as in its config.c. Unlike
  * TS.CREATERULE, it also carries over what a rule has aggregated for its current bucket.
  */
-export const argumentsForDump = ({ name }: Module): string[] =>
-  name === MODULE ? ['DEUBG_FORCE_RULE_DUMP', 'enable'] : [];
+export const argumentsForDump = ({ name }: LoadedModule): string[] =>
+  name === TIME_SERIES_MODULE ? ['DEUBG_FORCE_RULE_DUMP', 'enable'] : [];
 
 /**
  * Whether a temporary server's DUMP includes rules. Old versions of the module lack that option, later ones may drop it,
  * and all ignore arguments that they do not know.
  */
-async function dumpsRules(server: Server): Promise<boolean> {
+async function dumpsRules(server: ConnectedServer): Promise<boolean> {
   const source = randomUUID();
   const destination = randomUUID();
-  const [, , without, , withRule] = await runIn(server, 0, [
+  const [, , withoutRule, , withRule] = await runInDatabase(server, 0, [
     ['TS.CREATE', source],
     ['TS.CREATE', destination],
     ['DUMP', source],
@@ -32,7 +39,7 @@ async function dumpsRules(server: Server): Promise<boolean> {
     ['DUMP', source],
     ['DEL', source, destination],
   ]);
-  return !isDeepStrictEqual(without, withRule);
+  return !isDeepStrictEqual(withoutRule, withRule);
 }
 
 /**
@@ -40,20 +47,20 @@ async function dumpsRules(server: Server): Promise<boolean> {
  * @returns that loss, if there is one
  */
 export async function dropUnrestorableRules(
-  { to, operation }: Restore,
-  from: readonly Server[],
-  modules: readonly Module[],
+  { to: target, operation }: RestoreWork,
+  sources: readonly ConnectedServer[],
+  modules: readonly LoadedModule[],
 ): Promise<Text[]> {
-  const [first] = from;
-  if (!first || !modules.some(({ name }) => name === MODULE)) return [];
+  const [first] = sources;
+  if (!first || !modules.some(({ name }) => name === TIME_SERIES_MODULE)) return [];
   const canCopy = await dumpsRules(first);
-  if (canCopy && to.topology.shape !== 'cluster') return [];
+  if (canCopy && target.topology.shape !== 'cluster') return [];
   let count = 0;
   let example = '';
-  for (const server of from) {
-    for await (const { db, source, destination } of rulesOf(server, operation.signal)) {
+  for (const server of sources) {
+    for await (const { db, source, destination } of scanCompactionRules(server, operation.signal)) {
       if (canCopy && keySlotOfBytes(source) === keySlotOfBytes(destination)) continue;
-      await runIn(server, db, [['TS.DELETERULE', source, destination]]);
+      await runInDatabase(server, db, [['TS.DELETERULE', source, destination]]);
       count++;
       example = `${source} → ${destination}`;
     }
@@ -73,40 +80,43 @@ export async function dropUnrestorableRules(
 }
 
 /** The compaction rules of all series on a server. @throws Failure, Cancelled */
-async function* rulesOf(
-  server: Server,
+async function* scanCompactionRules(
+  server: ConnectedServer,
   signal: AbortSignal,
 ): AsyncGenerator<{ db: number; source: Buffer; destination: Buffer }> {
   for await (const { db, keys } of scanKeys(server, signal, ['TYPE', SERIES_TYPE])) {
-    const infos = await runOnEach(server, db, 'TS.INFO', keys);
+    const infos = await runOnEachKey(server, db, 'TS.INFO', keys);
     for (const [i, source] of keys.entries())
-      for (const [destination] of listOf(fieldOf(infos[i], 'rules')).map(listOf))
+      for (const [destination] of replyItems(replyField(infos[i], 'rules')).map(replyItems))
         if (Buffer.isBuffer(destination)) yield { db, source, destination };
   }
 }
 
-const COMPARED = ['totalSamples', 'retentionTime', 'labels', 'sourceKey', 'rules'];
-const SAMPLES_AT_ONCE = 5000;
+const COMPARED_INFO_FIELDS = ['totalSamples', 'retentionTime', 'labels', 'sourceKey', 'rules'];
+const SAMPLES_PER_PAGE = 5000;
 
 /** Compares a series on two servers, with its rules and samples. */
 export async function isSameSeries(
-  servers: readonly [Server, Server],
+  servers: readonly [ConnectedServer, ConnectedServer],
   db: number,
   key: Buffer,
 ): Promise<boolean> {
   for (let start = 0; ;) {
-    const [one, other] = await Promise.all(
+    const [first, second] = await Promise.all(
       servers.map(async (server) => {
-        const [info, samples] = await runIn(server, db, [
+        const [info, samples] = await runInDatabase(server, db, [
           ['TS.INFO', key],
-          ['TS.RANGE', key, String(start), '+', 'COUNT', String(SAMPLES_AT_ONCE)],
+          ['TS.RANGE', key, String(start), '+', 'COUNT', String(SAMPLES_PER_PAGE)],
         ]);
-        return { info: COMPARED.map((name) => fieldOf(info, name)), samples: listOf(samples) };
+        return {
+          info: COMPARED_INFO_FIELDS.map((name) => replyField(info, name)),
+          samples: replyItems(samples),
+        };
       }),
     );
-    if (!isDeepStrictEqual(one, other)) return false;
-    const [last] = listOf(one?.samples[SAMPLES_AT_ONCE - 1]);
-    if (last === undefined) return true;
-    start = Number(last) + 1;
+    if (!isDeepStrictEqual(first, second)) return false;
+    const [lastTimestamp] = replyItems(first?.samples[SAMPLES_PER_PAGE - 1]);
+    if (lastTimestamp === undefined) return true;
+    start = Number(lastTimestamp) + 1;
   }
 }

@@ -1,28 +1,34 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from '../../../core/docker/engine';
-import { exec } from '../../../core/docker/exec/exec';
-import { errorMessage, Failure, ignoring, isA, throwIfCancelled } from '../../../core/model/failure';
+import { execInContainer } from '../../../core/docker/exec/exec';
+import {
+  errorMessage,
+  Failure,
+  ignoreErrors,
+  isInstanceOf,
+  throwIfCancelled,
+} from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
-import { NEVER } from '../../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import { type Info, parseInfo } from '../../../core/model/parse/info';
 import { text } from '../../../core/model/text';
 import { ServerError } from '../../../core/redis/reply';
-import { keyCounts, type Server, sum } from '../../compare-data/keyspace';
+import { type ConnectedServer, keyCounts, sum } from '../../compare-data/keyspace';
 import { pauseWrites, type WritePause } from '../../nodes/pause-writes';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 
-export interface SavingMaster extends Server {
+export interface SavingMaster extends ConnectedServer {
   /** Set for a replica that is saved by itself, and for a master whose writes are paused already. */
   readonly needsNoPause?: boolean;
 }
 
 /** A server runs one save or rewrite at a time, so a current one has to finish first. In ms. */
-const IDLE_MS = 300_000;
+const IDLE_TIMEOUT_MS = 300_000;
 
-const TRIES = 5;
+const MAX_SAVE_ATTEMPTS = 5;
 
 /** Forking a process with several gigabytes takes a good part of a second. In ms. */
-const BEGIN_MS = 1500;
+const FORK_TIMEOUT_MS = 1500;
 
 /**
  * Makes all masters snapshot their data at the same moment: writes are paused on all of them, each forks its saving
@@ -34,20 +40,20 @@ export async function saveConsistently(
   masters: readonly SavingMaster[],
   log: Log,
   signal: AbortSignal,
-): Promise<{ begun: number[]; heldMs: number }> {
+): Promise<{ savedKeyCounts: number[]; pausedMs: number }> {
   for (let attempt = 1; ; attempt++) {
-    await Promise.all(masters.map((master) => idle(master, signal)));
+    await Promise.all(masters.map((master) => waitUntilNotSaving(master, signal)));
     throwIfCancelled(signal);
-    const since = performance.now();
-    const outcome = await whileWritesPause(masters, log, () => Promise.all(masters.map(begin)));
-    const heldMs = performance.now() - since;
-    const begun = outcome.filter((one) => typeof one === 'number');
-    if (begun.length === masters.length) return { begun, heldMs };
-    const refused = outcome.find((one) => one instanceof ServerError);
-    log.info(`saving at one moment: ${refused?.message}`);
-    if (attempt >= TRIES)
+    const startedAt = performance.now();
+    const results = await whileWritesPause(masters, log, () => Promise.all(masters.map(startSnapshot)));
+    const pausedMs = performance.now() - startedAt;
+    const savedKeyCounts = results.filter((one) => typeof one === 'number');
+    if (savedKeyCounts.length === masters.length) return { savedKeyCounts, pausedMs };
+    const refusal = results.find((one) => one instanceof ServerError);
+    log.info(`saving at one moment: ${refusal?.message}`);
+    if (attempt >= MAX_SAVE_ATTEMPTS)
       throw new Failure(text('A server did not start its snapshot'), {
-        why: refused?.message ?? '',
+        why: refusal?.message ?? '',
         next: text('No backup was created.'),
         remedies: ['retry', 'showLog'],
       });
@@ -59,23 +65,25 @@ export async function saveConsistently(
 async function whileWritesPause<T>(
   masters: readonly SavingMaster[],
   log: Log,
-  act: () => Promise<T>,
+  action: () => Promise<T>,
 ): Promise<T> {
-  const pausing = masters.filter(({ needsNoPause }) => !needsNoPause);
-  const holds: WritePause[] = [];
+  const mastersToPause = masters.filter(({ needsNoPause }) => !needsNoPause);
+  const pauses: WritePause[] = [];
   try {
-    await settleAll(pausing.map(async (master) => holds.push(await pauseWrites(master, 'pause', log))));
-    const result = await act();
-    refuseLate(holds);
+    await settleAll(
+      mastersToPause.map(async (master) => pauses.push(await pauseWrites(master, 'pause', log))),
+    );
+    const result = await action();
+    assertStillPaused(pauses);
     return result;
   } finally {
-    await Promise.all(holds.map((pause) => pause.release()));
+    await Promise.all(pauses.map((pause) => pause.release()));
   }
 }
 
 /** Rejects the result if a pause may have expired: one master could have accepted writes that the others lack. */
-function refuseLate(holds: readonly WritePause[]): void {
-  if (performance.now() < Math.min(...holds.map(({ until: end }) => end))) return;
+function assertStillPaused(pauses: readonly WritePause[]): void {
+  if (performance.now() < Math.min(...pauses.map(({ until: end }) => end))) return;
   throw new Failure(
     text('The servers took too long to start their snapshots, so the backup would be inconsistent'),
     {
@@ -85,10 +93,10 @@ function refuseLate(holds: readonly WritePause[]): void {
   );
 }
 
-async function begin({ connection }: SavingMaster): Promise<number | ServerError> {
+async function startSnapshot({ connection }: SavingMaster): Promise<number | ServerError> {
   const [answer, info, size] = await connection.batch(
     [['BGSAVE'], ['INFO', 'keyspace'], ['DBSIZE']],
-    BEGIN_MS,
+    FORK_TIMEOUT_MS,
   );
   if (answer instanceof ServerError) return answer;
   if (info instanceof ServerError) throw info;
@@ -99,19 +107,22 @@ async function begin({ connection }: SavingMaster): Promise<number | ServerError
 }
 
 /** Waits until a server is neither saving nor rewriting. */
-export async function idle({ name, connection }: SavingMaster, signal: AbortSignal): Promise<void> {
+export async function waitUntilNotSaving(
+  { name, connection }: SavingMaster,
+  signal: AbortSignal,
+): Promise<void> {
   await waitUntil(
     text('{0}: waiting for a running save to finish', name),
     async () => {
-      const info = await persistence({ name, connection });
-      const busy = BUSY.find((field) => Number(info.get(field) ?? 0) > 0);
-      return busy === undefined ? true : new NotYet(`${name}: ${busy}`);
+      const info = await readPersistenceInfo({ name, connection });
+      const busyField = BUSY_FIELDS.find((field) => Number(info.get(field) ?? 0) > 0);
+      return busyField === undefined ? true : new NotYet(`${name}: ${busyField}`);
     },
-    { signal, timeoutMs: IDLE_MS, everyMs: 100 },
+    { signal, timeoutMs: IDLE_TIMEOUT_MS, everyMs: 100 },
   );
 }
 
-const BUSY = [
+const BUSY_FIELDS = [
   'rdb_bgsave_in_progress',
   'aof_rewrite_in_progress',
   'aof_rewrite_scheduled',
@@ -119,33 +130,33 @@ const BUSY = [
 ];
 
 export const isSaving = (info: ReadonlyMap<string, string>): boolean =>
-  BUSY.some((field) => Number(info.get(field)) > 0);
+  BUSY_FIELDS.some((field) => Number(info.get(field)) > 0);
 
 /** Writing several gigabytes to a slow disk takes a while. In ms. */
-export const WRITTEN_MS = 900_000;
+export const SNAPSHOT_WRITE_TIMEOUT_MS = 900_000;
 
 /** How long to wait for a file that is no longer needed, in ms. */
-const UNWANTED_MS = 30_000;
+const CLEANUP_TIMEOUT_MS = 30_000;
 
 /** The snapshot file of a server. */
 export interface DumpFile {
   readonly folder: string;
   readonly file: string;
   /** Whether the server has save points, so that it also writes the file on its own. */
-  readonly itsOwn: boolean;
+  readonly hasSavePoints: boolean;
 }
 
 /** Where a server saves its snapshot. @throws Failure when it does not report it */
-export async function dumpFileOf({ name, connection }: SavingMaster): Promise<DumpFile> {
-  const asked = ['dir', 'dbfilename', 'save'];
-  const replies = await connection.batch(asked.map((option) => ['CONFIG', 'GET', option]));
+export async function readDumpFileLocation({ name, connection }: SavingMaster): Promise<DumpFile> {
+  const settingNames = ['dir', 'dbfilename', 'save'];
+  const replies = await connection.batch(settingNames.map((option) => ['CONFIG', 'GET', option]));
   const [folder, file, save] = replies.map((reply) => {
     if (Array.isArray(reply) && typeof reply[1] === 'string') return reply[1];
     throw new Failure(text('{0} did not report where it stores its data', name), {
       why: reply instanceof ServerError ? reply.message : undefined,
     });
   });
-  return { folder: folder ?? '', file: file ?? '', itsOwn: save !== '' };
+  return { folder: folder ?? '', file: file ?? '', hasSavePoints: save !== '' };
 }
 
 /**
@@ -153,8 +164,8 @@ export async function dumpFileOf({ name, connection }: SavingMaster): Promise<Du
  * @returns when it was, by the server's clock in seconds.
  * @throws Failure, Cancelled
  */
-export async function written(master: SavingMaster, signal: AbortSignal): Promise<number> {
-  const info = await afterSaving(master, signal, WRITTEN_MS);
+export async function waitForSnapshot(master: SavingMaster, signal: AbortSignal): Promise<number> {
+  const info = await waitForBgsaveEnd(master, signal, SNAPSHOT_WRITE_TIMEOUT_MS);
   if (info.get('rdb_last_bgsave_status') === 'ok') return Number(info.get('rdb_last_save_time'));
   throw new Failure(text('{0} could not write its snapshot', master.name), {
     why: `rdb_last_bgsave_status:${info.get('rdb_last_bgsave_status')}`,
@@ -164,18 +175,18 @@ export async function written(master: SavingMaster, signal: AbortSignal): Promis
 }
 
 /** What a server reports once it is writing no snapshot. */
-function afterSaving(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Info> {
+function waitForBgsaveEnd(master: SavingMaster, signal: AbortSignal, timeoutMs: number): Promise<Info> {
   const what = text('{0}: waiting for the snapshot to be written', master.name);
-  const look = async (): Promise<Info | NotYet> => {
-    const info = await persistence(master);
+  const poll = async (): Promise<Info | NotYet> => {
+    const info = await readPersistenceInfo(master);
     return info.get('rdb_bgsave_in_progress') === '1' ? new NotYet(`${master.name} is still writing`) : info;
   };
-  return waitUntil(what, look, { signal, timeoutMs, everyMs: 50 });
+  return waitUntil(what, poll, { signal, timeoutMs, everyMs: 50 });
 }
 
 /** @throws Failure when the server has saved again since, so that the file is from another moment */
-export async function refuseNewer(master: SavingMaster, writtenAt: number): Promise<void> {
-  const info = await persistence(master);
+export async function assertNoNewerSnapshot(master: SavingMaster, writtenAt: number): Promise<void> {
+  const info = await readPersistenceInfo(master);
   if (Number(info.get('rdb_last_save_time')) === writtenAt && info.get('rdb_bgsave_in_progress') === '0')
     return;
   throw new Failure(
@@ -191,17 +202,21 @@ export async function refuseNewer(master: SavingMaster, writtenAt: number): Prom
  * Deletes the snapshot file if the server would not have written it on its own. It takes up space, and a server without
  * persistence would load the old data on its next start. Never throws: failures are logged.
  */
-export async function tidy(
+export async function removeUnwantedSnapshot(
   engine: Engine,
   containerId: string,
   master: SavingMaster,
-  { folder, file, itsOwn }: DumpFile,
+  { folder, file, hasSavePoints }: DumpFile,
   log: Log,
 ): Promise<void> {
-  if (itsOwn) return;
+  if (hasSavePoints) return;
   try {
-    await afterSaving(master, NEVER, UNWANTED_MS);
-    const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-f', `${folder}/${file}`]);
+    await waitForBgsaveEnd(master, NEVER_ABORTED, CLEANUP_TIMEOUT_MS);
+    const { exitCode, stderr } = await execInContainer(engine, containerId, [
+      'rm',
+      '-f',
+      `${folder}/${file}`,
+    ]);
     if (exitCode !== 0) throw new Error(stderr.trim());
   } catch (error) {
     log.warn(`${master.name}: ${folder}/${file} was not removed: ${errorMessage(error)}`);
@@ -210,34 +225,34 @@ export async function tidy(
 
 /** Starts a snapshot, unless the server refuses to. @throws NoRoute, NoReply */
 export async function trySaving({ connection }: SavingMaster): Promise<void> {
-  await connection.run(['BGSAVE']).catch(ignoring(isA(ServerError)));
+  await connection.run(['BGSAVE']).catch(ignoreErrors(isInstanceOf(ServerError)));
 }
 
 /** Whether a server's last snapshot succeeded. @throws NoRoute, NoReply, ServerError */
-export const hasSaved = async (master: SavingMaster): Promise<boolean> =>
-  (await persistence(master)).get('rdb_last_bgsave_status') === 'ok';
+export const lastSaveSucceeded = async (master: SavingMaster): Promise<boolean> =>
+  (await readPersistenceInfo(master)).get('rdb_last_bgsave_status') === 'ok';
 
 /** How long a server is asked again for a snapshot that fails. One that is being written may take longer. ms */
-const SAVED_MS = 10_000;
+const SAVE_RETRY_TIMEOUT_MS = 10_000;
 
 /**
  * Repeats a snapshot that has failed until it succeeds: until then, a server with save points refuses writes.
  * @returns whether that was necessary
  * @throws Failure, NoRoute, NoReply, ServerError
  */
-export async function saveAgain(master: SavingMaster): Promise<boolean> {
-  if (await hasSaved(master)) return false;
+export async function retryFailedSave(master: SavingMaster): Promise<boolean> {
+  if (await lastSaveSucceeded(master)) return false;
   return waitUntil(
     text('{0}: waiting for the snapshot to be written', master.name),
     async () => {
-      await idle(master, NEVER);
-      if (await hasSaved(master)) return true;
+      await waitUntilNotSaving(master, NEVER_ABORTED);
+      if (await lastSaveSucceeded(master)) return true;
       await trySaving(master);
       return new NotYet('rdb_last_bgsave_status:err');
     },
-    { signal: NEVER, timeoutMs: SAVED_MS },
+    { signal: NEVER_ABORTED, timeoutMs: SAVE_RETRY_TIMEOUT_MS },
   );
 }
 
-const persistence = async ({ connection }: SavingMaster): Promise<Info> =>
+const readPersistenceInfo = async ({ connection }: SavingMaster): Promise<Info> =>
   parseInfo(String(await connection.run(['INFO', 'persistence'])));

@@ -1,79 +1,90 @@
 import { posix } from 'node:path';
 import { readLogTail } from '../../../core/docker/containers/logs';
 import type { Engine } from '../../../core/docker/engine';
-import { exec } from '../../../core/docker/exec/exec';
+import { execInContainer } from '../../../core/docker/exec/exec';
 import { putFiles } from '../../../core/docker/files/files';
 import { Failure } from '../../../core/model/failure';
-import { NEVER } from '../../../core/model/operation-context';
+import { NEVER_ABORTED } from '../../../core/model/operation-context';
 import { EMPTY_SNAPSHOT, isLeftBySync } from '../../../core/model/rdb/sync-snapshot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
 import type { EngineAccess, NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
-import { infoOf, type Server, sendAll } from '../../compare-data/keyspace';
+import { type ConnectedServer, queryInfo, sendAll } from '../../compare-data/keyspace';
 import type { RedisCommand } from '../../failover/failover-plan';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { PRIVATE_FILE } from '../../servers/inspect-image';
-import { reportedValues } from '../../servers/node-config';
-import { dumpFileOf, idle, type SavingMaster, tidy, WRITTEN_MS } from './consistent-save';
-import { readSnapshotBeginning } from './decode-snapshot';
+import { readConfigValues } from '../../servers/node-config';
+import {
+  readDumpFileLocation,
+  removeUnwantedSnapshot,
+  type SavingMaster,
+  SNAPSHOT_WRITE_TIMEOUT_MS,
+  waitUntilNotSaving,
+} from './consistent-save';
+import { readSnapshotHeader } from './decode-snapshot';
 
-const PREAMBLE = 'aof-use-rdb-preamble';
+const RDB_PREAMBLE_SETTING = 'aof-use-rdb-preamble';
 
 /**
  * Turns the append-only file, if there is one, into a snapshot, which is what the trial has loaded. Otherwise the next
  * server would replay every command since the last rewrite: it exits over one that it does not know, and skips one whose
  * options it does not know.
- * @param hold keeps writes paused, so that no command follows the snapshot
+ * @param keepPaused keeps writes paused, so that no command follows the snapshot
  * @throws Failure, NoRoute, NoReply, ServerError
  */
 export async function compactAppendOnlyFile(
   server: SavingMaster,
-  hold: readonly RedisCommand[],
+  keepPaused: readonly RedisCommand[],
 ): Promise<void> {
   const { connection } = server;
-  const values = await reportedValues(connection, ['appendonly', PREAMBLE]);
+  const values = await readConfigValues(connection, ['appendonly', RDB_PREAMBLE_SETTING]);
   if (values.get('appendonly') !== 'yes') return;
   const set = (directive: string, value: string): RedisCommand => ['CONFIG', 'SET', directive, value];
-  const known = await connection.run(['COMMAND', 'INFO', 'BGREWRITEAOF']);
+  const commandInfo = await connection.run(['COMMAND', 'INFO', 'BGREWRITEAOF']);
   // Turning it on also rewrites it. The old files stay until the new one is complete.
   const rewrite =
-    Array.isArray(known) && known[0]
+    Array.isArray(commandInfo) && commandInfo[0]
       ? [['BGREWRITEAOF']]
       : [set('appendonly', 'no'), set('appendonly', 'yes')];
-  await idle(server, NEVER);
+  await waitUntilNotSaving(server, NEVER_ABORTED);
   await sendAll(server, [
-    ...hold,
-    ...(values.get(PREAMBLE) === 'no' ? [set(PREAMBLE, 'yes'), ...rewrite, set(PREAMBLE, 'no')] : rewrite),
+    ...keepPaused,
+    ...(values.get(RDB_PREAMBLE_SETTING) === 'no'
+      ? [set(RDB_PREAMBLE_SETTING, 'yes'), ...rewrite, set(RDB_PREAMBLE_SETTING, 'no')]
+      : rewrite),
   ]);
-  await untilWritten(server, 'aof', NEVER, hold);
+  await waitUntilPersisted(server, 'aof', NEVER_ABORTED, keepPaused);
 }
 
 /** Waits for a rewrite or snapshot that was asked for. @throws Failure, Cancelled, NoRoute, NoReply, ServerError */
-export async function untilWritten(
-  server: Server,
+export async function waitUntilPersisted(
+  server: ConnectedServer,
   file: 'aof' | 'rdb',
   signal: AbortSignal,
-  hold: readonly RedisCommand[] = [],
+  keepPaused: readonly RedisCommand[] = [],
 ): Promise<void> {
-  const [running, status] =
+  const [progressField, statusField] =
     file === 'aof'
       ? ['aof_rewrite_in_progress', 'aof_last_bgrewrite_status']
       : ['rdb_bgsave_in_progress', 'rdb_last_bgsave_status'];
-  const look = async (): Promise<true | NotYet> => {
-    if (hold.length > 0) await sendAll(server, hold);
-    const info = await infoOf(server, 'persistence');
-    if (info.get(running) === '1') return new NotYet(`${running}:1`);
-    if (info.get(status) !== 'ok')
+  const poll = async (): Promise<true | NotYet> => {
+    if (keepPaused.length > 0) await sendAll(server, keepPaused);
+    const info = await queryInfo(server, 'persistence');
+    if (info.get(progressField) === '1') return new NotYet(`${progressField}:1`);
+    if (info.get(statusField) !== 'ok')
       throw new Failure(text('{0} could not write its data to disk', server.name), {
-        why: `${status}:${info.get(status)}`,
+        why: `${statusField}:${info.get(statusField)}`,
         remedies: ['showLog'],
       });
     return (
       file === 'rdb' || info.get('aof_rewrite_scheduled') !== '1' || new NotYet('aof_rewrite_scheduled:1')
     );
   };
-  await waitUntil(text('{0} writes its data to disk', server.name), look, { signal, timeoutMs: WRITTEN_MS });
+  await waitUntil(text('{0} writes its data to disk', server.name), poll, {
+    signal,
+    timeoutMs: SNAPSHOT_WRITE_TIMEOUT_MS,
+  });
 }
 
 /** For a replica that is about to stop, and then copies its master anew. @throws Failure, and connection errors */
@@ -83,16 +94,16 @@ export async function removeAppendOnlyFile(
   { name, connection }: SavingMaster,
 ): Promise<void> {
   const names = ['appenddirname', 'appendfilename'];
-  const values = await reportedValues(connection, ['dir', ...names]);
+  const values = await readConfigValues(connection, ['dir', ...names]);
   const files = names.flatMap((setting) => values.get(setting) || []);
   const paths = files.map((file) => posix.join(values.get('dir') ?? '', file));
-  const { exitCode, stderr } = await exec(engine, containerId, ['rm', '-rf', '--', ...paths]);
+  const { exitCode, stderr } = await execInContainer(engine, containerId, ['rm', '-rf', '--', ...paths]);
   if (exitCode !== 0)
     throw new Failure(text('The append-only file of {0} could not be removed', name), { why: stderr.trim() });
 }
 
 /** A replica logs several lines a second while its master is away. */
-export const LOG_LINES = 20_000;
+export const SYNC_LOG_LINES = 20_000;
 
 /**
  * Runs before stopped nodes start. Masters and replicas synchronize through a snapshot even without persistence, and a
@@ -127,12 +138,12 @@ export async function hasSyncSnapshot(
     return false;
   const engine = await monitor.connect();
   const { id } = node.container;
-  const { bytes, unknown } = (await readSnapshotBeginning(engine, id, snapshotFile)) ?? {};
+  const { bytes, unknown } = (await readSnapshotHeader(engine, id, snapshotFile)) ?? {};
   if (unknown)
     monitor.log.warn(
       `${node.name}: ${snapshotFile} is kept, though a synchronization may have left it: ${unknown}`,
     );
-  return bytes !== undefined && isLeftBySync(bytes, await readLogTail(engine, id, LOG_LINES));
+  return bytes !== undefined && isLeftBySync(bytes, await readLogTail(engine, id, SYNC_LOG_LINES));
 }
 
 /**
@@ -140,14 +151,20 @@ export async function hasSyncSnapshot(
  * starts them next.
  * @throws Failure, NoRoute, NoReply
  */
-export async function removeUnkeptSnapshots(
+export async function removeUnwantedSnapshots(
   monitor: EngineAccess,
   servers: readonly (SavingMaster & { readonly containerId: string })[],
 ): Promise<void> {
   const engine = await monitor.connect();
   await settleAll(
     servers.map(async (server) =>
-      tidy(engine, server.containerId, server, await dumpFileOf(server), monitor.log),
+      removeUnwantedSnapshot(
+        engine,
+        server.containerId,
+        server,
+        await readDumpFileLocation(server),
+        monitor.log,
+      ),
     ),
   );
 }

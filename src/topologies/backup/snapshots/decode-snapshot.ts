@@ -2,42 +2,42 @@
 
 import { constants, createZstdDecompress } from 'node:zlib';
 import type { Engine } from '../../../core/docker/engine';
-import { readBeginning } from '../../../core/docker/files/files';
+import { readFileBeginning } from '../../../core/docker/files/files';
 import { errorMessage } from '../../../core/model/failure';
 import {
+  type CompressionFrame,
   ENVELOPE_BYTES,
-  type Frame,
-  frameOf,
   hasEnvelope,
-  LZ4_STORED,
+  LZ4_UNCOMPRESSED_BIT,
+  parseCompressionFrame,
 } from '../../../core/model/rdb/compressed-snapshot';
 
 /** The first bytes of a snapshot, uncompressed, or why they are unknown. */
-export type SnapshotBeginning =
+export type SnapshotHeader =
   | { readonly bytes: Buffer; readonly unknown?: undefined }
   | { readonly bytes?: undefined; readonly unknown: string };
 
 /** The fields take a few hundred. */
-const WANTED_BYTES = 2048;
+const HEADER_BYTES = 2048;
 
 /** A block of zstd can only be decoded as a whole, and has up to 128 KB. Headers come before it. */
 const COMPRESSED_BYTES = 136 * 1024;
 
 /** @returns undefined if there is no such file. @throws Failure, Cancelled */
-export async function readSnapshotBeginning(
+export async function readSnapshotHeader(
   engine: Engine,
   containerId: string,
   path: string,
   signal?: AbortSignal,
-): Promise<SnapshotBeginning | undefined> {
-  const read = await readBeginning(engine, containerId, path, signal, COMPRESSED_BYTES);
-  return read && decodeBeginning(read);
+): Promise<SnapshotHeader | undefined> {
+  const fileStart = await readFileBeginning(engine, containerId, path, signal, COMPRESSED_BYTES);
+  return fileStart && decodeSnapshotHeader(fileStart);
 }
 
 /** Checksums are not verified: that is up to the server that loads the file. */
-export async function decodeBeginning(file: Buffer): Promise<SnapshotBeginning> {
-  if (!hasEnvelope(file)) return { bytes: file.subarray(0, WANTED_BYTES) };
-  const frame = frameOf(file);
+export async function decodeSnapshotHeader(file: Buffer): Promise<SnapshotHeader> {
+  if (!hasEnvelope(file)) return { bytes: file.subarray(0, HEADER_BYTES) };
+  const frame = parseCompressionFrame(file);
   if (!frame) return { unknown: `its compression is unknown (${file.toString('hex', 0, ENVELOPE_BYTES)})` };
   const decode = frame.codec === 'lz4' ? decodeLz4 : decodeZstd;
   try {
@@ -50,55 +50,55 @@ export async function decodeBeginning(file: Buffer): Promise<SnapshotBeginning> 
 }
 
 /** Takes only the decoder's first chunk: a few blocks may stand for gigabytes. @throws if the file ends before that, or is damaged */
-async function decodeZstd(file: Buffer, frame: Frame): Promise<Buffer> {
+async function decodeZstd(file: Buffer, frame: CompressionFrame): Promise<Buffer> {
   // Commands may follow the frame.
-  let end = frame.blocksAt;
-  let isWhole = false;
-  while (!isWhole && end + frame.blockHeaderBytes <= file.length) {
-    const { bytes, isLast } = frame.block(file.readUIntLE(end, frame.blockHeaderBytes));
+  let end = frame.firstBlockOffset;
+  let isComplete = false;
+  while (!isComplete && end + frame.blockHeaderBytes <= file.length) {
+    const { bytes, isLast } = frame.parseBlockHeader(file.readUIntLE(end, frame.blockHeaderBytes));
     end += frame.blockHeaderBytes + bytes;
-    isWhole = isLast && end <= file.length;
+    isComplete = isLast && end <= file.length;
   }
-  const decoder = createZstdDecompress({ chunkSize: WANTED_BYTES, finishFlush: constants.ZSTD_e_flush });
-  decoder.end(file.subarray(ENVELOPE_BYTES, isWhole && frame.hasChecksum ? end - 4 : end));
+  const decoder = createZstdDecompress({ chunkSize: HEADER_BYTES, finishFlush: constants.ZSTD_e_flush });
+  decoder.end(file.subarray(ENVELOPE_BYTES, isComplete && frame.hasChecksum ? end - 4 : end));
   const [decoded = Buffer.alloc(0)]: Buffer[] = await decoder.take(1).toArray();
-  if (decoded.length < WANTED_BYTES && !isWhole) throw new Error('a block is incomplete');
-  return decoded.subarray(0, WANTED_BYTES);
+  if (decoded.length < HEADER_BYTES && !isComplete) throw new Error('a block is incomplete');
+  return decoded.subarray(0, HEADER_BYTES);
 }
 
 /**
  * Stops as soon as it has enough, which no library does: a block may have 4 MB (lz4_Block_format.md).
  * @throws if the file ends before that, or is damaged
  */
-function decodeLz4(file: Buffer, frame: Frame): Buffer {
+function decodeLz4(file: Buffer, frame: CompressionFrame): Buffer {
   const decoded: number[] = [];
-  let at = frame.blocksAt;
-  const next = (): number => file.readUInt8(at++);
+  let offset = frame.firstBlockOffset;
+  const nextByte = (): number => file.readUInt8(offset++);
   const append = (count: number, byte: () => number): void => {
-    for (let i = 0; i < count && decoded.length < WANTED_BYTES; i++) decoded.push(byte());
+    for (let i = 0; i < count && decoded.length < HEADER_BYTES; i++) decoded.push(byte());
   };
-  const length = (short: number): number => {
-    let total = short;
-    for (let more = short === 15 ? 255 : 0; more === 255; total += more) more = next();
+  const readLength = (nibble: number): number => {
+    let total = nibble;
+    for (let more = nibble === 15 ? 255 : 0; more === 255; total += more) more = nextByte();
     return total;
   };
-  while (decoded.length < WANTED_BYTES) {
-    const header = file.readUInt32LE(at);
-    const { bytes, isLast } = frame.block(header);
+  while (decoded.length < HEADER_BYTES) {
+    const header = file.readUInt32LE(offset);
+    const { bytes, isLast } = frame.parseBlockHeader(header);
     if (isLast) break;
-    const start = at + frame.blockHeaderBytes;
-    const end = start + (header % LZ4_STORED);
-    at = start;
-    if (header >= LZ4_STORED) append(end - start, next);
-    while (at < end && decoded.length < WANTED_BYTES) {
-      const token = next();
-      append(length(token >> 4), next);
-      if (at >= end || decoded.length >= WANTED_BYTES) break;
-      const distance = next() + 256 * next();
+    const start = offset + frame.blockHeaderBytes;
+    const end = start + (header % LZ4_UNCOMPRESSED_BIT);
+    offset = start;
+    if (header >= LZ4_UNCOMPRESSED_BIT) append(end - start, nextByte);
+    while (offset < end && decoded.length < HEADER_BYTES) {
+      const token = nextByte();
+      append(readLength(token >> 4), nextByte);
+      if (offset >= end || decoded.length >= HEADER_BYTES) break;
+      const distance = nextByte() + 256 * nextByte();
       if (distance === 0 || distance > decoded.length) throw new Error('a match refers to nothing');
-      append(length(token & 15) + 4, () => decoded[decoded.length - distance] ?? 0);
+      append(readLength(token & 15) + 4, () => decoded[decoded.length - distance] ?? 0);
     }
-    at = start + bytes;
+    offset = start + bytes;
   }
   return Buffer.from(decoded);
 }

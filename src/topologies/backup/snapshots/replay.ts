@@ -8,31 +8,31 @@ import { type Text, text } from '../../../core/model/text';
  * No server writes these to the file. In one from a stranger, they would run without the usual checks. CONFIG stays:
  * modules call it while they load.
  */
-const NOT_DATA = ['DEBUG', 'MIGRATE', 'MODULE', 'REPLICAOF', 'SLAVEOF'];
+const DISABLED_COMMANDS = ['DEBUG', 'MIGRATE', 'MODULE', 'REPLICAOF', 'SLAVEOF'];
 
 /** The configuration of a temporary server that loads an append-only file. */
-export const REPLAY_LINES: readonly string[] = [
+export const AOF_REPLAY_CONFIG: readonly string[] = [
   'appendonly yes',
   'appendfsync no',
   'auto-aof-rewrite-percentage 0',
-  ...NOT_DATA.map((command) => `rename-command ${command} ""`),
+  ...DISABLED_COMMANDS.map((command) => `rename-command ${command} ""`),
 ];
 
-const REJECTED = /sending an error to its AOF-loading-client: (.*)/;
+const REJECTED_COMMAND_PATTERN = /sending an error to its AOF-loading-client: (.*)/;
 
-const CUT_SHORT = /short read while loading the AOF|Revert incomplete MULTI/i;
+const TRUNCATED_PATTERN = /short read while loading the AOF|Revert incomplete MULTI/i;
 
-const UNKNOWN = /unknown command/i;
+const UNKNOWN_COMMAND_PATTERN = /unknown command/i;
 
-const MALFORMED = /Bad file format reading the append only file/i;
+const MALFORMED_PATTERN = /Bad file format reading the append only file/i;
 
 const messagesIn = (output: string): string[] => parseLog(output).map(({ message }) => message);
 
 /** What a server that has started left out, according to its output. */
 export function replayLosses(file: string, image: string, output: string): Text[] {
-  const rejected = messagesIn(output).flatMap((line) => REJECTED.exec(line)?.[1] ?? []);
+  const rejections = messagesIn(output).flatMap((line) => REJECTED_COMMAND_PATTERN.exec(line)?.[1] ?? []);
   return [
-    ...rejected
+    ...rejections
       .slice(-1)
       .map((why) =>
         text(
@@ -42,7 +42,7 @@ export function replayLosses(file: string, image: string, output: string): Text[
           why,
         ),
       ),
-    ...(CUT_SHORT.test(output)
+    ...(TRUNCATED_PATTERN.test(output)
       ? [text('{0} ends in the middle of a command: it is truncated, and what followed is missing.', file)]
       : []),
   ];
@@ -50,11 +50,13 @@ export function replayLosses(file: string, image: string, output: string): Text[
 
 /** Why a server exited, if that was because of the commands in the file. */
 export function replayFailure(file: string, image: string, output: string): Failure | undefined {
-  const why = messagesIn(output).find((line) => UNKNOWN.test(line) || MALFORMED.test(line));
+  const why = messagesIn(output).find(
+    (line) => UNKNOWN_COMMAND_PATTERN.test(line) || MALFORMED_PATTERN.test(line),
+  );
   if (why === undefined) return undefined;
   return new Failure(text('The data of {0} could not be loaded by the image {1}', file, image), {
     why,
-    next: UNKNOWN.test(why)
+    next: UNKNOWN_COMMAND_PATTERN.test(why)
       ? text(
           'Choose a topology that runs the product (Redis or Valkey) and the modules that wrote the snapshot, in the same or a newer version.',
         )

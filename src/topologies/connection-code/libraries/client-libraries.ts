@@ -10,13 +10,17 @@ export const IOREDIS_REOPEN = `if (error.message === 'Connection is closed.') {
   setImmediate(() => redis.connect().catch(() => {}));
 }`;
 
-const IN_URL = text('If a library takes a URL, append this instead, with & for ? if the URL has parameters.');
+const APPEND_TO_URL_ADVICE = text(
+  'If a library takes a URL, append this instead, with & for ? if the URL has parameters.',
+);
 
-const AS_CLIENT = text('If a library takes a client, pass this instead, plus any options that it requires.');
+const PASS_CLIENT_ADVICE = text(
+  'If a library takes a client, pass this instead, plus any options that it requires.',
+);
 
 export const IOREDIS = {
   title: 'ioredis',
-  reportsAs: /^ioredis/i,
+  libNamePattern: /^ioredis/i,
   tested: {
     version: '6.2',
     cures: [
@@ -32,7 +36,7 @@ export const IOREDIS = {
     ],
   },
   name: 'connectionName',
-  blocking: { timeout: (wait) => `socketTimeout: ${(wait + 1) * 1000}` },
+  blocking: { timeout: (waitSeconds) => `socketTimeout: ${(waitSeconds + 1) * 1000}` },
   endpoint: {
     timeout: 'socketTimeout: 2000',
     readOnly: "reconnectOnError: (error) => error.message.startsWith('READONLY') && 2",
@@ -42,37 +46,44 @@ export const IOREDIS = {
     how: text('Add this after creating the client that subscribes.'),
     line: 'setInterval(() => subscriber.ping().catch(console.error), 1000).unref();',
   },
-  leave: { sentinel: 'failoverDetector: true', cluster: 'slotsRefreshInterval: 2000' },
-  leavesWithAllWork: true,
+  leaveOldMaster: { sentinel: 'failoverDetector: true', cluster: 'slotsRefreshInterval: 2000' },
+  leaveCoversAllCommands: true,
   lacksTcpTimeout: true,
   caveats: [
     {
-      word: 'failoverDetector',
+      keyword: 'failoverDetector',
       text: text('Close the client with disconnect(): quit() leaves its connections to the sentinels open.'),
     },
   ],
   supplements: [
     {
-      word: 'failoverDetector',
+      keyword: 'failoverDetector',
       how: text('A failover can then close the client, so add this to its error listener.'),
       line: () => IOREDIS_REOPEN,
     },
   ],
-  indirect: [
+  indirectOptions: [
     // Parameters stay strings, which is good enough for a timer, but not for a function.
-    { carries: /^socketTimeout/, how: IN_URL, line: (option) => `?${option.replace(': ', '=')}` },
     {
-      carries: /^(?:socketTimeout|reconnectOnError)/,
-      how: AS_CLIENT,
+      optionPattern: /^socketTimeout/,
+      how: APPEND_TO_URL_ADVICE,
+      line: (option) => `?${option.replace(': ', '=')}`,
+    },
+    {
+      optionPattern: /^(?:socketTimeout|reconnectOnError)/,
+      how: PASS_CLIENT_ADVICE,
       line: (option) => `new Redis(url, { ${option} })`,
     },
   ],
-  follow: {
+  followMaster: {
     sentinel: 'new Redis({ sentinels, name: masterName, failoverDetector: true })',
     cluster: 'new Cluster(nodes, { slotsRefreshInterval: 2000 })',
   },
-  places: [
-    { word: 'defineCommand', text: text('Define the script like this, and call client.myScript(key, …).') },
+  placements: [
+    {
+      keyword: 'defineCommand',
+      text: text('Define the script like this, and call client.myScript(key, …).'),
+    },
   ],
   script: "client.defineCommand('myScript', { numberOfKeys: 1, lua })",
 } satisfies ClientLibrary;
@@ -84,7 +95,7 @@ const pingSettings = (waitSeconds: number): string => {
 
 export const NODE_REDIS: ClientLibrary = {
   title: 'node-redis',
-  reportsAs: /^node-redis/i,
+  libNamePattern: /^node-redis/i,
   tested: {
     version: '6.4',
     cures: [
@@ -108,29 +119,29 @@ export const NODE_REDIS: ClientLibrary = {
     onReadOnly:
       "if (error.message.startsWith('READONLY') && client.isReady) { client.destroy(); await client.connect(); }",
   },
-  leave: { cluster: CLUSTER_WATCHDOG },
-  places: [
+  leaveOldMaster: { cluster: CLUSTER_WATCHDOG },
+  placements: [
     {
-      word: '_slots',
+      keyword: '_slots',
       text: text('No option prevents that. Add this between creating and connecting its client.'),
     },
   ],
-  leavesWithAllWork: true,
+  leaveCoversAllCommands: true,
   lacksTcpTimeout: true,
-  caveats: [{ word: '_slots', text: text('It uses _slots, which node-redis does not document.') }],
+  caveats: [{ keyword: '_slots', text: text('It uses _slots, which node-redis does not document.') }],
   supplements: [
     {
-      word: 'createCluster',
+      keyword: 'createCluster',
       how: text('No option makes it leave a frozen master. Add this between creating and connecting it.'),
       line: () => CLUSTER_WATCHDOG,
     },
     {
-      word: 'pingInterval',
+      keyword: 'pingInterval',
       how: text('Unless it subscribes, also add this between creating and connecting the client.'),
       line: pingWatchdog,
     },
   ],
-  follow: {
+  followMaster: {
     sentinel: 'createSentinel({ name: masterName, sentinelRootNodes: sentinels })',
     cluster: 'createCluster({ rootNodes: nodes.map((socket) => ({ socket })) })',
   },
@@ -158,7 +169,7 @@ const PYTHON_OPTION = /^(?:socket_timeout|retry_on_error)=/;
 
 export const REDIS_PY: ClientLibrary = {
   title: 'redis-py',
-  reportsAs: /^redis-py/i,
+  libNamePattern: /^redis-py/i,
   tested: {
     version: '7.4',
     cures: [
@@ -182,29 +193,32 @@ export const REDIS_PY: ClientLibrary = {
     sharesClient: true,
     line: PYTHON_SUBSCRIPTION,
   },
-  places: [
-    { word: 'register_script', text: text('Define the script like this, and call my_script(keys, args).') },
+  placements: [
+    {
+      keyword: 'register_script',
+      text: text('Define the script like this, and call my_script(keys, args).'),
+    },
   ],
   name: 'client_name',
   endpoint: { timeout: 'socket_timeout=2', readOnly: 'retry_on_error=[redis.ReadOnlyError]' },
   timeout: 'socket_timeout=2',
-  blocking: { timeout: (wait) => `socket_timeout=${wait + 1}` },
-  leave: {},
-  indirect: [
+  blocking: { timeout: (waitSeconds) => `socket_timeout=${waitSeconds + 1}` },
+  leaveOldMaster: {},
+  indirectOptions: [
     // Version 7 accepts retry_on_error in a URL too, but splits its value into letters.
-    { carries: /^socket_timeout=/, how: IN_URL, line: (option) => `?${option}` },
+    { optionPattern: /^socket_timeout=/, how: APPEND_TO_URL_ADVICE, line: (option) => `?${option}` },
     {
-      carries: PYTHON_OPTION,
-      how: AS_CLIENT,
+      optionPattern: PYTHON_OPTION,
+      how: PASS_CLIENT_ADVICE,
       line: (option) => `client=redis.Redis.from_url(url, ${option})`,
     },
     {
-      carries: PYTHON_OPTION,
+      optionPattern: PYTHON_OPTION,
       how: text('If it takes a pool, pass this and no URL. Its parameters may have other names.'),
       line: (option) => `connection_pool=redis.ConnectionPool.from_url(url, ${option})`,
     },
   ],
-  follow: {
+  followMaster: {
     sentinel: 'Sentinel(sentinels, socket_timeout=2).master_for(master_name)',
     cluster: 'RedisCluster(startup_nodes=nodes, socket_timeout=2)',
   },
@@ -216,15 +230,15 @@ const STACK_EXCHANGE_TIMEOUTS = 'SyncTimeout = 2000, AsyncTimeout = 2000';
 
 export const STACK_EXCHANGE: ClientLibrary = {
   title: 'StackExchange.Redis',
-  reportsAs: /^SE\.Redis/i,
+  libNamePattern: /^SE\.Redis/i,
   name: 'ClientName',
   timeout: STACK_EXCHANGE_TIMEOUTS,
   endpoint: { timeout: STACK_EXCHANGE_TIMEOUTS, readOnly: 'ConfigCheckSeconds = 5' },
-  leave: {
+  leaveOldMaster: {
     sentinel: 'KeepAlive = 5, ConfigCheckSeconds = 5',
     cluster: 'KeepAlive = 5, ConfigCheckSeconds = 5',
   },
-  follow: {
+  followMaster: {
     sentinel: 'ConnectionMultiplexer.Connect($"{sentinels},serviceName={masterName}")',
     cluster: 'ConnectionMultiplexer.Connect(string.Join(",", nodes))',
   },
@@ -236,7 +250,7 @@ export const STACK_EXCHANGE: ClientLibrary = {
  * phpredis must not be left to reconnect by itself. If the AUTH of that attempt times out, it keeps the connection, and
  * close() fails on the same AUTH. Version 5.3 also forgets the selected database.
  */
-const phpredisRecreate = (waitSeconds: number): string => `try {
+const phpredisRecreateCode = (waitSeconds: number): string => `try {
   if (!isset($redis)) {
     $redis = new Redis();
     $redis->connect($host, $port, 2);
@@ -253,21 +267,25 @@ const phpredisRecreate = (waitSeconds: number): string => `try {
 export const PHPREDIS: ClientLibrary = {
   title: 'phpredis',
   // Predis introduces itself.
-  reportsAs: /^$/,
-  signs: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
+  libNamePattern: /^$/,
+  extraPatterns: { name: /^php(?:-fpm)?[\d.]*(?: |$)/ },
   tested: { version: '5.3', cures: ['silentEndpoint', 'blocking', 'readOnly'] },
-  endpoint: { timeout: phpredisRecreate(0), readOnly: phpredisRecreate(0), reconnect: phpredisRecreate(0) },
-  blocking: { timeout: phpredisRecreate },
-  places: [
+  endpoint: {
+    timeout: phpredisRecreateCode(0),
+    readOnly: phpredisRecreateCode(0),
+    reconnect: phpredisRecreateCode(0),
+  },
+  blocking: { timeout: phpredisRecreateCode },
+  placements: [
     {
-      word: 'unset',
+      keyword: 'unset',
       text: text(
         'Create a new client after each error: when phpredis reconnects by itself, it can hang on AUTH, or continue in database 0.',
       ),
     },
   ],
-  leave: {},
-  follow: {},
+  leaveOldMaster: {},
+  followMaster: {},
 };
 
 /** Creating a client fails until the endpoint leads to a master. The old one stays, so that its next error tries again. */
@@ -276,14 +294,14 @@ const GLIDE_RECREATE =
 
 export const GLIDE: ClientLibrary = {
   title: 'GLIDE',
-  reportsAs: /^GlideJS/i,
+  libNamePattern: /^GlideJS/i,
   tested: { version: '2.5 for Node.js', cures: ['silentEndpoint', 'readOnly'] },
   name: 'clientName',
-  keepsConnection: true,
+  keepsConnectionOnTimeout: true,
   endpoint: {
     onTimeout: `if (error instanceof TimeoutError) ${GLIDE_RECREATE}`,
     onReadOnly: `if (error.message.includes('ReadOnly')) ${GLIDE_RECREATE}`,
   },
-  leave: {},
-  follow: {},
+  leaveOldMaster: {},
+  followMaster: {},
 };

@@ -2,16 +2,16 @@ import type { Text } from '../../../core/model/text';
 import type { FailureKind } from './failure-kinds';
 
 /** Code for each shape in which a replica takes over. */
-type ByShape = Readonly<Partial<Record<'sentinel' | 'cluster', string>>>;
+type CodeByShape = Readonly<Partial<Record<'sentinel' | 'cluster', string>>>;
 
 /** A sentence about those lines of a library that contain this word. */
-interface Remark {
-  readonly word: string;
+interface CodeRemark {
+  readonly keyword: string;
   readonly text: Text;
 }
 
 /** One step of the advice for a program. */
-export interface Fix {
+export interface AdviceStep {
   /** The cause. Where there is no `how`, it also says what to do. */
   readonly why?: Text | undefined;
   /** What to do, and where the code goes. */
@@ -27,12 +27,12 @@ export interface Fix {
 export interface CatalogEntry {
   readonly title: string;
   /** How it introduces itself (`CLIENT SETINFO lib-name`). For a framework, how its client does, which may be not at all. */
-  readonly reportsAs: RegExp;
+  readonly libNamePattern: RegExp;
   /**
    * Where `reportsAs` is not enough to recognize it: patterns for its client name or command line, and for one of its
    * commands.
    */
-  readonly signs?: { readonly name?: RegExp; readonly command?: RegExp };
+  readonly extraPatterns?: { readonly name?: RegExp; readonly command?: RegExp };
   /** The tests in test/engine/drills/programs/catalog run each of these cures. Reports mark all other code as untested. */
   readonly tested?: {
     readonly version: string;
@@ -47,15 +47,15 @@ export interface ClientLibrary extends CatalogEntry {
   /** The option that sets the client's name. */
   readonly name?: string;
   /** Makes it listen to the sentinels, or reload a cluster's slots regularly; none if it needs neither. */
-  readonly leave: ByShape;
+  readonly leaveOldMaster: CodeByShape;
   /** Whether that code is enough for all its work, even for subscriptions and blocking commands. */
-  readonly leavesWithAllWork?: boolean;
+  readonly leaveCoversAllCommands?: boolean;
   /** The timeout for replies that it needs under sentinels and in a cluster. */
   readonly timeout?: string;
   /** The name of that option, if its default is short enough. Blocking commands are exempt from it. */
-  readonly defaultTimeout?: string;
+  readonly defaultTimeoutOption?: string;
   /** Set if that timeout fails a command, but keeps its connection. */
-  readonly keepsConnection?: boolean;
+  readonly keepsConnectionOnTimeout?: boolean;
   readonly blocking?: {
     /** The timeout for a client whose blocking commands wait this long. */
     readonly timeout?: (waitSeconds: number) => string;
@@ -89,28 +89,28 @@ export interface ClientLibrary extends CatalogEntry {
     readonly reconnect?: string;
   };
   /** Where a line belongs, if not in the usual place for its failure. */
-  readonly places?: readonly Remark[];
-  readonly caveats?: readonly Remark[];
+  readonly placements?: readonly CodeRemark[];
+  readonly caveats?: readonly CodeRemark[];
   /** Further code that is needed by each line of advice that contains a given word. */
   readonly supplements?: readonly {
-    readonly word: string;
+    readonly keyword: string;
     readonly how: Text;
     readonly line: (waitSeconds: number) => string;
   }[];
   /** How its options for an endpoint get past a library that creates the client, the easiest way first. */
-  readonly indirect?: readonly {
+  readonly indirectOptions?: readonly {
     /** The options that can take this form. */
-    readonly carries: RegExp;
+    readonly optionPattern: RegExp;
     readonly how: Text;
     readonly line: (option: string) => string;
   }[];
   /** Creates a client that finds the current master. */
-  readonly follow: ByShape;
+  readonly followMaster: CodeByShape;
   /** Calls a script on a server that may not have it. */
   readonly script?: string;
   /** Keeps it going when a connection breaks; none if it does so by default. */
   readonly reconnect?: string;
 }
 
-export const remarksOn = (line: string, remarks: readonly Remark[] = []): Text[] =>
-  remarks.filter(({ word }) => line.includes(word)).map((remark) => remark.text);
+export const remarksForCode = (line: string, remarks: readonly CodeRemark[] = []): Text[] =>
+  remarks.filter(({ keyword }) => line.includes(keyword)).map((remark) => remark.text);

@@ -16,5 +16,5 @@ export const FAILURE_KINDS = {
 export type FailureKind = keyof typeof FAILURE_KINDS;
 
 /** Whether a program has stayed with a master that no longer answers, with its commands rather than a subscription. */
-export const isSilence = (failure: FailureKind | undefined): boolean =>
+export const isSilentMasterFailure = (failure: FailureKind | undefined): boolean =>
   failure === 'blocking' || failure?.startsWith('silent') === true;

@@ -32,7 +32,7 @@ const READ_TIMEOUT = 'ReadTimeout: 2 * time.Second';
 
 export const GO_REDIS = {
   title: 'go-redis',
-  reportsAs: /^go-redis/i,
+  libNamePattern: /^go-redis/i,
   tested: {
     version: '9.24',
     cures: ['blocking', 'subscription', 'silentCluster', 'fixedSentinel', 'fixedCluster', 'script'],
@@ -40,7 +40,7 @@ export const GO_REDIS = {
   },
   name: 'ClientName',
   timeout: READ_TIMEOUT,
-  defaultTimeout: 'ReadTimeout',
+  defaultTimeoutOption: 'ReadTimeout',
   blocking: {
     graceMs: 10_000,
     shortWait: {
@@ -57,16 +57,16 @@ export const GO_REDIS = {
   },
   // It reconnects after READONLY by itself.
   endpoint: { timeout: READ_TIMEOUT },
-  leave: { cluster: RELOAD_SLOTS },
-  places: [{ word: 'ReloadState', text: text('Add this after creating its client.') }],
+  leaveOldMaster: { cluster: RELOAD_SLOTS },
+  placements: [{ keyword: 'ReloadState', text: text('Add this after creating its client.') }],
   supplements: [
     {
-      word: 'NewClusterClient',
+      keyword: 'NewClusterClient',
       how: text('It can take a minute to find a new master, so add this after creating it.'),
       line: () => RELOAD_SLOTS,
     },
   ],
-  follow: {
+  followMaster: {
     sentinel:
       'redis.NewFailoverClient(&redis.FailoverOptions{MasterName: masterName, SentinelAddrs: sentinels})',
     cluster: 'redis.NewClusterClient(&redis.ClusterOptions{Addrs: nodes})',

@@ -5,7 +5,7 @@ const SOCKET_TIMEOUT = '.socketTimeoutMillis(2000)';
 
 export const JEDIS = {
   title: 'Jedis',
-  reportsAs: /^jedis/i,
+  libNamePattern: /^jedis/i,
   tested: {
     version: '8.0',
     cures: ['blocking', 'readOnly', 'fixedSentinel', 'fixedCluster', 'script'],
@@ -13,27 +13,27 @@ export const JEDIS = {
   },
   name: 'clientName',
   timeout: SOCKET_TIMEOUT,
-  defaultTimeout: 'socketTimeoutMillis',
-  blocking: { timeout: (wait) => `.blockingSocketTimeoutMillis(${(wait + 2) * 1000})` },
+  defaultTimeoutOption: 'socketTimeoutMillis',
+  blocking: { timeout: (waitSeconds) => `.blockingSocketTimeoutMillis(${(waitSeconds + 2) * 1000})` },
   endpoint: {
     timeout: SOCKET_TIMEOUT,
     // In a transaction, the program sees only EXECABORT.
     onReadOnly: `if (error instanceof JedisDataException && error.getMessage().matches("(READONLY|EXECABORT) .*"))
     redis.getPool().clear();`,
   },
-  leave: {},
-  places: [{ word: 'TimeoutMillis', text: text('Add this to its DefaultJedisClientConfig.') }],
+  leaveOldMaster: {},
+  placements: [{ keyword: 'TimeoutMillis', text: text('Add this to its DefaultJedisClientConfig.') }],
   caveats: [
     {
-      word: 'blockingSocketTimeoutMillis',
+      keyword: 'blockingSocketTimeoutMillis',
       text: text('It also ends quiet subscriptions, so give those another client.'),
     },
     {
-      word: 'getPool',
+      keyword: 'getPool',
       text: text('With a JedisPool, call its clear() after the connection has been returned.'),
     },
   ],
-  follow: {
+  followMaster: {
     sentinel: 'RedisSentinelClient.builder().masterName(masterName).sentinels(sentinels).build()',
     cluster: 'RedisClusterClient.builder().nodes(nodes).build()',
   },
@@ -44,8 +44,8 @@ export const JEDIS = {
 const uriTimeout = (seconds: number): string => `.withTimeout(Duration.ofSeconds(${seconds}))`;
 
 /** Connecting fails until the endpoint leads to a master. The old connection stays, so that its next error tries again. */
-export const lettuceReconnect = (...errors: string[]): string =>
-  `if (${errors.join(' || ')}) {
+export const lettuceReconnectCode = (...conditions: string[]): string =>
+  `if (${conditions.join(' || ')}) {
     try {
         var old = connection;
         connection = client.connect();
@@ -62,7 +62,7 @@ export const LETTUCE_ERRORS = {
 
 export const LETTUCE = {
   title: 'Lettuce',
-  reportsAs: /^lettuce/i,
+  libNamePattern: /^lettuce/i,
   tested: {
     version: '7.9',
     cures: [
@@ -78,34 +78,34 @@ export const LETTUCE = {
   },
   name: 'RedisURI.clientName',
   timeout: uriTimeout(2),
-  keepsConnection: true,
-  blocking: { timeout: (wait) => uriTimeout(wait + 1) },
+  keepsConnectionOnTimeout: true,
+  blocking: { timeout: (waitSeconds) => uriTimeout(waitSeconds + 1) },
   endpoint: {
     timeout: uriTimeout(2),
-    onTimeout: lettuceReconnect(LETTUCE_ERRORS.timeout),
-    onReadOnly: lettuceReconnect(LETTUCE_ERRORS.readOnly),
+    onTimeout: lettuceReconnectCode(LETTUCE_ERRORS.timeout),
+    onReadOnly: lettuceReconnectCode(LETTUCE_ERRORS.readOnly),
   },
-  leave: {
+  leaveOldMaster: {
     sentinel: 'MasterReplica.connect(client, StringCodec.UTF8, uri)',
     cluster:
       'ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(5)).enableAllAdaptiveRefreshTriggers().build()',
   },
-  places: [
-    { word: 'MasterReplica', text: text('Use this instead of client.connect().') },
+  placements: [
+    { keyword: 'MasterReplica', text: text('Use this instead of client.connect().') },
     {
-      word: 'enablePeriodicRefresh',
+      keyword: 'enablePeriodicRefresh',
       text: text('Pass this to topologyRefreshOptions() of its ClusterClientOptions.'),
     },
-    { word: 'withTimeout', text: text('Add this to the builder of each RedisURI.') },
+    { keyword: 'withTimeout', text: text('Add this to the builder of each RedisURI.') },
   ],
   caveats: [
-    { word: 'closeAsync', text: text('Then call sync() or async() on the new connection.') },
+    { keyword: 'closeAsync', text: text('Then call sync() or async() on the new connection.') },
     {
-      word: 'withTimeout',
+      keyword: 'withTimeout',
       text: text('It also limits the first connect(), so retry that: a busy JVM may need longer.'),
     },
   ],
-  follow: {
+  followMaster: {
     sentinel: 'RedisURI.Builder.sentinel(host, port, masterName)',
     cluster: 'RedisClusterClient.create(uris)',
   },
@@ -133,8 +133,8 @@ const CLOSE_ON_READONLY = `config.setNettyHook(new DefaultNettyHook() {
 export const REDISSON = {
   title: 'Redisson',
   // Of the Java clients, only Redisson does not introduce itself.
-  reportsAs: /^(?:$|redisson)/i,
-  signs: { name: /^(?:java|mvnw?|gradlew?)(?: |$)/, command: /redisson_/ },
+  libNamePattern: /^(?:$|redisson)/i,
+  extraPatterns: { name: /^(?:java|mvnw?|gradlew?)(?: |$)/, command: /redisson_/ },
   tested: {
     version: '4.8',
     cures: ['silentEndpoint', 'readOnly', 'fixedSentinel', 'fixedCluster'],
@@ -142,32 +142,32 @@ export const REDISSON = {
   },
   name: 'setClientName',
   endpoint: { timeout: PING_CONNECTIONS, readOnly: CLOSE_ON_READONLY },
-  leave: {},
-  places: [
-    { word: 'setPing', text: text('Add this to useSingleServer().') },
-    { word: 'NettyHook', text: text('Add this before Redisson.create(config).') },
+  leaveOldMaster: {},
+  placements: [
+    { keyword: 'setPing', text: text('Add this to useSingleServer().') },
+    { keyword: 'NettyHook', text: text('Add this before Redisson.create(config).') },
   ],
-  follow: {
+  followMaster: {
     sentinel: 'config.useSentinelServers().setMasterName(masterName).addSentinelAddress(sentinelUrls)',
     cluster: 'config.useClusterServers().addNodeAddress(nodeUrls)',
   },
 } satisfies ClientLibrary;
 
-const PROPERTIES: Readonly<Record<string, readonly string[]>> = {
+const SPRING_PROPERTIES_BY_CODE: Readonly<Record<string, readonly string[]>> = {
   // With any ReadFrom, Spring Data's StandaloneConnectionProvider calls MasterReplica.connect.
-  [LETTUCE.leave.sentinel]: ['lettuce.read-from=upstream'],
-  [LETTUCE.leave.cluster]: ['lettuce.cluster.refresh.period=5s'],
-  [LETTUCE.follow.sentinel]: [
+  [LETTUCE.leaveOldMaster.sentinel]: ['lettuce.read-from=upstream'],
+  [LETTUCE.leaveOldMaster.cluster]: ['lettuce.cluster.refresh.period=5s'],
+  [LETTUCE.followMaster.sentinel]: [
     `sentinel.master=\${REDIS_SENTINEL_MASTER}`,
     `sentinel.nodes=\${REDIS_SENTINELS}`,
   ],
-  [LETTUCE.follow.cluster]: [`cluster.nodes=\${REDIS_CLUSTER_NODES}`],
+  [LETTUCE.followMaster.cluster]: [`cluster.nodes=\${REDIS_CLUSTER_NODES}`],
 };
 
 /** The properties that have the effect of a line for Lettuce. */
 export function springProperties(line: string): string[] {
   const seconds = /^\.withTimeout\D+(\d+)/.exec(line)?.[1];
-  const properties = seconds ? [`timeout=${seconds}s`] : (PROPERTIES[line] ?? []);
+  const properties = seconds ? [`timeout=${seconds}s`] : (SPRING_PROPERTIES_BY_CODE[line] ?? []);
   return properties.map((property) => `spring.data.redis.${property}`);
 }
 
@@ -177,9 +177,9 @@ export function springProperties(line: string): string[] {
  * connection to the pool, and borrows it again. The public way to the sockets is a bean of ClientResources, but that
  * turns off Spring Boot's customizers, and a factory that the program builds ignores it. So this reads a protected field.
  */
-export const watchdog = (
+export const springWatchdogBean = (
   name: string,
-  check: string,
+  checkCode: string,
 ): string => `import org.springframework.context.annotation.Bean;
 @Bean
 AutoCloseable ${name}(org.springframework.data.redis.connection.RedisConnectionFactory factory) {
@@ -188,18 +188,18 @@ AutoCloseable ${name}(org.springframework.data.redis.connection.RedisConnectionF
     var timer = new java.util.Timer("${name}", true);
     timer.schedule(new java.util.TimerTask() {
         public void run() {
-            ${check}
+            ${checkCode}
         }
     }, 1000, 1000);
     return timer::cancel;
 }`;
 
 /** Only the shared connection is asked: a pooled one may be in a transaction or a blocking command. */
-export const masterWatchdog = (check: string): string =>
-  watchdog(
+export const springMasterWatchdogBean = (checkCode: string): string =>
+  springWatchdogBean(
     'redisWatchdog',
     `try (var redis = factory.getConnection()) {
-                ${check}
+                ${checkCode}
             } catch (org.springframework.dao.QueryTimeoutException silent) {
                 sockets.close();
             } catch (RuntimeException error) {
@@ -208,7 +208,7 @@ export const masterWatchdog = (check: string): string =>
   );
 
 /** Leaves a master that is silent, and one that has become a replica. */
-export const SPRING_WATCHDOG = masterWatchdog(
+export const SPRING_WATCHDOG = springMasterWatchdogBean(
   `var role = redis.serverCommands().info("replication").getProperty("role");
                 if ("slave".equals(role)) sockets.close();`,
 );

@@ -1,5 +1,5 @@
-import { clusterOf, epochOf, ownSlots, peersOf, selfPeer } from '../../../core/model/cluster-facts';
-import { includesSlot, slotsInBoth } from '../../../core/model/slot-ranges';
+import { clusterViewOf, configEpochOf, ownSlots, peersOf, selfPeer } from '../../../core/model/cluster-facts';
+import { includesSlot, intersectSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { hostOf, masterOf, mastersOf, observedRole } from '../../../core/model/topology';
@@ -27,28 +27,31 @@ interface UnfinishedSlot {
    * Snapshot ids of masters that do not report the slot as open although one of their replicas does. Valkey informs
    * replicas first, so an interruption in between leaves only them with the open slot (valkey#1664).
    */
-  readonly echoes: readonly string[];
+  readonly openOnlyOnReplicas: readonly string[];
 }
 
 /** All slots that any node reports as open, in ascending order. Misses those known only to nodes that do not answer. */
 export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
   const masters = mastersOf(snapshot);
-  const found = new Map<number, { migrating: OpenEnd[]; importing: OpenEnd[]; echoes: string[] }>();
+  const endsBySlot = new Map<
+    number,
+    { migrating: OpenEnd[]; importing: OpenEnd[]; openOnlyOnReplicas: string[] }
+  >();
   const endsOf = (slot: number) =>
-    getOrCreate(found, slot, () => ({ migrating: [], importing: [], echoes: [] }));
+    getOrCreate(endsBySlot, slot, () => ({ migrating: [], importing: [], openOnlyOnReplicas: [] }));
   for (const master of masters) {
-    for (const { slot, kind, peerId } of clusterOf(master)?.open ?? [])
+    for (const { slot, kind, peerId } of clusterViewOf(master)?.open ?? [])
       endsOf(slot)[kind].push({ node: master.id, peer: masterById(snapshot, peerId)?.id, peerId });
   }
   for (const replica of snapshot.nodes.filter((n) => observedRole(n) === 'replica')) {
     const master = masterOf(replica, snapshot);
-    const view = master && clusterOf(master);
+    const view = master && clusterViewOf(master);
     if (!view) continue;
-    const known = new Set(view.open.map(({ slot }) => slot));
-    for (const { slot } of clusterOf(replica)?.open ?? [])
-      if (!known.has(slot)) endsOf(slot).echoes.push(master.id);
+    const openOnMaster = new Set(view.open.map(({ slot }) => slot));
+    for (const { slot } of clusterViewOf(replica)?.open ?? [])
+      if (!openOnMaster.has(slot)) endsOf(slot).openOnlyOnReplicas.push(master.id);
   }
-  return [...found]
+  return [...endsBySlot]
     .sort(([a], [b]) => a - b)
     .map(([slot, ends]) => ({ slot, owner: ownerOf(slot, masters)?.id, ...ends }));
 }
@@ -58,46 +61,48 @@ export function unfinishedSlots(snapshot: TopologySnapshot): UnfinishedSlot[] {
  * a higher epoch. A restarted master reads its open slots from nodes.conf. It is about to become a replica, which would
  * discard any keys sent to it.
  */
-export function replacedImporters(snapshot: TopologySnapshot): NodeSnapshot[] {
+export function replacedImportingMasters(snapshot: TopologySnapshot): NodeSnapshot[] {
   const masters = mastersOf(snapshot);
   const replaces = (other: NodeSnapshot, node: NodeSnapshot) =>
-    epochOf(other) > epochOf(node) && slotsInBoth(ownSlots(other), ownSlots(node)).length > 0;
+    configEpochOf(other) > configEpochOf(node) && intersectSlots(ownSlots(other), ownSlots(node)).length > 0;
   return masters
-    .filter((node) => clusterOf(node)?.open.some(({ kind }) => kind === 'importing'))
+    .filter((node) => clusterViewOf(node)?.open.some(({ kind }) => kind === 'importing'))
     .filter((node) => masters.some((other) => replaces(other, node)));
 }
 
 /** The master behind a cluster id: the node itself or, after a failover, the master that it now follows. */
 function masterById(snapshot: TopologySnapshot, clusterId: string): NodeSnapshot | undefined {
-  const itself = snapshot.nodes.find((n) => clusterOf(n)?.myId === clusterId);
-  if (itself && observedRole(itself) === 'master') return itself;
-  const masterId = itself ? selfPeer(itself)?.masterId : successorOf(snapshot, clusterId);
-  return snapshot.nodes.find((n) => clusterOf(n)?.myId === masterId && observedRole(n) === 'master');
+  const node = snapshot.nodes.find((n) => clusterViewOf(n)?.myId === clusterId);
+  if (node && observedRole(node) === 'master') return node;
+  const masterId = node ? selfPeer(node)?.masterId : successorOf(snapshot, clusterId);
+  return snapshot.nodes.find((n) => clusterViewOf(n)?.myId === masterId && observedRole(n) === 'master');
 }
 
 /** For a node that does not answer: the master that others say it follows, or the one that took over its shard. */
 function successorOf(snapshot: TopologySnapshot, clusterId: string): string | undefined {
   for (const node of snapshot.nodes) {
-    const masterId = clusterOf(node)?.peers.find((p) => p.id === clusterId)?.masterId;
+    const masterId = clusterViewOf(node)?.peers.find((p) => p.id === clusterId)?.masterId;
     if (masterId !== undefined) return masterId;
   }
   // Until the lost master returns, no node lists it as a replica of its successor. The shard they were created for
   // tells.
-  const lost = snapshot.nodes.find((n) => n.answer.kind !== 'data' && wasAt(snapshot, n, clusterId));
-  const heir = snapshot.nodes.find(
-    (n) => lost && n.shard === lost.shard && n !== lost && observedRole(n) === 'master',
+  const lostMaster = snapshot.nodes.find(
+    (n) => n.answer.kind !== 'data' && hadClusterId(snapshot, n, clusterId),
   );
-  return heir && clusterOf(heir)?.myId;
+  const successor = snapshot.nodes.find(
+    (n) => lostMaster && n.shard === lostMaster.shard && n !== lostMaster && observedRole(n) === 'master',
+  );
+  return successor && clusterViewOf(successor)?.myId;
 }
 
-function wasAt(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string): boolean {
+function hadClusterId(snapshot: TopologySnapshot, node: NodeSnapshot, clusterId: string): boolean {
   const peers = snapshot.nodes.flatMap(peersOf);
   return peers.some((p) => p.id === clusterId && p.port === node.port && p.ip === hostOf(node));
 }
 
 function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot | undefined {
   const claims = (n: NodeSnapshot) => includesSlot(ownSlots(n), slot);
-  return masters.filter(claims).sort((a, b) => epochOf(b) - epochOf(a))[0];
+  return masters.filter(claims).sort((a, b) => configEpochOf(b) - configEpochOf(a))[0];
 }
 
 /**
@@ -107,12 +112,17 @@ function ownerOf(slot: number, masters: readonly NodeSnapshot[]): NodeSnapshot |
  * - `settle`: the owner is certain, and both ends drop the open state.
  * - `stuck`: not possible until something else changes.
  */
-export type Closing =
+export type SlotClosing =
   | { readonly kind: 'forward'; readonly slot: number; readonly from: string; readonly to: string }
-  | { readonly kind: 'settle'; readonly slot: number; readonly owner: string; readonly ends: readonly End[] }
+  | {
+      readonly kind: 'settle';
+      readonly slot: number;
+      readonly owner: string;
+      readonly ends: readonly SlotEnd[];
+    }
   | { readonly kind: 'stuck'; readonly slot: number; readonly why: Text; readonly next: Text };
 
-interface End {
+interface SlotEnd {
   /** Snapshot id. */
   readonly node: string;
   readonly kind: 'migrating' | 'importing';
@@ -125,44 +135,44 @@ interface End {
  * the slot but may not know that it is open (on servers that do not replicate SETSLOT), while the importing node still
  * holds some of its keys.
  */
-export function planClosing(snapshot: TopologySnapshot, open: UnfinishedSlot): Closing {
-  const { slot, owner, migrating, importing, echoes } = open;
-  if (owner === undefined) return stuck(slot, text('no responding master owns slot {0}', slot));
-  const ends: End[] = [
+export function planSlotClosing(snapshot: TopologySnapshot, openSlot: UnfinishedSlot): SlotClosing {
+  const { slot, owner, migrating, importing, openOnlyOnReplicas } = openSlot;
+  if (owner === undefined) return stuckClosing(slot, text('no responding master owns slot {0}', slot));
+  const ends: SlotEnd[] = [
     ...migrating.map(({ node }) => ({ node, kind: 'migrating' as const })),
     ...importing.map(({ node }) => ({ node, kind: 'importing' as const })),
     // Closing a slot on a master also closes it on its replicas.
-    ...echoes.map((node) => ({ node, kind: 'importing' as const })),
+    ...openOnlyOnReplicas.map((node) => ({ node, kind: 'importing' as const })),
   ];
-  const wanted = migrating.find((e) => e.node === owner);
+  const ownerEnd = migrating.find((e) => e.node === owner);
   const receivers = importing.filter((e) => e.node !== owner).map((e) => e.node);
-  const to = receivers.find((id) => id === wanted?.peer) ?? receivers[0] ?? wanted?.peer;
+  const to = receivers.find((id) => id === ownerEnd?.peer) ?? receivers[0] ?? ownerEnd?.peer;
   if (to !== undefined && to !== owner) {
-    const others = receivers.filter((id) => id !== to);
-    if (others.length === 0) return { kind: 'forward', slot, from: owner, to };
+    const otherReceivers = receivers.filter((id) => id !== to);
+    if (otherReceivers.length === 0) return { kind: 'forward', slot, from: owner, to };
     const nameOf = (id: string): string => snapshot.nodes.find((n) => n.id === id)?.name ?? id;
-    return stuck(
+    return stuckClosing(
       slot,
-      text('{0} and {1} both import slot {2}', nameOf(to), others.map(nameOf).join(', '), slot),
+      text('{0} and {1} both import slot {2}', nameOf(to), otherReceivers.map(nameOf).join(', '), slot),
       text(
         'Use {0} on the finding about these slots. The repair moves all their keys to one master.',
         userAction('repair'),
       ),
     );
   }
-  if (wanted && to === undefined && isThere(snapshot, wanted.peerId))
-    return stuck(slot, text('the node that is importing slot {0} is not responding', slot));
+  if (ownerEnd && to === undefined && hasContainerFor(snapshot, ownerEnd.peerId))
+    return stuckClosing(slot, text('the node that is importing slot {0} is not responding', slot));
   return { kind: 'settle', slot, owner, ends };
 }
 
-const stuck = (
+const stuckClosing = (
   slot: number,
   why: Text,
   next = text('Start the stopped nodes or promote their replicas, then try again.'),
-): Closing => ({ kind: 'stuck', slot, why, next });
+): SlotClosing => ({ kind: 'stuck', slot, why, next });
 
 /** Whether a cluster id belongs to a node that still has a container. A removed node holds no keys. */
-function isThere(snapshot: TopologySnapshot, clusterId: string): boolean {
-  const place = snapshot.nodes.flatMap(peersOf).find((p) => p.id === clusterId);
-  return snapshot.nodes.some((n) => n.port === place?.port && hostOf(n) === place.ip);
+function hasContainerFor(snapshot: TopologySnapshot, clusterId: string): boolean {
+  const peer = snapshot.nodes.flatMap(peersOf).find((p) => p.id === clusterId);
+  return snapshot.nodes.some((n) => n.port === peer?.port && hostOf(n) === peer.ip);
 }

@@ -4,12 +4,12 @@ import {
   eachSlot,
   formatSlots,
   includesSlot,
-  rangesOf,
   SLOT_COUNT,
   type SlotRange,
+  toSlotRanges,
 } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
-import type { Move } from '../../../core/model/slots/migration-progress';
+import type { SlotMove } from '../../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import { findNodeByName } from '../../../core/model/topology';
@@ -18,13 +18,13 @@ import {
   distributeSlots,
   type MasterSlots,
   type MovePlan,
-  movingObstacle,
   noMovePlan,
-  noSuchMaster,
-  pairUp,
-  planOf,
+  noSuchMasterPlan,
+  planTransfers,
   type SlotShare,
+  slotMoveObstacle,
   slotsByMaster,
+  toMovePlan,
 } from './moves';
 
 /**
@@ -32,7 +32,7 @@ import {
  * compute it.
  */
 export function planMoves(snapshot: TopologySnapshot, request: MigrationRequest): MovePlan {
-  const obstacle = movingObstacle(snapshot);
+  const obstacle = slotMoveObstacle(snapshot);
   if (obstacle) return noMovePlan(obstacle);
   const masters = slotsByMaster(snapshot);
   switch (request.kind) {
@@ -98,49 +98,58 @@ export interface NamedMigrationRequest {
 }
 
 /** @throws Failure that names the missing field or the unknown node */
-export function resolveRequest(
+export function resolveMigrationRequest(
   topology: TopologySnapshot,
   { how, from = [], to, slots }: NamedMigrationRequest,
 ): MigrationRequest {
   const sources = from.map((name) => findNodeByName(topology, name).id);
   switch (how) {
     case 'move':
-      if (to === undefined) throw missing('to');
-      if (slots === undefined) throw missing('slots');
+      if (to === undefined) throw missingFieldFailure('to');
+      if (slots === undefined) throw missingFieldFailure('slots');
       return { kind: 'reshard', from: sources, to: findNodeByName(topology, to).id, slots: { count: slots } };
     case 'drain': {
-      const [one, ...more] = sources;
-      if (one === undefined || more.length > 0) throw missing('from');
-      return { kind: 'drain', from: one, includeEmpty: false };
+      const [source, ...otherSources] = sources;
+      if (source === undefined || otherSources.length > 0) throw missingFieldFailure('from');
+      return { kind: 'drain', from: source, includeEmpty: false };
     }
     case 'rebalance':
-      return { kind: 'rebalance', weights: {}, thresholdPercent: DEFAULT_THRESHOLD, includeEmpty: true };
+      return {
+        kind: 'rebalance',
+        weights: {},
+        thresholdPercent: DEFAULT_REBALANCE_THRESHOLD,
+        includeEmpty: true,
+      };
     default:
-      throw missing('how');
+      throw missingFieldFailure('how');
   }
 }
 
-const missing = (field: string) => new Failure(text('“{0}” is missing', field));
+const missingFieldFailure = (field: string) => new Failure(text('“{0}” is missing', field));
 
 /** Moves slots from one, several or all masters to one. */
 export function planReshard(masters: readonly MasterSlots[], request: ReshardRequest): MovePlan {
-  const target = masters.find((h) => h.id === request.to);
-  if (!target) return noSuchMaster();
-  const known = (id: string) => masters.some((h) => h.id === id);
-  if (!request.from.every(known)) return noSuchMaster();
+  const target = masters.find((master) => master.id === request.to);
+  if (!target) return noSuchMasterPlan();
+  const isMaster = (id: string) => masters.some((master) => master.id === id);
+  if (!request.from.every(isMaster)) return noSuchMasterPlan();
   if (request.from.includes(target.id))
     return noMovePlan(text('Slots cannot be moved from {0} to itself.', target.name));
   const sources = masters.filter(
-    (h) => h.id !== target.id && (request.from.length === 0 || request.from.includes(h.id)),
+    (master) => master.id !== target.id && (request.from.length === 0 || request.from.includes(master.id)),
   );
-  if (!('count' in request.slots)) return byRanges(masters, sources, target, request.slots.ranges);
+  if (!('count' in request.slots)) return planByRanges(masters, sources, target, request.slots.ranges);
   const { count } = request.slots;
-  const available = sources.reduce((sum, h) => sum + countSlots(h.slots), 0);
+  const available = sources.reduce((sum, master) => sum + countSlots(master.slots), 0);
   if (count > available) return noMovePlan(text('Only {0} slots are available.', available));
   if (!Number.isInteger(count) || count < 0)
     return noMovePlan(text('The number of slots must be a whole number, 0 or more.'));
-  const flows = [...shareOut(sources, count)].map(([from, n]) => ({ from, to: target.id, count: n }));
-  return planOf(masters, assignSlots(masters, flows), text('There are no slots to move.'));
+  const transfers = [...slotCountsBySource(sources, count)].map(([from, n]) => ({
+    from,
+    to: target.id,
+    count: n,
+  }));
+  return toMovePlan(masters, assignSlots(masters, transfers), text('There are no slots to move.'));
 }
 
 /**
@@ -148,31 +157,31 @@ export function planReshard(masters: readonly MasterSlots[], request: ReshardReq
  * like `redis-cli --cluster reshard` (redis-cli.c, clusterManagerComputeReshardTable). If that leaves a remainder,
  * which `redis-cli` does not move, the largest sources with slots left give one more each.
  */
-function shareOut(sources: readonly MasterSlots[], count: number): Map<string, number> {
+function slotCountsBySource(sources: readonly MasterSlots[], count: number): Map<string, number> {
   const bySize = sources
-    .map((h) => ({ id: h.id, size: countSlots(h.slots) }))
+    .map((master) => ({ id: master.id, size: countSlots(master.slots) }))
     .sort((a, b) => b.size - a.size);
   const total = bySize.reduce((sum, s) => sum + s.size, 0);
-  const gives = new Map<string, number>();
-  let left = count;
+  const counts = new Map<string, number>();
+  let remaining = count;
   for (const [i, { id, size }] of bySize.entries()) {
     const exact = total === 0 ? 0 : (count * size) / total;
-    const n = Math.min(i === 0 ? Math.ceil(exact) : Math.floor(exact), left);
-    gives.set(id, n);
-    left -= n;
+    const slotCount = Math.min(i === 0 ? Math.ceil(exact) : Math.floor(exact), remaining);
+    counts.set(id, slotCount);
+    remaining -= slotCount;
   }
-  while (left > 0) {
+  while (remaining > 0) {
     for (const { id, size } of bySize) {
-      const n = gives.get(id) ?? 0;
-      if (left === 0 || n >= size) continue;
-      gives.set(id, n + 1);
-      left--;
+      const slotCount = counts.get(id) ?? 0;
+      if (remaining === 0 || slotCount >= size) continue;
+      counts.set(id, slotCount + 1);
+      remaining--;
     }
   }
-  return gives;
+  return counts;
 }
 
-function byRanges(
+function planByRanges(
   masters: readonly MasterSlots[],
   sources: readonly MasterSlots[],
   target: MasterSlots,
@@ -180,25 +189,30 @@ function byRanges(
 ): MovePlan {
   const problem = rangeProblem(ranges);
   if (problem) return noMovePlan(problem);
-  const wanted = new Set(eachSlot(ranges));
-  const moves: Move[] = sources.flatMap(({ id, slots }) => {
-    const mine = [...eachSlot(slots)].filter((slot) => wanted.has(slot));
-    return mine.length > 0 ? [{ from: id, to: target.id, slots: rangesOf(mine) }] : [];
+  const requestedSlots = new Set(eachSlot(ranges));
+  const moves: SlotMove[] = sources.flatMap(({ id, slots }) => {
+    const sourceSlots = [...eachSlot(slots)].filter((slot) => requestedSlots.has(slot));
+    return sourceSlots.length > 0 ? [{ from: id, to: target.id, slots: toSlotRanges(sourceSlots) }] : [];
   });
-  for (const slot of eachSlot([...moves.flatMap((m) => m.slots), ...target.slots])) wanted.delete(slot);
-  if (wanted.size > 0)
-    return noMovePlan(text('The selected sources do not own slots {0}.', formatSlots(rangesOf(wanted))));
-  return planOf(masters, moves, text('{0} already owns these slots.', target.name));
+  for (const slot of eachSlot([...moves.flatMap((m) => m.slots), ...target.slots]))
+    requestedSlots.delete(slot);
+  if (requestedSlots.size > 0)
+    return noMovePlan(
+      text('The selected sources do not own slots {0}.', formatSlots(toSlotRanges(requestedSlots))),
+    );
+  return toMovePlan(masters, moves, text('{0} already owns these slots.', target.name));
 }
 
 function rangeProblem(ranges: readonly SlotRange[]): Text | undefined {
-  const wrong = ranges.find(([a, b]) => !(Number.isInteger(a) && Number.isInteger(b)) || a < 0 || b < a);
-  if (wrong) return text('{0}-{1} is not a valid slot range.', ...wrong);
+  const invalidRange = ranges.find(
+    ([a, b]) => !(Number.isInteger(a) && Number.isInteger(b)) || a < 0 || b < a,
+  );
+  if (invalidRange) return text('{0}-{1} is not a valid slot range.', ...invalidRange);
   return ranges.some(([, last]) => last >= SLOT_COUNT) ? text('The highest slot is 16383.') : undefined;
 }
 
 /** The default of `redis-cli --cluster rebalance`, in percent. */
-export const DEFAULT_THRESHOLD = 2;
+export const DEFAULT_REBALANCE_THRESHOLD = 2;
 
 /**
  * Gives every master its share, exactly except for rounding, while moving as few slots as possible. As in `redis-cli`, the
@@ -208,33 +222,36 @@ export function planRebalance(masters: readonly MasterSlots[], request: Rebalanc
   const { weights, thresholdPercent, includeEmpty } = request;
   if (!(thresholdPercent >= 0 && thresholdPercent <= 100))
     return noMovePlan(text('The threshold must be a percentage from 0 to 100.'));
-  const weightOf = (h: MasterSlots) =>
-    countSlots(h.slots) === 0 && !includeEmpty ? 0 : (weights[h.id] ?? 1);
-  const sum = masters.reduce((all, h) => all + weightOf(h), 0);
-  if (masters.some((h) => !(weightOf(h) >= 0)) || !Number.isFinite(sum))
+  const weightOf = (master: MasterSlots) =>
+    countSlots(master.slots) === 0 && !includeEmpty ? 0 : (weights[master.id] ?? 1);
+  const totalWeight = masters.reduce((all, master) => all + weightOf(master), 0);
+  if (masters.some((master) => !(weightOf(master) >= 0)) || !Number.isFinite(totalWeight))
     return noMovePlan(text('A weight must be a number, 0 or more.'));
-  if (sum === 0) return noMovePlan(text('At least one master needs a weight above 0.'));
-  const total = masters.reduce((all, h) => all + countSlots(h.slots), 0);
-  const within = (threshold: number) => masters.map((h) => bounds(h, (total * weightOf(h)) / sum, threshold));
-  const tolerated = within(thresholdPercent / 100);
-  const isBalanced = masters.every(({ slots }, i) => countSlots(slots) === tolerated[i]?.has);
-  const bounded = isBalanced ? tolerated : within(0);
-  const over = total - bounded.reduce((all, p) => all + p.has, 0);
-  const after = distributeSlots(bounded, over);
-  const change = new Map(masters.map((h) => [h.id, (after.get(h.id) ?? 0) - countSlots(h.slots)]));
-  const already = text(
+  if (totalWeight === 0) return noMovePlan(text('At least one master needs a weight above 0.'));
+  const totalSlots = masters.reduce((all, master) => all + countSlots(master.slots), 0);
+  const sharesWithin = (threshold: number) =>
+    masters.map((master) => boundedShare(master, (totalSlots * weightOf(master)) / totalWeight, threshold));
+  const tolerated = sharesWithin(thresholdPercent / 100);
+  const isBalanced = masters.every(({ slots }, i) => countSlots(slots) === tolerated[i]?.slotCount);
+  const bounded = isBalanced ? tolerated : sharesWithin(0);
+  const unassignedCount = totalSlots - bounded.reduce((all, p) => all + p.slotCount, 0);
+  const finalCounts = distributeSlots(bounded, unassignedCount);
+  const change = new Map(
+    masters.map((master) => [master.id, (finalCounts.get(master.id) ?? 0) - countSlots(master.slots)]),
+  );
+  const nothingReason = text(
     'Every master is already within {0} % of its target number of slots.',
     thresholdPercent,
   );
-  return planOf(masters, assignSlots(masters, pairUp(change)), already);
+  return toMovePlan(masters, assignSlots(masters, planTransfers(change)), nothingReason);
 }
 
 /** A master with the number of slots closest to its current one that the threshold allows. */
-function bounds({ id, slots }: MasterSlots, fair: number, threshold: number): SlotShare {
+function boundedShare({ id, slots }: MasterSlots, fairShare: number, threshold: number): SlotShare {
   // The share itself, rounded either way, is always allowed, or rounding could make a narrow threshold impossible.
-  const least = Math.min(Math.ceil(fair * (1 - threshold)), Math.floor(fair));
-  const most = Math.max(Math.floor(fair * (1 + threshold)), Math.ceil(fair));
-  return { id, has: Math.min(Math.max(countSlots(slots), least), most), fair, least, most };
+  const min = Math.min(Math.ceil(fairShare * (1 - threshold)), Math.floor(fairShare));
+  const max = Math.max(Math.floor(fairShare * (1 + threshold)), Math.ceil(fairShare));
+  return { id, slotCount: Math.min(Math.max(countSlots(slots), min), max), fairShare, min, max };
 }
 
 /**
@@ -242,28 +259,32 @@ function bounds({ id, slots }: MasterSlots, fair: number, threshold: number): Sl
  * requested, since they may have been emptied on purpose.
  */
 export function planDrain(masters: readonly MasterSlots[], { from, includeEmpty }: DrainRequest): MovePlan {
-  const source = masters.find((h) => h.id === from);
-  if (!source) return noSuchMaster();
-  const others = masters.filter((h) => h.id !== from);
+  const source = masters.find((master) => master.id === from);
+  if (!source) return noSuchMasterPlan();
+  const others = masters.filter((master) => master.id !== from);
   if (others.length === 0) return noMovePlan(text('There is no other master that could take its slots.'));
-  const serving = others.filter((h) => countSlots(h.slots) > 0);
-  const takers = includeEmpty || serving.length === 0 ? others : serving;
-  const parties = takers.map(({ id, slots }) => {
-    const has = countSlots(slots);
-    return { id, has, fair: 1, least: has, most: SLOT_COUNT };
+  const mastersWithSlots = others.filter((master) => countSlots(master.slots) > 0);
+  const targets = includeEmpty || mastersWithSlots.length === 0 ? others : mastersWithSlots;
+  const shares = targets.map(({ id, slots }) => {
+    const slotCount = countSlots(slots);
+    return { id, slotCount, fairShare: 1, min: slotCount, max: SLOT_COUNT };
   });
-  const after = distributeSlots(parties, countSlots(source.slots));
-  const flows = parties.map(({ id, has }) => ({ from, to: id, count: (after.get(id) ?? has) - has }));
-  return planOf(masters, assignSlots(masters, flows), text('{0} has no slots.', source.name));
+  const finalCounts = distributeSlots(shares, countSlots(source.slots));
+  const transfers = shares.map(({ id, slotCount }) => ({
+    from,
+    to: id,
+    count: (finalCounts.get(id) ?? slotCount) - slotCount,
+  }));
+  return toMovePlan(masters, assignSlots(masters, transfers), text('{0} has no slots.', source.name));
 }
 
 /** Moves the slot of a key to another master, together with all other keys in it. */
 export function planMoveSlot(masters: readonly MasterSlots[], { key, to }: MoveSlotRequest): MovePlan {
-  const target = masters.find((h) => h.id === to);
-  if (!target) return noSuchMaster();
+  const target = masters.find((master) => master.id === to);
+  if (!target) return noSuchMasterPlan();
   const slot = keySlot(key);
-  const owner = masters.find((h) => includesSlot(h.slots, slot));
+  const owner = masters.find((master) => includesSlot(master.slots, slot));
   if (!owner) return noMovePlan(text('Slot {0} is unassigned.', slot));
   const moves = owner === target ? [] : [{ from: owner.id, to, slots: [[slot, slot] as const] }];
-  return planOf(masters, moves, text('{0} already serves slot {1}.', target.name, slot));
+  return toMovePlan(masters, moves, text('{0} already serves slot {1}.', target.name, slot));
 }

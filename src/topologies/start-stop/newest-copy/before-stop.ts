@@ -1,35 +1,35 @@
 /** What is settled before the first of some nodes stops. master-guard.ts decides again when writes are paused. */
 
-import { Migrations } from '../../../core/activity/running-migrations';
+import { MigrationRegistry } from '../../../core/activity/running-migrations';
 import { Cancelled, errorMessage, Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
-import { namesOf } from '../../../core/model/node-names';
-import { isUp } from '../../../core/model/node-presence';
-import { LockLost, NEVER, refuseLoss } from '../../../core/model/operation-context';
+import { joinNames } from '../../../core/model/node-names';
+import { hasProcess } from '../../../core/model/node-presence';
+import { LockLost, NEVER_ABORTED, refuseLoss } from '../../../core/model/operation-context';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { keysOf, observedRole } from '../../../core/model/topology';
+import { keyCountOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import type { NodeControl } from '../../../core/monitor/roles';
-import { rest } from '../../../core/wait';
+import { cancelableDelay } from '../../../core/wait';
 import { assertNoOpenSlots, shardFor } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import type { Remark, Task, Work } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
 import type { WriteBlocks } from '../../nodes/write-blocks';
 import { finishMigration } from '../../slots/close-migration';
-import { holdReplica, NOTICED_MS } from '../holds';
+import { holdReplica, SENTINEL_NOTICE_DELAY_MS } from '../holds';
 import { knowsOpenSlots } from '../succession';
-import { describeLoss, type Plan, stepsOf } from './decision';
-import { type ShardNodes, shardsOf, topologiesOf, withNeighbors } from './find-shards';
+import { describeShardLoss, type ShardActionPlan, stepsOfKind } from './decision';
+import { nodeIdsInSameContainers, type ShardNodes, shardsOf, topologiesWithNodes } from './find-shards';
 import { recordConsent } from './record-stop';
-import { backUpDoubtful } from './safeguards';
+import { runBackupSteps } from './safeguards';
 import { ShardReader } from './shard-reader';
 
 /** How long a replica that has just started may take to copy the data, in ms. */
-const COPIED_MS = 20_000;
+const COPY_TIMEOUT_MS = 20_000;
 
-async function previewStop(reader: ShardReader, nodes: readonly string[]): Promise<Plan> {
+async function previewStop(reader: ShardReader, nodes: readonly string[]): Promise<ShardActionPlan> {
   const acceptsLoss = reader.operation.acceptLoss === true;
   const action = { kind: 'stop', nodes, acceptsLoss, isPreview: true } as const;
   const masters = reader.shard.nodes.filter(
@@ -37,10 +37,10 @@ async function previewStop(reader: ShardReader, nodes: readonly string[]): Promi
   );
   const areSaved =
     acceptsLoss || (await settleAll(masters.map((node) => reader.keepsData(node)))).every(Boolean);
-  return reader.plan(action, { catchUpMs: areSaved ? 0 : COPIED_MS });
+  return reader.plan(action, { catchUpMs: areSaved ? 0 : COPY_TIMEOUT_MS });
 }
 
-interface Losses {
+interface ExpectedLosses {
   /** One for each kind of loss. */
   readonly warnings: Text[];
   /** The servers that cause it, and those of the chosen nodes that are in their containers. */
@@ -48,64 +48,81 @@ interface Losses {
 }
 
 /** What would be lost if the containers of these nodes stopped. @throws Failure, Cancelled */
-export const lossByStopping = (monitor: NodeControl, nodes: readonly NodeSnapshot[]): Promise<Losses> =>
-  lossInShards(monitor, nodes, () => true);
+export const findLossesOfStop = (
+  monitor: NodeControl,
+  nodes: readonly NodeSnapshot[],
+): Promise<ExpectedLosses> => findLossesInShards(monitor, nodes, () => true);
 
 /**
  * What would be lost if these nodes were restarted: the memory of servers that have neither persistence nor replicas.
- * Whether another node is at risk shows only when it is its turn ({@link beforeRestart}).
+ * Whether another node is at risk shows only when it is its turn ({@link prepareRestart}).
  * @throws Failure, Cancelled
  */
-export const lossByRestarting = (monitor: NodeControl, nodes: readonly NodeSnapshot[]): Promise<Losses> =>
-  lossInShards(monitor, nodes, (shard) => shard.nodes.length === 1);
-
-async function lossInShards(
+export const findLossesOfRestart = (
   monitor: NodeControl,
   nodes: readonly NodeSnapshot[],
-  counts: (shard: ShardNodes) => boolean,
-): Promise<Losses> {
-  const ids = withNeighbors(monitor, nodes);
-  const byShard: NodeSnapshot[][] = [];
+): Promise<ExpectedLosses> => findLossesInShards(monitor, nodes, (shard) => shard.nodes.length === 1);
+
+async function findLossesInShards(
+  monitor: NodeControl,
+  nodes: readonly NodeSnapshot[],
+  includesShard: (shard: ShardNodes) => boolean,
+): Promise<ExpectedLosses> {
+  const ids = nodeIdsInSameContainers(monitor, nodes);
+  const droppedByShard: NodeSnapshot[][] = [];
   const affected: NodeSnapshot[] = [];
-  for (const { id } of topologiesOf(monitor, ids)) {
-    const topology = await monitor.askAll(id);
+  for (const { id } of topologiesWithNodes(monitor, ids)) {
+    const topology = await monitor.queryNodes(id);
     if (!topology) continue;
     const preview = async (shard: ShardNodes) => {
-      const reader = new ShardReader(monitor, topology, shard, { signal: NEVER, step() {} });
+      const reader = new ShardReader(monitor, topology, shard, { signal: NEVER_ABORTED, step() {} });
       return { reader, ...(await previewStop(reader, ids).finally(() => reader.close())) };
     };
-    for (const { reader, losses } of await settleAll(shardsOf(topology, ids).filter(counts).map(preview))) {
-      byShard.push(losses.map(({ node }) => reader.node(node)));
+    for (const { reader, losses } of await settleAll(
+      shardsOf(topology, ids).filter(includesShard).map(preview),
+    )) {
+      droppedByShard.push(losses.map(({ node }) => reader.node(node)));
       if (losses.length > 0) affected.push(...reader.shard.nodes.filter((node) => ids.includes(node.id)));
     }
   }
-  const chosen = nodes.filter(({ container }) =>
+  const chosenNodes = nodes.filter(({ container }) =>
     affected.some((node) => node.container?.id === container?.id),
   );
   return {
-    warnings: warningsAbout(byShard),
-    nodeIds: [...new Set([...chosen, ...affected].map(({ id }) => id))],
+    warnings: memoryLossWarnings(droppedByShard),
+    nodeIds: [...new Set([...chosenNodes, ...affected].map(({ id }) => id))],
   };
 }
 
 /** @param byShard the nodes whose memory would be dropped */
-function warningsAbout(byShard: readonly (readonly NodeSnapshot[])[]): Text[] {
-  const fullest = byShard.flatMap((nodes) => nodes.toSorted((a, b) => keysOf(b) - keysOf(a)).slice(0, 1));
-  const holders = fullest.filter(observedRole);
-  const silent = fullest.filter((node) => !observedRole(node));
-  const keys = formatCount(holders.reduce((sum, node) => sum + keysOf(node), 0));
-  const lost = holders.some((node) => keysOf(node) > 0)
-    ? text('Data that is only in memory will be lost: {0} (keys: {1})', namesOf(holders), keys)
-    : text('Data that is only in memory will be lost: {0} (functions or search indexes)', namesOf(holders));
-  const doubtful = text('Data that is only in memory may be lost: {0} (not responding)', namesOf(silent));
-  return [...(holders.length > 0 ? [lost] : []), ...(silent.length > 0 ? [doubtful] : [])];
+function memoryLossWarnings(byShard: readonly (readonly NodeSnapshot[])[]): Text[] {
+  const fullest = byShard.flatMap((nodes) =>
+    nodes.toSorted((a, b) => keyCountOf(b) - keyCountOf(a)).slice(0, 1),
+  );
+  const respondingNodes = fullest.filter(observedRole);
+  const silentNodes = fullest.filter((node) => !observedRole(node));
+  const keyCount = formatCount(respondingNodes.reduce((sum, node) => sum + keyCountOf(node), 0));
+  const certainLoss = respondingNodes.some((node) => keyCountOf(node) > 0)
+    ? text('Data that is only in memory will be lost: {0} (keys: {1})', joinNames(respondingNodes), keyCount)
+    : text(
+        'Data that is only in memory will be lost: {0} (functions or search indexes)',
+        joinNames(respondingNodes),
+      );
+  const possibleLoss = text(
+    'Data that is only in memory may be lost: {0} (not responding)',
+    joinNames(silentNodes),
+  );
+  return [
+    ...(respondingNodes.length > 0 ? [certainLoss] : []),
+    ...(silentNodes.length > 0 ? [possibleLoss] : []),
+  ];
 }
 
 /**
  * @param mayLoseData ids of the nodes whose keys the user has agreed to lose
  * @throws LossRefused, Failure, Cancelled
  */
-export async function beforeStop(
+export async function prepareStop(
   { monitor, topology, operation }: Task,
   nodeIds: readonly string[],
   mayLoseData: readonly string[],
@@ -121,10 +138,10 @@ export async function beforeStop(
     const dropped = plans.map(({ reader, losses }) =>
       losses.flatMap(({ node }) => (mayLoseData.includes(node) ? [] : reader.node(node))),
     );
-    refuseLoss(operation, warningsAbout(dropped), text('Nothing was changed.'));
+    refuseLoss(operation, memoryLossWarnings(dropped), text('Nothing was changed.'));
     const remarks: Remark[] = [];
     for (const { reader, steps } of plans) {
-      remarks.push(...(await backUpDoubtful(reader, steps, blocks)));
+      remarks.push(...(await runBackupSteps(reader, steps, blocks)));
       if (!hasMaster(reader.shard)) await guardElection(reader, steps);
     }
     return remarks;
@@ -136,32 +153,32 @@ export async function beforeStop(
 const hasMaster = ({ nodes }: ShardNodes): boolean => nodes.some((node) => observedRole(node) === 'master');
 
 /** For a shard whose master is down already. */
-async function guardElection(reader: ShardReader, steps: Plan['steps']): Promise<void> {
+async function guardElection(reader: ShardReader, steps: ShardActionPlan['steps']): Promise<void> {
   const { monitor, topology, operation } = reader;
-  const holds = stepsOf(steps, 'hold');
-  for (const { node } of stepsOf(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
+  const holds = stepsOfKind(steps, 'hold');
+  for (const { node } of stepsOfKind(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
   if (holds.length === 0) return;
   await operation.proveLock?.();
   await settleAll(holds.map(({ node }) => holdReplica(monitor, topology, reader.node(node))));
-  await rest(NOTICED_MS, operation.signal);
+  await cancelableDelay(SENTINEL_NOTICE_DELAY_MS, operation.signal);
 }
 
 /**
  * If only a node's memory has the data, this waits until another node has copied it, and fails a master over.
- * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link lossByRestarting})
+ * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link findLossesOfRestart})
  * @throws LossRefused, Failure, Cancelled; the node must not be restarted then
  */
-export async function beforeRestart(
+export async function prepareRestart(
   work: Work,
   nodeId: string,
   mayLoseData: boolean,
   blocks: WriteBlocks,
 ): Promise<Remark[]> {
   const { monitor, operation } = work;
-  const found = monitor.store.findNode(nodeId);
-  if (!found) return [];
-  for (const end = performance.now() + COPIED_MS; ; await rest(250, operation.signal)) {
-    const topology = await monitor.query(found.topology.id);
+  const server = monitor.store.findNode(nodeId);
+  if (!server) return [];
+  for (const deadline = performance.now() + COPY_TIMEOUT_MS; ; await cancelableDelay(250, operation.signal)) {
+    const topology = await monitor.query(server.topology.id);
     const [shard] = shardsOf(topology, [nodeId]);
     if (!shard) return [];
     const reader = new ShardReader(monitor, topology, shard, operation);
@@ -171,16 +188,21 @@ export async function beforeRestart(
       const isRunning = ({ container }: NodeSnapshot): boolean => container?.state === 'running';
       const mayBeCopied =
         isRunning(node) && observedRole(node) !== 'replica' && shard.nodes.filter(isRunning).length > 1;
-      if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && performance.now() < end) {
+      if (plan.losses[0]?.kind === 'dropped' && mayBeCopied && performance.now() < deadline) {
         operation.step(text('Waiting for a replica of {0} to catch up', node.name));
         continue;
       }
       if (!mayLoseData) refuseRestart(reader, node, plan);
-      const remarks = operation.acceptLoss ? [] : await backUpDoubtful(reader, plan.steps, blocks);
-      if (stepsOf(plan.steps, 'handOver').length > 0) return [await handOver(reader, node)];
+      const remarks = operation.acceptLoss ? [] : await runBackupSteps(reader, plan.steps, blocks);
+      if (stepsOfKind(plan.steps, 'handOver').length > 0) return [await failOverBeforeRestart(reader, node)];
       if (!hasMaster(shard)) {
-        const stop = await reader.plan({ kind: 'stop', nodes: [nodeId], acceptsLoss: true, comesBack: true });
-        await guardElection(reader, stop.steps);
+        const stopPlan = await reader.plan({
+          kind: 'stop',
+          nodes: [nodeId],
+          acceptsLoss: true,
+          comesBack: true,
+        });
+        await guardElection(reader, stopPlan.steps);
       }
       return remarks;
     } finally {
@@ -189,12 +211,12 @@ export async function beforeRestart(
   }
 }
 
-function refuseRestart(reader: ShardReader, node: NodeSnapshot, { losses: [loss] }: Plan): void {
+function refuseRestart(reader: ShardReader, node: NodeSnapshot, { losses: [loss] }: ShardActionPlan): void {
   if (!loss) return;
-  const { what, next } = describeLoss(loss, (id) => reader.node(id).name);
+  const { what, next } = describeShardLoss(loss, (id) => reader.node(id).name);
   const others = reader.shard.nodes.filter((one) => one !== node);
   // Whatever the user accepts, a restart is not meant to empty a shard that has replicas.
-  if (loss.kind === 'overwritten' || others.some((one) => isUp(one) && keysOf(one) > 0))
+  if (loss.kind === 'overwritten' || others.some((one) => hasProcess(one) && keyCountOf(one) > 0))
     refuseLoss(reader.operation, [what], next);
   else if (node.container?.state === 'paused')
     throw new Failure(what, { next: text('The container is paused. Unpause it first.') });
@@ -205,7 +227,10 @@ function refuseRestart(reader: ShardReader, node: NodeSnapshot, { losses: [loss]
     });
 }
 
-async function handOver({ monitor, topology, operation }: Task, node: NodeSnapshot): Promise<Remark> {
+async function failOverBeforeRestart(
+  { monitor, topology, operation }: Task,
+  node: NodeSnapshot,
+): Promise<Remark> {
   assertNoOpenSlots(node, topology);
   operation.step(text('{0} keeps no data on disk, so a replica is promoted to master first', node.name));
   const { to } = await runFailover(monitor, topology.id, node.id, operation);
@@ -215,24 +240,30 @@ async function handOver({ monitor, topology, operation }: Task, node: NodeSnapsh
 /**
  * Runs before masters stop. One with open slots could only be replaced by a replica that loses track of their keys, so
  * the move of these slots is finished first. If that fails, take-down.ts holds its replicas back instead.
- * @param stopping ids of the nodes that are going to stop
+ * @param stoppingIds ids of the nodes that are going to stop
  * @throws LockLost, Cancelled
  */
-export async function finishOpenSlots(task: Task, stopping: readonly string[]): Promise<Remark[]> {
+export async function finishOpenSlots(task: Task, stoppingIds: readonly string[]): Promise<Remark[]> {
   const { monitor, topology, operation } = task;
   const master = topology.nodes.find(
     (node) =>
-      stopping.includes(node.id) &&
+      stoppingIds.includes(node.id) &&
       observedRole(node) === 'master' &&
       shardFor(topology, node.id)?.replicas.some(
-        (one) => observedRole(one) === 'replica' && !stopping.includes(one.id) && !knowsOpenSlots(one, node),
+        (one) =>
+          observedRole(one) === 'replica' && !stoppingIds.includes(one.id) && !knowsOpenSlots(one, node),
       ),
   );
   if (!master) return [];
   const { id, name } = master;
   try {
-    const safely = { ...operation, acceptLoss: false };
-    const { outcome } = await finishMigration(monitor, new Migrations(), topology.id, safely);
+    const losslessOperation = { ...operation, acceptLoss: false };
+    const { outcome } = await finishMigration(
+      monitor,
+      new MigrationRegistry(),
+      topology.id,
+      losslessOperation,
+    );
     if (outcome === 'cancelled') throw new Cancelled();
     const what = text(
       'The interrupted slot move of {0} was finished first, because its replicas did not know about it',

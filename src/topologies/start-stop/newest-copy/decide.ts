@@ -1,8 +1,8 @@
 import { CopyOrder } from './copy-order';
-import type { Action, Decision } from './decision';
+import type { ShardAction, ShardDecision } from './decision';
 import { planStart } from './plan-start';
 import { planRestart, planStop } from './plan-stop';
-import type { Shard } from './shard';
+import type { ShardState } from './shard';
 
 /**
  * Decides how nodes of a shard are stopped, started or restarted, by one rule: the last newest copy of the data is neither
@@ -11,7 +11,7 @@ import type { Shard } from './shard';
  * If it returns a question, add the answer to the shard, and call it again. test/fixtures/shard-model checks it in every
  * state of a small shard.
  */
-export function decide(shard: Shard, action: Action): Decision {
+export function decideShardAction(shard: ShardState, action: ShardAction): ShardDecision {
   const order = new CopyOrder(shard);
   const plan =
     action.kind === 'stop'

@@ -1,9 +1,9 @@
 /** What is asked of a shard, and what is decided. Nodes are given by id. */
 
 import { type Text, text } from '../../../core/model/text';
-import type { Question } from './shard';
+import type { ShardQuestion } from './shard';
 
-export interface Stop {
+export interface StopAction {
   readonly kind: 'stop';
   readonly nodes: readonly string[];
   readonly acceptsLoss: boolean;
@@ -13,7 +13,7 @@ export interface Stop {
   readonly isPreview?: boolean;
 }
 
-export interface Start {
+export interface StartAction {
   readonly kind: 'start';
   /** Stopped nodes, or paused ones. */
   readonly nodes: readonly string[];
@@ -32,16 +32,16 @@ export interface Start {
 }
 
 /** Nodes are restarted one after another. */
-export interface Restart {
+export interface RestartAction {
   readonly kind: 'restart';
   readonly node: string;
   readonly acceptsLoss: boolean;
 }
 
-export type Action = Stop | Start | Restart;
+export type ShardAction = StopAction | StartAction | RestartAction;
 
 /** What to do besides stopping or starting the nodes, in the order in which it is done. */
-export type Step =
+export type ShardStep =
   /** Its copy is about to go, and nothing shows that `other` has all of it. If `other` is the node itself, it may have no data. */
   | { readonly kind: 'backUp'; readonly node: string; readonly other: string }
   /** Remember that the user has agreed to lose what only this stopped node has. */
@@ -63,7 +63,7 @@ export type Step =
   | { readonly kind: 'handOver'; readonly node: string; readonly other: string };
 
 /** Writes that only `node` has. */
-export type Loss =
+export type ShardLoss =
   /** They are only in its memory. */
   | { readonly kind: 'dropped'; readonly node: string }
   /** It would copy the older data of `other`. */
@@ -73,22 +73,22 @@ export type Loss =
   /** It may have some, but does not respond, and `other` would start as master with less. */
   | { readonly kind: 'unasked'; readonly node: string; readonly other: string };
 
-export interface Plan {
-  readonly steps: readonly Step[];
+export interface ShardActionPlan {
+  readonly steps: readonly ShardStep[];
   /** If there are any, the action needs the user's consent. */
-  readonly losses: readonly Loss[];
+  readonly losses: readonly ShardLoss[];
 }
 
-export type Decision = Plan | { readonly question: Question };
+export type ShardDecision = ShardActionPlan | { readonly question: ShardQuestion };
 
-export const stepsOf = <K extends Step['kind']>(
-  steps: readonly Step[],
+export const stepsOfKind = <K extends ShardStep['kind']>(
+  steps: readonly ShardStep[],
   kind: K,
-): Extract<Step, { kind: K }>[] =>
-  steps.filter((step): step is Extract<Step, { kind: K }> => step.kind === kind);
+): Extract<ShardStep, { kind: K }>[] =>
+  steps.filter((step): step is Extract<ShardStep, { kind: K }> => step.kind === kind);
 
 /** For a node that is paused or cut off, and has more than its master. */
-export const stopMasterFirst = (node: string, master: string): Text =>
+export const stopMasterFirstAdvice = (node: string, master: string): Text =>
   text('Stop {1} first, then bring {0} back, and start {1} last.', node, master);
 
 /**
@@ -96,8 +96,8 @@ export const stopMasterFirst = (node: string, master: string): Text =>
  * @param nameOf gives the name for a node's id
  * @param isAbsent whether the node that has the writes is paused or cut off, rather than stopped
  */
-export function describeLoss(
-  loss: Loss,
+export function describeShardLoss(
+  loss: ShardLoss,
   nameOf: (id: string) => string,
   isAbsent = false,
 ): { what: Text; next: Text } {
@@ -111,7 +111,7 @@ export function describeLoss(
   if (loss.kind === 'overwritten' && isAbsent)
     return {
       what: text('{0} would copy {1}, whose older data would replace its own.', node, other),
-      next: stopMasterFirst(node, other),
+      next: stopMasterFirstAdvice(node, other),
     };
   if (loss.kind === 'overwritten')
     return {
@@ -131,5 +131,9 @@ export function describeLoss(
   };
 }
 
-export const promotedFirst = (old: string, heir: string): Text =>
-  text('{0} has lost data that its replicas still have, so {1} is promoted to master first', old, heir);
+export const promotedFirstMessage = (oldMaster: string, successor: string): Text =>
+  text(
+    '{0} has lost data that its replicas still have, so {1} is promoted to master first',
+    oldMaster,
+    successor,
+  );

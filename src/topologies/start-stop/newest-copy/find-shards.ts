@@ -1,28 +1,34 @@
-import { readFile } from '../../../core/docker/files/files';
-import { isUp } from '../../../core/model/node-presence';
+import { readContainerFile } from '../../../core/docker/files/files';
+import { hasProcess } from '../../../core/model/node-presence';
 import { parseClusterNodes } from '../../../core/model/parse/cluster-nodes';
-import { chosenByMost } from '../../../core/model/sizes';
+import { majorityChoice } from '../../../core/model/sizes';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { containerOf, masterOf, nodeAt, sentinelsMaster, serversBeside } from '../../../core/model/topology';
+import {
+  findNodeAt,
+  masterChosenBySentinels,
+  masterOf,
+  otherNodesInContainer,
+  requireContainer,
+} from '../../../core/model/topology';
 import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { shardFor } from '../../failover/plan-failover';
 import { settleAll } from '../../nodes/wait';
-import { namedBySentinels } from '../succession';
+import { masterNamedBySentinels } from '../succession';
 
 /** The data nodes of a shard that have containers. */
 export interface ShardNodes {
   readonly nodes: readonly NodeSnapshot[];
   /** The id of the master according to the sentinels or the cluster. */
-  readonly named: string | undefined;
+  readonly namedMasterId: string | undefined;
 }
 
-const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+const dataNodesWithContainers = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended, container }) => intended !== 'sentinel' && container);
 
 /** Ids of all servers in the containers of these nodes. */
-export function withNeighbors({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
+export function nodeIdsInSameContainers({ store }: TopologyReader, nodes: readonly NodeSnapshot[]): string[] {
   const containers = new Set(nodes.flatMap(({ container }) => container?.id ?? []));
   return store.topologies.flatMap((topology) =>
     topology.nodes.flatMap(({ id, container }) => (container && containers.has(container.id) ? [id] : [])),
@@ -31,41 +37,43 @@ export function withNeighbors({ store }: TopologyReader, nodes: readonly NodeSna
 
 /** The shards of some nodes, according to the servers that respond. */
 export function shardsOf(topology: TopologySnapshot, nodeIds: readonly string[]): ShardNodes[] {
-  const all = dataNodes(topology);
-  const wanted = all.filter(({ id }) => nodeIds.includes(id));
+  const allNodes = dataNodesWithContainers(topology);
+  const selectedNodes = allNodes.filter(({ id }) => nodeIds.includes(id));
   if (topology.shape !== 'cluster') {
-    const named = (sentinelsMaster(topology) ?? namedBySentinels(topology))?.id;
-    return wanted.length > 0 ? [{ nodes: all, named }] : [];
+    const namedMasterId = (masterChosenBySentinels(topology) ?? masterNamedBySentinels(topology))?.id;
+    return selectedNodes.length > 0 ? [{ nodes: allNodes, namedMasterId }] : [];
   }
   const shards = new Map(
-    wanted.flatMap(({ id }) => shardFor(topology, id) ?? []).map((shard) => [shard.key, shard]),
+    selectedNodes.flatMap(({ id }) => shardFor(topology, id) ?? []).map((shard) => [shard.key, shard]),
   );
   return [...shards.values()].map(({ master, replicas }) => ({
-    nodes: all.filter((node) => node === master || replicas.includes(node)),
-    named: (master ?? replicas.flatMap((node) => masterOf(node, topology) ?? [])[0])?.id,
+    nodes: allNodes.filter((node) => node === master || replicas.includes(node)),
+    namedMasterId: (master ?? replicas.flatMap((node) => masterOf(node, topology) ?? [])[0])?.id,
   }));
 }
 
 /** All shards, also according to the files of stopped sentinels and cluster nodes. @throws Failure */
 export async function findShards(monitor: NodeControl, topology: TopologySnapshot): Promise<ShardNodes[]> {
-  const nodes = dataNodes(topology);
+  const nodes = dataNodesWithContainers(topology);
   if (topology.shape === 'cluster') return clusterShards(monitor, topology, nodes);
-  const named =
-    sentinelsMaster(topology) ?? namedBySentinels(topology) ?? (await namedInFiles(monitor, topology));
-  return [{ nodes, named: named?.id }];
+  const namedMaster =
+    masterChosenBySentinels(topology) ??
+    masterNamedBySentinels(topology) ??
+    (await findMasterInSentinelFiles(monitor, topology));
+  return [{ nodes, namedMasterId: namedMaster?.id }];
 }
 
-async function namedInFiles(
+async function findMasterInSentinelFiles(
   monitor: NodeControl,
   topology: TopologySnapshot,
 ): Promise<NodeSnapshot | undefined> {
   const engine = await monitor.connect();
   const sentinels = topology.nodes.filter(({ intended, container }) => intended === 'sentinel' && container);
-  const files = await settleAll(sentinels.map((node) => readStartup(engine, containerOf(node).id)));
-  const named = files.map(
-    ({ monitors }) => monitors.flatMap(({ ip, port }) => nodeAt(topology, ip, port) ?? [])[0],
+  const startups = await settleAll(sentinels.map((node) => readStartup(engine, requireContainer(node).id)));
+  const namedMasters = startups.map(
+    ({ monitors }) => monitors.flatMap(({ ip, port }) => findNodeAt(topology, ip, port) ?? [])[0],
   );
-  return chosenByMost(named);
+  return majorityChoice(namedMasters);
 }
 
 /** Labels keep the shard that a node was created for, and a stopped node may have missed a failover. So slots decide. */
@@ -75,45 +83,45 @@ async function clusterShards(
   nodes: readonly NodeSnapshot[],
 ): Promise<ShardNodes[]> {
   const views = await settleAll(
-    nodes.map(async (node) => (await clusterViewOf(monitor, topology, node))?.peers ?? []),
+    nodes.map(async (node) => (await readClusterViewOrFile(monitor, topology, node))?.peers ?? []),
   );
   const claims = views
     .flat()
     .filter(({ slots }) => slots.length > 0)
     .sort((a, b) => b.configEpoch - a.configEpoch);
   const ownerOf = (peer: ClusterPeer | undefined): string | undefined => {
-    const latest = claims.find(({ id }) => id === peer?.id);
-    const owners = (latest?.slots ?? [])
+    const latestClaim = claims.find(({ id }) => id === peer?.id);
+    const owners = (latestClaim?.slots ?? [])
       .flat()
       .map((slot) => claims.find(({ slots }) => includesSlot(slots, slot))?.id);
     return owners.length === 0 || owners.includes(peer?.id) ? peer?.id : owners[0];
   };
-  const selves = views.map((peers) => peers.find(({ flags }) => flags.includes('myself')));
-  const masters = selves.map((self, i) =>
+  const selfEntries = views.map((peers) => peers.find(({ flags }) => flags.includes('myself')));
+  const masterIds = selfEntries.map((self, i) =>
     ownerOf(views[i]?.find(({ id }) => id === (self?.masterId ?? self?.id))),
   );
-  return [...new Set(masters)]
+  return [...new Set(masterIds)]
     .filter((master) => master !== undefined)
     .map((master) => ({
-      nodes: nodes.filter((_, i) => masters[i] === master),
-      named: nodes.find((_, i) => selves[i]?.id === master)?.id ?? master,
+      nodes: nodes.filter((_, i) => masterIds[i] === master),
+      namedMasterId: nodes.find((_, i) => selfEntries[i]?.id === master)?.id ?? master,
     }));
 }
 
 /** What a cluster node has replied, or else what its file says. @throws Failure */
-export async function clusterViewOf(
+export async function readClusterViewOrFile(
   monitor: NodeControl,
   topology: TopologySnapshot,
   node: NodeSnapshot,
 ): Promise<Pick<ClusterView, 'peers' | 'open'> | undefined> {
-  if (isUp(node) && node.answer.kind === 'data') return node.answer.cluster;
-  if (serversBeside(node, topology.nodes).length > 0) return undefined;
+  if (hasProcess(node) && node.answer.kind === 'data') return node.answer.cluster;
+  if (otherNodesInContainer(node, topology.nodes).length > 0) return undefined;
   const engine = await monitor.connect();
-  const { id } = containerOf(node);
+  const { id } = requireContainer(node);
   const { clusterFile = '/data/nodes.conf' } = await readStartup(engine, id);
-  const file = (await readFile(engine, id, clusterFile))?.toString() ?? '';
+  const file = (await readContainerFile(engine, id, clusterFile))?.toString() ?? '';
   return parseClusterNodes(file.replace(/^vars .*/m, ''));
 }
 
-export const topologiesOf = ({ store }: TopologyReader, ids: readonly string[]): TopologySnapshot[] =>
+export const topologiesWithNodes = ({ store }: TopologyReader, ids: readonly string[]): TopologySnapshot[] =>
   store.topologies.filter(({ nodes }) => nodes.some(({ id }) => ids.includes(id)));

@@ -4,54 +4,59 @@ import { inspectContainer } from '../../../core/docker/containers/containers';
 import { readLogTail } from '../../../core/docker/containers/logs';
 import type { Engine } from '../../../core/docker/engine';
 import { isExecRunning } from '../../../core/docker/exec/exec';
-import { type Freeze, readAbsences } from '../../../core/docker/records/absence-records';
-import { lastOf } from '../../../core/model/config/directives';
-import { type Copy, UNKNOWN_COPY } from '../../../core/model/copies/copy';
-import { type DataFiles, listFiles, stoppedCopy } from '../../../core/model/copies/examined-copy';
-import { hasUnnamedSync, historyIn, type LoggedHistory } from '../../../core/model/copies/read-log';
-import { copyInMemory } from '../../../core/model/copies/running-copy';
+import { type FreezeRecord, readAbsences } from '../../../core/docker/records/absence-records';
+import { lastDirectiveArgs } from '../../../core/model/config/directives';
+import { type DataCopy, UNKNOWN_COPY } from '../../../core/model/copies/copy';
+import { type DataFiles, listDataFiles, stoppedCopy } from '../../../core/model/copies/examined-copy';
+import { hasRdbChannelSync, type LoggedHistory, parseDataHistory } from '../../../core/model/copies/read-log';
+import { copyFromInfo } from '../../../core/model/copies/running-copy';
 import {
-  type FilePart,
+  type DataFilePart,
   isSameStop,
-  markOf,
-  type StopMark,
+  type StopFingerprint,
   type StopRecord,
+  stopFingerprintOf,
 } from '../../../core/model/copies/stop-record';
 import type { TakeDownRecord } from '../../../core/model/copies/take-down-record';
-import { isFailure, warnOf } from '../../../core/model/failure';
-import { isPaused, isUp } from '../../../core/model/node-presence';
-import { hasSearchModule, INDEX_COUNT } from '../../../core/model/parse/beside-keys';
-import { type Info, keysIn, replicationFacts, serverFacts } from '../../../core/model/parse/info';
+import { isFailure, warnOnError } from '../../../core/model/failure';
+import { hasProcess, isPaused } from '../../../core/model/node-presence';
+import { hasSearchModule, INDEX_COUNT_FIELD } from '../../../core/model/parse/beside-keys';
+import {
+  type Info,
+  keyCountIn,
+  parseReplicationFacts,
+  parseServerFacts,
+} from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { containerOf, masterOf, nodeAt, serversBeside } from '../../../core/model/topology';
+import { findNodeAt, masterOf, otherNodesInContainer, requireContainer } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
-import { hasSyncSnapshot, LOG_LINES } from '../../backup/snapshots/data-files';
-import type { Server } from '../../nodes/node-handle';
+import { hasSyncSnapshot, SYNC_LOG_LINES } from '../../backup/snapshots/data-files';
+import type { NodeInTopology } from '../../nodes/node-handle';
 import { readInfo } from '../../nodes/node-state';
 import { findDataFiles, findSnapshot } from './data-files';
-import type { Member } from './shard';
+import type { ShardMember } from './shard';
 
-export interface Examined {
+export interface NodeInspection {
   readonly startup: Startup;
   readonly files: DataFiles | undefined;
   /** Those files one by one, also if a synchronization has left them. Undefined if they could not be read. */
-  readonly listed?: readonly FilePart[] | undefined;
+  readonly fileParts?: readonly DataFilePart[] | undefined;
   readonly history: LoggedHistory | undefined;
   /** Whether its configuration tells where its files would be. */
-  readonly isLocated: boolean;
+  readonly hasKnownDataLocation: boolean;
 }
 
-export const startupOf = async (monitor: NodeControl, node: NodeSnapshot): Promise<Startup> =>
-  readStartup(await monitor.connect(), containerOf(node).id);
+export const readNodeStartup = async (monitor: NodeControl, node: NodeSnapshot): Promise<Startup> =>
+  readStartup(await monitor.connect(), requireContainer(node).id);
 
 /** The id of the node at an address, or else that address. */
-export const idAt = (topology: TopologySnapshot, host: string, port: number): string =>
-  nodeAt(topology, host, port)?.id ?? `${host}:${port}`;
+export const nodeIdAt = (topology: TopologySnapshot, host: string, port: number): string =>
+  findNodeAt(topology, host, port)?.id ?? `${host}:${port}`;
 
 /** @param address as `host:port` */
 export const idOfAddress = (topology: TopologySnapshot, address: string): string =>
-  idAt(topology, address.replace(/:\d+$/, ''), Number(address.split(':').at(-1)));
+  nodeIdAt(topology, address.replace(/:\d+$/, ''), Number(address.split(':').at(-1)));
 
 /**
  * A node's reply to INFO ALL, and if it has no keys, whether it has search indexes.
@@ -59,131 +64,150 @@ export const idOfAddress = (topology: TopologySnapshot, address: string): string
  */
 export async function readFullInfo(monitor: NodeControl, node: NodeSnapshot): Promise<Info> {
   const info = await readInfo(monitor, node, 'all');
-  if (keysIn(info) > 0 || !hasSearchModule(info)) return info;
+  if (keyCountIn(info) > 0 || !hasSearchModule(info)) return info;
   const [indexes] = await (await monitor.connectionTo(node.id)).batch([['FT._LIST']]);
   // A server that does not tell may have some.
-  return new Map([...info, [INDEX_COUNT, String(Array.isArray(indexes) ? indexes.length : 1)]]);
+  return new Map([...info, [INDEX_COUNT_FIELD, String(Array.isArray(indexes) ? indexes.length : 1)]]);
 }
 
 /** @param info what {@link readFullInfo} returned, if it replied */
-export function memberOf(topology: TopologySnapshot, node: NodeSnapshot, info: Info | undefined): Member {
+export function toShardMember(
+  topology: TopologySnapshot,
+  node: NodeSnapshot,
+  info: Info | undefined,
+): ShardMember {
   const { id } = node;
-  if (!info) return { id, state: isUp(node) ? 'silent' : 'stopped', copy: UNKNOWN_COPY, follows: undefined };
+  if (!info)
+    return { id, state: hasProcess(node) ? 'silent' : 'stopped', copy: UNKNOWN_COPY, follows: undefined };
   const host = info.get('master_host');
   const follows =
-    host && (masterOf(node, topology)?.id ?? idAt(topology, host, Number(info.get('master_port'))));
+    host && (masterOf(node, topology)?.id ?? nodeIdAt(topology, host, Number(info.get('master_port'))));
   return {
     id,
     state: 'running',
-    copy: copyInMemory(info),
+    copy: copyFromInfo(info),
     follows,
     isLinked: info.get('master_link_status') === 'up',
   };
 }
 
 /** A log or a file that cannot be read is unknown, and keeps no node from starting. @throws Failure */
-export async function examine(monitor: NodeControl, { node, topology }: Server): Promise<Examined> {
+export async function inspectNode(
+  monitor: NodeControl,
+  { node, topology }: NodeInTopology,
+): Promise<NodeInspection> {
   const engine = await monitor.connect();
-  const { id } = containerOf(node);
+  const { id } = requireContainer(node);
   const startup = await readStartup(engine, id);
   // Their logs are mixed, and only the command of one of them is known.
-  if (serversBeside(node, topology.nodes).length > 0)
-    return { startup, files: undefined, history: undefined, isLocated: false };
-  const unread = warnOf(monitor.log, `the data of ${node.name}`, isFailure);
-  const unknown = (error: unknown): 'unknown' => unread(error) ?? 'unknown';
-  const [found, log] = await Promise.all([
-    findDataFiles(engine, id, startup).catch(unknown),
-    readLogTail(engine, id, LOG_LINES, undefined, { timestamps: topology.origin === 'discovered' }).catch(
-      unknown,
-    ),
+  if (otherNodesInContainer(node, topology.nodes).length > 0)
+    return { startup, files: undefined, history: undefined, hasKnownDataLocation: false };
+  const warnUnreadable = warnOnError(monitor.log, `the data of ${node.name}`, isFailure);
+  const asUnknown = (error: unknown): 'unknown' => warnUnreadable(error) ?? 'unknown';
+  const [dataFiles, log] = await Promise.all([
+    findDataFiles(engine, id, startup).catch(asUnknown),
+    readLogTail(engine, id, SYNC_LOG_LINES, undefined, {
+      timestamps: topology.origin === 'discovered',
+    }).catch(asUnknown),
   ]);
   const files =
-    found === 'unknown' || (found && (await hasSyncSnapshot(monitor, { node, topology }, startup)))
+    dataFiles === 'unknown' || (dataFiles && (await hasSyncSnapshot(monitor, { node, topology }, startup)))
       ? undefined
-      : found;
+      : dataFiles;
   const snapshot =
-    files?.kind === 'aof' && hasUnnamedSync(log)
-      ? await findSnapshot(engine, id, startup.snapshotFile).catch(unknown)
+    files?.kind === 'aof' && hasRdbChannelSync(log)
+      ? await findSnapshot(engine, id, startup.snapshotFile).catch(asUnknown)
       : undefined;
   // What is in the log may be from an earlier start, with other settings.
   const history = logsNotices(startup)
-    ? historyIn(log, snapshot === 'unknown' ? undefined : snapshot?.position)
+    ? parseDataHistory(log, snapshot === 'unknown' ? undefined : snapshot?.position)
     : undefined;
   return {
     startup,
     files,
-    listed: found === 'unknown' ? undefined : listFiles(found),
+    fileParts: dataFiles === 'unknown' ? undefined : listDataFiles(dataFiles),
     history,
-    isLocated: found !== 'unknown' && startup.persistence !== undefined && startup.dataFolder !== 'unknown',
+    hasKnownDataLocation:
+      dataFiles !== 'unknown' && startup.persistence !== undefined && startup.dataFolder !== 'unknown',
   };
 }
 
 /** Whether a node has been the master at some time, according to its command or its log. */
-export const hasBeenMaster = ({ startup, history }: Examined): boolean =>
-  startup.mayFollow === undefined || history?.hasLed === true;
+export const hasBeenMaster = ({ startup, history }: NodeInspection): boolean =>
+  startup.likelyReplicaOf === undefined || history?.hasBeenMaster === true;
 
 function logsNotices({ directives }: Startup): boolean {
-  const [level = 'notice'] = lastOf('loglevel', directives) ?? [];
-  const [file = ''] = lastOf('logfile', directives) ?? [];
+  const [level = 'notice'] = lastDirectiveArgs('loglevel', directives) ?? [];
+  const [file = ''] = lastDirectiveArgs('logfile', directives) ?? [];
   return !/^(warning|nothing)$/i.test(level) && (file === '' || /^\/(dev|proc)\//.test(file));
 }
 
 /** What we know of a stopped node from elsewhere. */
-interface Recorded {
+interface RecordedFacts {
   readonly records: readonly TakeDownRecord[];
   readonly stopRecord: StopRecord | undefined;
   /** Whether its files are known to lack writes. */
   readonly isUnsaved: boolean;
   /** The sentinels or the cluster take it for the master. */
-  readonly isNamed: boolean;
+  readonly isNamedMaster: boolean;
 }
 
 /** @throws Failure */
-export async function stoppedMember(
+export async function readStoppedMember(
   monitor: NodeControl,
-  { node, topology }: Server,
-  { startup, files, listed, history, isLocated }: Examined,
-  { records, stopRecord, isUnsaved, isNamed }: Recorded,
-): Promise<Member> {
-  const container = containerOf(node);
+  { node, topology }: NodeInTopology,
+  { startup, files, fileParts, history, hasKnownDataLocation }: NodeInspection,
+  { records, stopRecord, isUnsaved, isNamedMaster }: RecordedFacts,
+): Promise<ShardMember> {
+  const container = requireContainer(node);
   const { State } = await inspectContainer(await monitor.connect(), container.id);
   // A container that was created again has left its volume as it was.
   const isNew = State.Status === 'created';
-  const now = { startedAt: State.StartedAt, files: listed };
-  const recorded = stopRecord && markOf(stopRecord);
-  const lastStop = recorded && isSameStop(recorded, now, isNew) ? stopRecord : undefined;
+  const currentMark = { startedAt: State.StartedAt, files: fileParts };
+  const recordedMark = stopRecord && stopFingerprintOf(stopRecord);
+  const lastStop = recordedMark && isSameStop(recordedMark, currentMark, isNew) ? stopRecord : undefined;
   // A record from just before a stop has no files yet, but the record of that stop does.
-  const isCurrent = (mark: StopMark): boolean =>
-    isSameStop(!mark.files && mark.startedAt === recorded?.startedAt ? recorded : mark, now, isNew);
-  const own = records
+  const isCurrent = (mark: StopFingerprint): boolean =>
+    isSameStop(
+      !mark.files && mark.startedAt === recordedMark?.startedAt ? recordedMark : mark,
+      currentMark,
+      isNew,
+    );
+  const ownRecords = records
     .filter((one) => one.node === node.id || (one.kind === 'consent' && one.container === container.id))
     .filter((one) => one.kind !== 'hold' && isCurrent(one));
-  const stop = own.find((one) => one.kind === 'stop');
+  const masterStopRecord = ownRecords.find((one) => one.kind === 'stop');
   const exit = isNew ? 'unknown' : history?.saved || State.ExitCode === 0 ? 'clean' : 'crash';
   const isTurnedOff = files?.kind === 'aof' && monitor.hadAppendOnlyFile(container.id) === false;
-  const saved =
+  const savedKinds =
     history?.saved ?? (exit === 'clean' && startup.persistence ? [startup.persistence] : undefined);
-  const kind = isUnsaved || stop?.isUnsaved || isTurnedOff ? 'stale' : kindOf(files, isLocated, saved);
+  const kind =
+    isUnsaved || masterStopRecord?.isUnsaved || isTurnedOff
+      ? 'stale'
+      : copyKindOf(files, hasKnownDataLocation, savedKinds);
   const exitedAt = Math.max(1, Date.parse(State.FinishedAt) || 0);
-  const configured = startup.mayFollow && idAt(topology, startup.mayFollow.ip, startup.mayFollow.port);
+  const configuredMaster =
+    startup.likelyReplicaOf && nodeIdAt(topology, startup.likelyReplicaOf.ip, startup.likelyReplicaOf.port);
   const lastSource = history?.source && idOfAddress(topology, history.source);
   // A script that we cannot read will most likely do what it did last time.
-  const follows = configured ?? (isLocated || history?.isMaster ? undefined : lastSource);
+  const follows = configuredMaster ?? (hasKnownDataLocation || history?.isMaster ? undefined : lastSource);
   const wasMaster =
-    history?.isMaster ?? lastStop?.wasMaster ?? (stop !== undefined || isNamed || follows === undefined);
+    history?.isMaster ??
+    lastStop?.wasMaster ??
+    (masterStopRecord !== undefined || isNamedMaster || follows === undefined);
 
   const areFilesReplaced = stopRecord?.startedAt === State.StartedAt && !lastStop;
-  const read = stoppedCopy(
+  const baseCopy = stoppedCopy(
     { kind, at: exitedAt, wasMaster, wasEmptied: lastStop?.wasEmptied, areFilesReplaced },
     { files, history, stopRecord },
   );
-  const content = !files && isLocated ? 'blank' : read.content;
-  const copy: Copy = {
-    ...read,
+  const content = !files && hasKnownDataLocation ? 'blank' : baseCopy.content;
+  const copy: DataCopy = {
+    ...baseCopy,
     content,
     // An outdated file may have fewer, but for a master the higher count errs toward a backup.
     keys: content !== 'unknown' ? 0 : wasMaster || kind !== 'stale' ? lastStop?.keys : undefined,
-    isWritableReplica: !wasMaster && lastOf('replica-read-only', startup.directives)?.[0] === 'no',
+    isWritableReplica: !wasMaster && lastDirectiveArgs('replica-read-only', startup.directives)?.[0] === 'no',
   };
   return {
     id: node.id,
@@ -194,33 +218,33 @@ export async function stoppedMember(
     masterUntil: wasMaster ? exitedAt : undefined,
     killedAt: lastStop?.killedAt,
     hasConfigFile: startup.configFile !== undefined,
-    isGivenUp: own.some(({ kind }) => kind === 'consent'),
+    isGivenUp: ownRecords.some(({ kind }) => kind === 'consent'),
   };
 }
 
-/** @param saved the files that it completed as it exited; undefined if it was killed */
-function kindOf(
+/** @param savedKinds the files that it completed as it exited; undefined if it was killed */
+function copyKindOf(
   files: DataFiles | undefined,
-  isLocated: boolean,
-  saved: readonly string[] | undefined,
-): Copy['kind'] {
-  if (!files) return !isLocated && saved && saved.length > 0 ? 'whole' : 'stale';
-  if (saved) return saved.includes(files.kind) ? 'whole' : 'stale';
+  hasKnownDataLocation: boolean,
+  savedKinds: readonly string[] | undefined,
+): DataCopy['kind'] {
+  if (!files) return !hasKnownDataLocation && savedKinds && savedKinds.length > 0 ? 'whole' : 'stale';
+  if (savedKinds) return savedKinds.includes(files.kind) ? 'whole' : 'stale';
   return files.kind === 'aof' ? 'cutShort' : 'stale';
 }
 
 /** The first stopped node that had this role when it exited. @throws Failure */
-export async function stoppedAs(
+export async function findStoppedNodeWithRole(
   monitor: NodeControl,
   topology: TopologySnapshot,
   role: string,
 ): Promise<NodeSnapshot | undefined> {
-  const stopped = topology.nodes.filter(({ container }) => container?.state === 'exited');
-  if (role === 'sentinel') return stopped.find(({ intended }) => intended === role);
+  const stoppedNodes = topology.nodes.filter(({ container }) => container?.state === 'exited');
+  if (role === 'sentinel') return stoppedNodes.find(({ intended }) => intended === role);
   if (role !== 'master' && role !== 'replica') return undefined;
-  for (const node of stopped.filter(({ intended }) => intended !== 'sentinel')) {
-    const { history, startup } = await examine(monitor, { node, topology });
-    if ((history?.isMaster ?? startup.mayFollow === undefined) === (role === 'master')) return node;
+  for (const node of stoppedNodes.filter(({ intended }) => intended !== 'sentinel')) {
+    const { history, startup } = await inspectNode(monitor, { node, topology });
+    if ((history?.isMaster ?? startup.likelyReplicaOf === undefined) === (role === 'master')) return node;
   }
   return undefined;
 }
@@ -228,7 +252,10 @@ export async function stoppedAs(
 /* A node that is paused or cut off still has its memory, but is not asked like the others. */
 
 /** What we recorded when we paused a node. Undefined if somebody else paused it, or it has run since. @throws Failure */
-export async function freezeOf(engine: Engine, node: NodeSnapshot): Promise<Freeze | undefined> {
+export async function readFreezeRecord(
+  engine: Engine,
+  node: NodeSnapshot,
+): Promise<FreezeRecord | undefined> {
   if (!isPaused(node)) return undefined;
   const record = (await readAbsences(engine))
     .filter((one) => one.kind === 'freeze')
@@ -240,10 +267,10 @@ export async function freezeOf(engine: Engine, node: NodeSnapshot): Promise<Free
  * To the others, an absent node is one that has crashed, and comes back with all that it had.
  * @param member what it would be if it had just sent that reply
  */
-export function absentMember(member: Member, info: Info, hasConfigFile: boolean): Member {
+export function absentMember(member: ShardMember, info: Info, hasConfigFile: boolean): ShardMember {
   const leftAt = Number(info.get('server_time_usec')) / 1000;
   const { hints } = member.copy;
-  const atMost = (time: number | undefined): number | undefined => time && Math.min(time, leftAt);
+  const capAtLeftAt = (time: number | undefined): number | undefined => time && Math.min(time, leftAt);
   return {
     ...member,
     state: 'stopped',
@@ -255,18 +282,18 @@ export function absentMember(member: Member, info: Info, hasConfigFile: boolean)
       ...member.copy,
       hints: hints && {
         ...hints,
-        changedAt: atMost(hints.changedAt),
-        linkedUntil: atMost(hints.linkedUntil),
+        changedAt: capAtLeftAt(hints.changedAt),
+        linkedUntil: capAtLeftAt(hints.linkedUntil),
       },
     },
   };
 }
 
 /** A node with the reply that it has given us from inside its container. */
-export function withReply(node: NodeSnapshot, info: Info): NodeSnapshot {
-  const replication = replicationFacts(info);
+export function withInfoReply(node: NodeSnapshot, info: Info): NodeSnapshot {
+  const replication = parseReplicationFacts(info);
   if (!replication) return node;
-  const server = serverFacts(info);
+  const server = parseServerFacts(info);
   return {
     ...node,
     answer: { kind: 'data', at: Date.now(), tookMs: 0, server, replication, cluster: undefined },

@@ -1,19 +1,24 @@
 import { inspectContainer } from '../../../core/docker/containers/containers';
 import { readStopRecords, writeStopRecord } from '../../../core/docker/records/stop-records';
 import { writeTakeDownRecord } from '../../../core/docker/records/take-down-records';
-import { listFiles } from '../../../core/model/copies/examined-copy';
-import { recordAbout, recordOfStop } from '../../../core/model/copies/stop-record';
-import { warnOf } from '../../../core/model/failure';
+import { listDataFiles } from '../../../core/model/copies/examined-copy';
+import { buildStopRecord, findStopRecord } from '../../../core/model/copies/stop-record';
+import { warnOnError } from '../../../core/model/failure';
 import { type Info, parseInfo } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
-import { containerOf, dataNodes, observedRole, serversBeside } from '../../../core/model/topology';
+import {
+  dataNodes,
+  observedRole,
+  otherNodesInContainer,
+  requireContainer,
+} from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { timeLimits } from '../../../core/time-limits';
 import { pauseCommands } from '../../failover/failover-plan';
-import { isForeseen, type Server, type Task } from '../../nodes/node-handle';
+import { isExpectedError, type NodeInTopology, type Task } from '../../nodes/node-handle';
 import { findDataFiles } from './data-files';
-import { examine } from './read-member';
+import { inspectNode } from './read-member';
 
 /**
  * Stops or kills a node by calling `end`, and records where its data lies in its replication stream. A record that cannot be
@@ -22,65 +27,71 @@ import { examine } from './read-member';
  */
 export async function withStopRecord(
   monitor: NodeControl,
-  { node, topology }: Server,
-  how: 'stop' | 'kill',
-  end: () => Promise<void>,
+  { node, topology }: NodeInTopology,
+  method: 'stop' | 'kill',
+  stopOrKill: () => Promise<void>,
 ): Promise<void> {
-  const warnUnrecorded = warnOf(monitor.log, `the position of ${node.name} was not recorded`, isForeseen);
-  const isOfUse =
+  const warnUnrecorded = warnOnError(
+    monitor.log,
+    `the position of ${node.name} was not recorded`,
+    isExpectedError,
+  );
+  const isWorthRecording =
     node.answer.kind === 'data' &&
     node.container?.state === 'running' &&
     dataNodes(topology).length > 1 &&
-    serversBeside(node, topology.nodes).length === 0;
-  const isKilled = how === 'kill';
-  const info = isOfUse ? await lastReply(monitor, node, isKilled).catch(warnUnrecorded) : undefined;
-  await end();
+    otherNodesInContainer(node, topology.nodes).length === 0;
+  const isKilled = method === 'kill';
+  const info = isWorthRecording
+    ? await readFinalInfo(monitor, node, isKilled).catch(warnUnrecorded)
+    : undefined;
+  await stopOrKill();
   if (info) await recordStop(monitor, { node, topology }, info, isKilled).catch(warnUnrecorded);
 }
 
-async function lastReply(monitor: NodeControl, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
+async function readFinalInfo(monitor: NodeControl, node: NodeSnapshot, isKilled: boolean): Promise<Info> {
   // The pause keeps this reply true. What a file gains after it proves no offset, because a script can write to the file alone
   // (redis.set_repl). A master that is stopped has been paused already.
   const isMaster = observedRole(node) === 'master';
-  const pause = isKilled === isMaster ? pauseCommands('pause') : [];
+  const pauseIfNeeded = isKilled === isMaster ? pauseCommands('pause') : [];
   const connection = await monitor.connectionTo(node.id);
-  const reply = (await connection.batch([...pause, ['INFO', 'all']], timeLimits.poll)).at(-1);
+  const reply = (await connection.batch([...pauseIfNeeded, ['INFO', 'all']], timeLimits.poll)).at(-1);
   if (reply instanceof Error) throw reply;
   return parseInfo(String(reply));
 }
 
 async function recordStop(
   monitor: NodeControl,
-  { node, topology }: Server,
+  { node, topology }: NodeInTopology,
   info: Info,
   isKilled: boolean,
 ): Promise<void> {
   const engine = await monitor.connect();
-  const { id: container } = containerOf(node);
-  const found = await findDataFiles(engine, container, await readStartup(engine, container));
-  const parts = info.get('aof_enabled') === '1' ? (found?.parts ?? []) : [];
-  const earlier = recordAbout(await readStopRecords(engine), node.id, container);
-  const recorded = recordOfStop({ info, parts, isKilled, earlier });
+  const { id: container } = requireContainer(node);
+  const dataFiles = await findDataFiles(engine, container, await readStartup(engine, container));
+  const parts = info.get('aof_enabled') === '1' ? (dataFiles?.parts ?? []) : [];
+  const previousRecord = findStopRecord(await readStopRecords(engine), node.id, container);
+  const recordFields = buildStopRecord({ info, parts, isKilled, previousRecord });
   const { StartedAt: startedAt } = (await inspectContainer(engine, container)).State;
   await writeStopRecord(engine, topology, {
     node: node.id,
     container,
     startedAt,
-    files: listFiles(found),
-    ...recorded,
+    files: listDataFiles(dataFiles),
+    ...recordFields,
   });
 }
 
 /** Records that the user has given up what only this node has, so that its next start does not ask again. @throws Failure */
 export async function recordConsent({ monitor, topology }: Task, node: NodeSnapshot): Promise<void> {
   const engine = await monitor.connect();
-  const { State } = await inspectContainer(engine, containerOf(node).id);
+  const { State } = await inspectContainer(engine, requireContainer(node).id);
   await writeTakeDownRecord(engine, topology, {
     kind: 'consent',
     topology: topology.id,
     node: node.id,
-    container: containerOf(node).id,
+    container: requireContainer(node).id,
     startedAt: State.StartedAt,
-    files: State.Running ? undefined : (await examine(monitor, { node, topology })).listed,
+    files: State.Running ? undefined : (await inspectNode(monitor, { node, topology })).fileParts,
   });
 }

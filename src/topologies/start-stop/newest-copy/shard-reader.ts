@@ -1,55 +1,55 @@
 import { readStopRecords } from '../../../core/docker/records/stop-records';
 import { readTakeDownRecords } from '../../../core/docker/records/take-down-records';
-import type { Hints, Implication } from '../../../core/model/copies/copy';
-import { impliedByFarewell, runningCopy } from '../../../core/model/copies/examined-copy';
-import { versionOf } from '../../../core/model/copies/running-copy';
-import { recordAbout, type StopRecord } from '../../../core/model/copies/stop-record';
+import type { PositionLink, RecencyHints } from '../../../core/model/copies/copy';
+import { linksFromSyncedShutdown, runningCopy } from '../../../core/model/copies/examined-copy';
+import { dataFingerprint } from '../../../core/model/copies/running-copy';
+import { findStopRecord, type StopRecord } from '../../../core/model/copies/stop-record';
 import { stoppedMastersIn, type TakeDownRecord } from '../../../core/model/copies/take-down-record';
-import { existing, throwIfCancelled, warnOf } from '../../../core/model/failure';
-import { someNames } from '../../../core/model/node-names';
-import { isAbsent, isPaused, isUp } from '../../../core/model/node-presence';
+import { requireExisting, throwIfCancelled, warnOnError } from '../../../core/model/failure';
+import { joinFirstNames } from '../../../core/model/node-names';
+import { hasProcess, isPaused, isPausedOrCutOff } from '../../../core/model/node-presence';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { Info } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { containerOf, observedRole } from '../../../core/model/topology';
+import { observedRole, requireContainer } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
-import { rest } from '../../../core/wait';
-import { isServerTrouble } from '../../nodes/node-handle';
-import { persistenceOf } from '../../nodes/persistence';
-import { reportingWait, settleAll } from '../../nodes/wait';
-import { hasReached, positionIn } from '../master-data';
+import { cancelableDelay } from '../../../core/wait';
+import { isServerRequestError } from '../../nodes/node-handle';
+import { readPersistence } from '../../nodes/persistence';
+import { settleAll, waitWithProgress } from '../../nodes/wait';
+import { infoHasReached, positionFromInfo } from '../master-data';
 import { knowsOpenSlots } from '../succession';
 import { ContentReader } from './content-reader';
 import { CopyOrder } from './copy-order';
-import { decide } from './decide';
-import type { Action, Decision, Plan, Step } from './decision';
+import { decideShardAction } from './decide';
+import type { ShardAction, ShardActionPlan, ShardDecision, ShardStep } from './decision';
 import type { ShardNodes } from './find-shards';
 import {
   absentMember,
-  type Examined,
-  examine,
-  freezeOf,
   hasBeenMaster,
-  idAt,
   idOfAddress,
-  memberOf,
+  inspectNode,
+  type NodeInspection,
+  nodeIdAt,
+  readFreezeRecord,
   readFullInfo,
-  startupOf,
-  stoppedMember,
+  readNodeStartup,
+  readStoppedMember,
+  toShardMember,
 } from './read-member';
 import {
-  type Comparison,
-  isServing,
-  keyOf,
-  type Member,
+  type ComparisonResult,
+  isRunningMaster,
   mayHaveData,
-  type Question,
-  type Shard,
+  questionKeyOf,
+  type ShardMember,
+  type ShardQuestion,
+  type ShardState,
 } from './shard';
 
-export interface ReadOptions {
+export interface ShardReadOptions {
   /** How long replicas that are connected or synchronizing may take to get what their master has, in ms. */
   readonly catchUpMs?: number;
   /** Clients are waiting, so nothing is read but INFO. What earlier plans have found counts while it is still true. */
@@ -62,7 +62,7 @@ export interface ReadOptions {
   readonly unsaved?: readonly string[] | undefined;
 }
 
-const NO_HINTS: Hints = {
+const NO_HINTS: RecencyHints = {
   changedAt: undefined,
   isTimeOfWrite: false,
   linkedUntil: undefined,
@@ -75,17 +75,17 @@ export class ShardReader {
   /** Whether the last plan takes two copies to differ only because comparing them would have taken too long. */
   wasCutShort = false;
   readonly contents: ContentReader;
-  readonly #members = new Map<string, Member>();
+  readonly #members = new Map<string, ShardMember>();
   readonly #infos = new Map<string, Info>();
   /** What the nodes that are paused or cut off have, as far as a start depends on that. */
-  readonly #absent = new Map<string, Info>();
-  readonly #answers = new Map<string, Comparison>();
+  readonly #absentInfos = new Map<string, Info>();
+  readonly #answers = new Map<string, ComparisonResult>();
   /** By the question and the versions of both nodes' data. */
-  readonly #compared = new Map<string, Comparison>();
+  readonly #comparisonCache = new Map<string, ComparisonResult>();
   /** What was read for earlier plans, and is still true. */
-  readonly #links = new Map<string, readonly Implication[]>();
-  readonly #stopped = new Map<string, Partial<Member>>();
-  readonly #examined = new Map<string, Promise<Examined>>();
+  readonly #links = new Map<string, readonly PositionLink[]>();
+  readonly #stoppedMembers = new Map<string, Partial<ShardMember>>();
+  readonly #inspections = new Map<string, Promise<NodeInspection>>();
   readonly #keepsData = new Map<string, Promise<boolean>>();
   #records: Promise<TakeDownRecord[]> | undefined;
   #stopRecords: Promise<StopRecord[]> | undefined;
@@ -97,43 +97,43 @@ export class ShardReader {
     readonly operation: OperationContext,
   ) {
     this.contents = new ContentReader(monitor, operation, async (node) => ({
-      ...(await this.#examine(node)),
+      ...(await this.#inspect(node)),
       isEmpty: this.#members.has(node.id) && !mayHaveData(this.member(node.id)),
     }));
   }
 
   node(nodeId: string): NodeSnapshot {
-    return existing(this.topology.nodes.find(({ id }) => id === nodeId));
+    return requireExisting(this.topology.nodes.find(({ id }) => id === nodeId));
   }
 
   /** The reply by which the last plan has judged a node that is paused or cut off. */
-  judged(nodeId: string): Info | undefined {
-    return this.#absent.get(nodeId);
+  judgedInfoOf(nodeId: string): Info | undefined {
+    return this.#absentInfos.get(nodeId);
   }
 
   /** As of the last plan. */
-  member(nodeId: string): Member {
-    return existing(this.#members.get(nodeId));
+  member(nodeId: string): ShardMember {
+    return requireExisting(this.#members.get(nodeId));
   }
 
   /** Asks the running nodes anew. @throws Failure, Cancelled */
-  async plan(action: Action, options: ReadOptions = {}): Promise<Plan> {
-    const waiting = text('Reading the data of {0}', someNames(this.shard.nodes));
-    await reportingWait(this.operation.step, waiting, () => this.#readRunning(options.catchUpMs ?? 0));
+  async plan(action: ShardAction, options: ShardReadOptions = {}): Promise<ShardActionPlan> {
+    const stepText = text('Reading the data of {0}', joinFirstNames(this.shard.nodes));
+    await waitWithProgress(this.operation.step, stepText, () => this.#readRunning(options.catchUpMs ?? 0));
     await (action.kind === 'start'
       ? this.#prepareStart(action.nodes, options)
       : this.#prepareStop(action, options));
-    const judge = (): Decision => decide(this.#facts(), action);
+    const judge = (): ShardDecision => decideShardAction(this.#toShard(), action);
     const isHurried = action.kind === 'start' && !this.#hasMaster();
-    let plan = await this.#answering(judge, { ...options, isHurried });
+    let plan = await this.#judgeWithAnswers(judge, { ...options, isHurried });
     // A refusal, a hold or a second master would cost more than the comparison that may spare it.
-    const isCostly = ({ kind }: Step): boolean => kind === 'hold' || kind === 'secondMaster';
+    const isCostly = ({ kind }: ShardStep): boolean => kind === 'hold' || kind === 'secondMaster';
     if (this.wasCutShort && (plan.losses.length > 0 || plan.steps.some(isCostly))) {
       this.#forgetAnswers();
-      plan = await this.#answering(judge, options);
+      plan = await this.#judgeWithAnswers(judge, options);
     }
     this.monitor.log.debug(
-      `newest copy: ${JSON.stringify([action, this.#facts(), [...this.#answers], plan])}`,
+      `newest copy: ${JSON.stringify([action, this.#toShard(), [...this.#answers], plan])}`,
     );
     return plan;
   }
@@ -141,27 +141,28 @@ export class ShardReader {
   /** Whether a running node may overwrite another without a backup. @throws Failure, Cancelled */
   async mayOverwrite(nodeId: string, otherId: string): Promise<boolean> {
     await this.#readRunning(0);
-    const judge = (): { covers: boolean } | { question: Question } => {
-      const order = new CopyOrder(this.#facts());
+    const judge = (): { covers: boolean } | { question: ShardQuestion } => {
+      const order = new CopyOrder(this.#toShard());
       const node = this.member(nodeId);
       const other = this.member(otherId);
-      const covers = order.covers(node, other) && !order.isVetoed(node, other);
+      const covers = order.covers(node, other) && !order.needsBackupAnyway(node, other);
       return order.question ? { question: order.question } : { covers };
     };
-    return (await this.#answering<{ covers: boolean }>(judge, { isHurried: !this.#hasMaster() })).covers;
+    return (await this.#judgeWithAnswers<{ covers: boolean }>(judge, { isHurried: !this.#hasMaster() }))
+      .covers;
   }
 
-  async #answering<T extends object>(
-    judge: () => T | { readonly question: Question },
-    options: ReadOptions,
+  async #judgeWithAnswers<T extends object>(
+    judge: () => T | { readonly question: ShardQuestion },
+    options: ShardReadOptions,
   ): Promise<T> {
     for (;;) {
       throwIfCancelled(this.operation.signal);
       const result = judge();
       if (!('question' in result)) return result;
       const { question } = result;
-      if ('of' in question) this.#answers.set(keyOf(question), await this.#answer(question, options));
-      else if (question.about === 'count') await this.#count(this.node(question.node), options);
+      if ('of' in question) this.#answers.set(questionKeyOf(question), await this.#answer(question, options));
+      else if (question.about === 'count') await this.#countKeys(this.node(question.node), options);
       else await this.#readDetails(this.node(question.node), options);
     }
   }
@@ -172,7 +173,7 @@ export class ShardReader {
     return getOrCreate(
       this.#keepsData,
       node.id,
-      async () => (await persistenceOf(monitor, { node, topology })) !== 'none',
+      async () => (await readPersistence(monitor, { node, topology })) !== 'none',
     );
   }
 
@@ -181,7 +182,7 @@ export class ShardReader {
   }
 
   #hasMaster(): boolean {
-    return [...this.#members.values()].some(isServing);
+    return [...this.#members.values()].some(isRunningMaster);
   }
 
   #forgetAnswers(): void {
@@ -189,26 +190,28 @@ export class ShardReader {
     this.wasCutShort = false;
   }
 
-  #facts(): Shard {
+  #toShard(): ShardState {
     const { origin, nodes, exercise } = this.topology;
     // The sentinels of an exercise may not monitor anything yet.
-    const shape = exercise && this.shard.named === undefined ? 'replication' : this.topology.shape;
-    const isShunned = ({ id }: Member): number => Number(this.#infos.get(id)?.get('slave_priority') === '0');
+    const shape = exercise && this.shard.namedMasterId === undefined ? 'replication' : this.topology.shape;
+    const hasZeroPriority = ({ id }: ShardMember): number =>
+      Number(this.#infos.get(id)?.get('slave_priority') === '0');
     // Of equal copies, the first is promoted.
     const members = this.shard.nodes
       .map(({ id }) => this.member(id))
-      .sort((a, b) => isShunned(a) - isShunned(b));
+      .sort((a, b) => hasZeroPriority(a) - hasZeroPriority(b));
     return {
       shape,
       members,
-      named: this.shard.named,
+      named: this.shard.namedMasterId,
       answers: this.#answers,
-      isWatched: shape !== 'replication' && nodes.some((node) => isUp(node) && !this.#members.has(node.id)),
+      isWatched:
+        shape !== 'replication' && nodes.some((node) => hasProcess(node) && !this.#members.has(node.id)),
       savesRoles: shape === 'cluster' || (origin === 'created' && !exercise),
     };
   }
 
-  #update(nodeId: string, change: Partial<Member>): void {
+  #update(nodeId: string, change: Partial<ShardMember>): void {
     this.#members.set(nodeId, { ...this.member(nodeId), ...change });
   }
 
@@ -217,79 +220,94 @@ export class ShardReader {
     const { nodes } = this.shard;
     this.#forgetAnswers();
     this.#infos.clear();
-    const end = performance.now() + catchUpMs;
-    const read = async (node: NodeSnapshot): Promise<void> => {
-      if (isUp(node)) this.#examined.delete(node.id);
-      for (; ; await rest(5, this.operation.signal)) {
-        const info = isUp(node) && observedRole(node) ? await this.#infoOf(node) : undefined;
+    const deadline = performance.now() + catchUpMs;
+    const readNode = async (node: NodeSnapshot): Promise<void> => {
+      if (hasProcess(node)) this.#inspections.delete(node.id);
+      for (; ; await cancelableDelay(5, this.operation.signal)) {
+        const info = hasProcess(node) && observedRole(node) ? await this.#tryReadInfo(node) : undefined;
         if (info) this.#infos.set(node.id, info);
-        this.#members.set(node.id, memberOf(this.topology, node, info));
+        this.#members.set(node.id, toShardMember(this.topology, node, info));
         const isCatchingUp = this.#isCatchingUp(node.id);
         this.#update(node.id, { isCatchingUp });
-        if (performance.now() > end || !isCatchingUp) return;
+        if (performance.now() > deadline || !isCatchingUp) return;
       }
     };
-    await settleAll(nodes.filter((node) => observedRole(node) === 'master').map(read));
-    await settleAll(nodes.filter((node) => observedRole(node) !== 'master').map(read));
+    await settleAll(nodes.filter((node) => observedRole(node) === 'master').map(readNode));
+    await settleAll(nodes.filter((node) => observedRole(node) !== 'master').map(readNode));
   }
 
-  #infoOf(node: NodeSnapshot): Promise<Info | undefined> {
-    const untold = warnOf(this.monitor.log, `${node.name} does not tell what it has`, isServerTrouble);
-    return readFullInfo(this.monitor, node).catch(untold);
+  #tryReadInfo(node: NodeSnapshot): Promise<Info | undefined> {
+    const warnUnanswered = warnOnError(
+      this.monitor.log,
+      `${node.name} does not tell what it has`,
+      isServerRequestError,
+    );
+    return readFullInfo(this.monitor, node).catch(warnUnanswered);
   }
 
   #isCatchingUp(nodeId: string): boolean {
     const { follows = '', isLinked } = this.member(nodeId);
-    const own = this.#infos.get(nodeId);
+    const info = this.#infos.get(nodeId);
     const master = this.#infos.get(follows);
-    if (!own || !master || (isLinked && hasReached(own, positionIn(master)))) return false;
+    if (!info || !master || (isLinked && infoHasReached(info, positionFromInfo(master)))) return false;
     // A replica that waits for its master to begin a snapshot reports neither a link nor a synchronization.
     const isAwaited = [...master].some(
       ([name, line]) => /^slave\d+$/.test(name) && line.includes('state=wait_bgsave'),
     );
-    return isLinked === true || own.get('master_sync_in_progress') === '1' || isAwaited;
+    return isLinked === true || info.get('master_sync_in_progress') === '1' || isAwaited;
   }
 
-  async #prepareStop(action: Exclude<Action, { kind: 'start' }>, { saves }: ReadOptions): Promise<void> {
+  async #prepareStop(
+    action: Exclude<ShardAction, { kind: 'start' }>,
+    { saves }: ShardReadOptions,
+  ): Promise<void> {
     const { monitor, topology, shard } = this;
     const ids = action.kind === 'stop' ? action.nodes : [action.node];
-    const mayChangeRole = action.kind === 'restart' && !this.#facts().savesRoles;
-    const read = async (node: NodeSnapshot): Promise<void> => {
-      const { mayFollow: at } = mayChangeRole ? await startupOf(monitor, node) : {};
-      const follows = mayChangeRole ? at && idAt(topology, at.ip, at.port) : this.member(node.id).follows;
+    const mayChangeRole = action.kind === 'restart' && !this.#toShard().savesRoles;
+    const readNode = async (node: NodeSnapshot): Promise<void> => {
+      const { likelyReplicaOf: masterAddress } = mayChangeRole ? await readNodeStartup(monitor, node) : {};
+      const follows = mayChangeRole
+        ? masterAddress && nodeIdAt(topology, masterAddress.ip, masterAddress.port)
+        : this.member(node.id).follows;
       this.#update(node.id, { afterStop: { keepsData: saves || (await this.keepsData(node)), follows } });
     };
-    await settleAll(shard.nodes.filter((node) => ids.includes(node.id) && isUp(node)).map(read));
-    const master = shard.nodes.find(({ id }) => isServing(this.member(id)));
+    await settleAll(shard.nodes.filter((node) => ids.includes(node.id) && hasProcess(node)).map(readNode));
+    const master = shard.nodes.find(({ id }) => isRunningMaster(this.member(id)));
     if (master)
       for (const node of shard.nodes) this.#update(node.id, { isUnfit: !knowsOpenSlots(node, master) });
   }
 
   /** A paused master counts even if it stays paused, because no replica may be elected without its writes. */
-  async #readAbsent(node: NodeSnapshot, returns: boolean): Promise<void> {
-    const frozen = await freezeOf(await this.monitor.connect(), node);
-    const recorded = frozen && new Map(Object.entries(frozen.info));
-    const info = isPaused(node) || !returns ? recorded : await this.#infoOf(node);
-    if (!info || !(returns || info.get('role') === 'master')) return;
-    this.#absent.set(node.id, info);
-    this.#members.set(node.id, memberOf(this.topology, node, info));
+  async #readAbsent(node: NodeSnapshot, isReturning: boolean): Promise<void> {
+    const freezeRecord = await readFreezeRecord(await this.monitor.connect(), node);
+    const recordedInfo = freezeRecord && new Map(Object.entries(freezeRecord.info));
+    const info = isPaused(node) || !isReturning ? recordedInfo : await this.#tryReadInfo(node);
+    if (!info || !(isReturning || info.get('role') === 'master')) return;
+    this.#absentInfos.set(node.id, info);
+    this.#members.set(node.id, toShardMember(this.topology, node, info));
   }
 
-  async #prepareStart(starting: readonly string[], options: ReadOptions): Promise<void> {
-    const { nodes, named } = this.shard;
-    await settleAll(nodes.filter(isAbsent).map((node) => this.#readAbsent(node, starting.includes(node.id))));
-    const stopped = nodes.filter((node) => !isUp(node) || this.#absent.has(node.id));
-    await settleAll(stopped.map((node) => this.#readDetails(node, options)));
-    const [master, ...moreMasters] = stopped.filter(({ id }) => this.member(id).follows === undefined);
-    const stop = stoppedMastersIn(await this.#readRecords()).find(({ node }) => node === named);
+  async #prepareStart(startingIds: readonly string[], options: ShardReadOptions): Promise<void> {
+    const { nodes, namedMasterId } = this.shard;
+    await settleAll(
+      nodes.filter(isPausedOrCutOff).map((node) => this.#readAbsent(node, startingIds.includes(node.id))),
+    );
+    const stoppedNodes = nodes.filter((node) => !hasProcess(node) || this.#absentInfos.has(node.id));
+    await settleAll(stoppedNodes.map((node) => this.#readDetails(node, options)));
+    const [master, ...moreMasters] = stoppedNodes.filter(({ id }) => this.member(id).follows === undefined);
+    const masterStopRecord = stoppedMastersIn(await this.#readRecords()).find(
+      ({ node }) => node === namedMasterId,
+    );
     for (const { id, state, follows } of this.#members.values()) {
-      if (stop?.lagging.includes(id)) this.#update(id, { isUnfit: stop.hasOpenSlots || state === 'silent' });
+      if (masterStopRecord?.lagging.includes(id))
+        this.#update(id, { isUnfit: masterStopRecord.hasOpenSlots || state === 'silent' });
       if (this.topology.shape === 'cluster') {
-        if (state === 'stopped') this.#update(id, { follows: id === named ? undefined : named });
+        if (state === 'stopped')
+          this.#update(id, { follows: id === namedMasterId ? undefined : namedMasterId });
       } else if (follows !== undefined) {
         // A stopped container has no address, unless it is a fixed one.
         const source = (await this.#memberAt(follows)) ?? (moreMasters.length === 0 ? master?.id : undefined);
-        const mayBeStray = source !== undefined && state === 'stopped' && !this.#facts().savesRoles;
+        const mayBeStray = source !== undefined && state === 'stopped' && !this.#toShard().savesRoles;
         this.#update(id, {
           follows: source ?? follows,
           followsOldMaster: mayBeStray && (await this.#isOldMaster(source)),
@@ -302,7 +320,7 @@ export class ShardReader {
   async #memberAt(idOrAddress: string): Promise<string | undefined> {
     if (this.#members.has(idOrAddress)) return idOrAddress;
     for (const node of this.shard.nodes) {
-      const { aliases } = (await this.#examine(node)).startup;
+      const { aliases } = (await this.#inspect(node)).startup;
       if (aliases.some((alias) => `${alias}:${node.port}` === idOrAddress)) return node.id;
     }
     return undefined;
@@ -310,73 +328,87 @@ export class ShardReader {
 
   /** Whether a node that is not the master now has been one, according to its command or its log. */
   async #isOldMaster(nodeId: string): Promise<boolean> {
-    return !isServing(this.member(nodeId)) && hasBeenMaster(await this.#examine(this.node(nodeId)));
+    return !isRunningMaster(this.member(nodeId)) && hasBeenMaster(await this.#inspect(this.node(nodeId)));
   }
 
   #readRecords(): Promise<TakeDownRecord[]> {
-    const containers = this.shard.nodes.map((node) => containerOf(node).id);
+    const containers = this.shard.nodes.map((node) => requireContainer(node).id);
     this.#records ??= this.monitor
       .connect()
       .then((engine) => readTakeDownRecords(engine, this.topology.id, containers));
     return this.#records;
   }
 
-  #examine(node: NodeSnapshot): Promise<Examined> {
+  #inspect(node: NodeSnapshot): Promise<NodeInspection> {
     const { monitor, topology } = this;
-    return getOrCreate(this.#examined, node.id, () => examine(monitor, { node, topology }));
+    return getOrCreate(this.#inspections, node.id, () => inspectNode(monitor, { node, topology }));
   }
 
-  async #readDetails(node: NodeSnapshot, { unsaved = [], isUrgent }: ReadOptions): Promise<void> {
+  async #readDetails(node: NodeSnapshot, { unsaved = [], isUrgent }: ShardReadOptions): Promise<void> {
     const { monitor, topology } = this;
     const member = this.member(node.id);
     if (isUrgent) {
       const links = [...member.copy.links, ...(this.#links.get(node.id) ?? [])];
-      const known = this.#stopped.get(node.id) ?? { copy: { ...member.copy, links, hints: NO_HINTS } };
-      return this.#update(node.id, known);
+      const cachedDetails = this.#stoppedMembers.get(node.id) ?? {
+        copy: { ...member.copy, links, hints: NO_HINTS },
+      };
+      return this.#update(node.id, cachedDetails);
     }
-    const shown = text('Reading the data of {0}', node.name);
-    const examined = await reportingWait(this.operation.step, shown, () => this.#examine(node));
+    const stepText = text('Reading the data of {0}', node.name);
+    const inspection = await waitWithProgress(this.operation.step, stepText, () => this.#inspect(node));
     this.#stopRecords ??= monitor.connect().then(readStopRecords);
-    const stopRecord = recordAbout(await this.#stopRecords, node.id, containerOf(node).id);
-    const absent = this.#absent.get(node.id);
-    const info = absent ?? this.#infos.get(node.id);
-    const recorded = {
+    const stopRecord = findStopRecord(await this.#stopRecords, node.id, requireContainer(node).id);
+    const absentInfo = this.#absentInfos.get(node.id);
+    const info = absentInfo ?? this.#infos.get(node.id);
+    const recordedFacts = {
       records: info ? [] : await this.#readRecords(),
       stopRecord,
       isUnsaved: unsaved.includes(node.id),
-      isNamed: node.id === this.shard.named,
+      isNamedMaster: node.id === this.shard.namedMasterId,
     };
-    const read = info
-      ? { copy: runningCopy(info, { ...examined, stopRecord }) }
-      : await stoppedMember(monitor, { node, topology }, examined, recorded);
-    const farewell = examined.history?.farewell;
+    const details = info
+      ? { copy: runningCopy(info, { ...inspection, stopRecord }) }
+      : await readStoppedMember(monitor, { node, topology }, inspection, recordedFacts);
+    const farewell = inspection.history?.syncedShutdown;
     const infoAt = (address: string) => this.#infos.get(idOfAddress(topology, address));
-    const links = [...read.copy.links, ...(farewell ? impliedByFarewell(farewell, infoAt) : [])];
-    const change = { ...read, copy: { ...read.copy, links } };
+    const links = [...details.copy.links, ...(farewell ? linksFromSyncedShutdown(farewell, infoAt) : [])];
+    const change = { ...details, copy: { ...details.copy, links } };
     this.#links.set(node.id, links);
-    if (!info) this.#stopped.set(node.id, change);
+    if (!info) this.#stoppedMembers.set(node.id, change);
     this.#update(node.id, change);
-    if (absent)
-      this.#update(node.id, absentMember(this.member(node.id), absent, Boolean(examined.startup.configFile)));
+    if (absentInfo)
+      this.#update(
+        node.id,
+        absentMember(this.member(node.id), absentInfo, Boolean(inspection.startup.configFile)),
+      );
   }
 
-  async #count(node: NodeSnapshot, { isUrgent }: ReadOptions): Promise<void> {
-    const keys = isUrgent ? Number.NaN : await this.contents.count(node);
+  async #countKeys(node: NodeSnapshot, { isUrgent }: ShardReadOptions): Promise<void> {
+    const keys = isUrgent ? Number.NaN : await this.contents.countKeys(node);
     const copy = { ...this.member(node.id).copy, keys };
-    if (!isUrgent) this.#stopped.set(node.id, { ...this.#stopped.get(node.id), copy });
+    if (!isUrgent) this.#stoppedMembers.set(node.id, { ...this.#stoppedMembers.get(node.id), copy });
     this.#update(node.id, { copy });
   }
 
-  async #answer(question: Extract<Question, { of: string }>, options: ReadOptions): Promise<Comparison> {
-    const { about, node, of } = question;
+  async #answer(
+    question: Extract<ShardQuestion, { of: string }>,
+    options: ShardReadOptions,
+  ): Promise<ComparisonResult> {
+    const { about, node, of: otherId } = question;
     const { isUrgent, isHurried = false } = options;
-    const versions = [node, of].map((id) => this.#infos.get(id)).map((info) => info && versionOf(info));
-    const key = [keyOf(question), ...versions].join();
-    if (!this.#compared.has(key) && !isUrgent && ![node, of].some((id) => this.member(id).isCatchingUp)) {
-      const result = await this.contents.compare(about, this.node(node), this.node(of), isHurried);
+    const versions = [node, otherId]
+      .map((id) => this.#infos.get(id))
+      .map((info) => info && dataFingerprint(info));
+    const key = [questionKeyOf(question), ...versions].join();
+    if (
+      !this.#comparisonCache.has(key) &&
+      !isUrgent &&
+      ![node, otherId].some((id) => this.member(id).isCatchingUp)
+    ) {
+      const result = await this.contents.compare(about, this.node(node), this.node(otherId), isHurried);
       if (result === undefined) this.wasCutShort = true;
-      else this.#compared.set(key, result);
+      else this.#comparisonCache.set(key, result);
     }
-    return this.#compared.get(key) ?? false;
+    return this.#comparisonCache.get(key) ?? false;
   }
 }

@@ -1,13 +1,13 @@
 /** What can be observed of a master and its replicas. Nodes are given by id, and times in ms since 1970. */
 
-import type { Copy, Position } from '../../../core/model/copies/copy';
+import type { DataCopy, StreamPosition } from '../../../core/model/copies/copy';
 import type { Shape } from '../../../core/model/spec';
 
-export interface Member {
+export interface ShardMember {
   readonly id: string;
   /** `silent`: its container is running or paused, but the server does not tell what it has. */
   readonly state: 'running' | 'silent' | 'stopped';
-  readonly copy: Copy;
+  readonly copy: DataCopy;
   /** The node that it replicates, or will when it starts. Undefined for a master. It may be outside the shard. */
   readonly follows: string | undefined;
   readonly isLinked?: boolean;
@@ -20,7 +20,7 @@ export interface Member {
   /** For a stopped node. `unknown`: its container was created again. */
   readonly exit?: 'clean' | 'crash' | 'unknown' | undefined;
   /** For a master that we have killed: how far it had got a moment before. */
-  readonly killedAt?: Position | undefined;
+  readonly killedAt?: StreamPosition | undefined;
   /** For a stopped node. Without one, its command alone gives it its role. */
   readonly hasConfigFile?: boolean;
   /** For a stopped replica: the node that it will follow is one that used to be the master, so no chain is intended. */
@@ -31,43 +31,43 @@ export interface Member {
   readonly isUnfit?: boolean;
 }
 
-export interface Shard {
+export interface ShardState {
   readonly shape: Shape;
-  readonly members: readonly Member[];
+  readonly members: readonly ShardMember[];
   /** The master according to the sentinels or the cluster, whether it runs or not. */
   readonly named: string | undefined;
   /** Whether sentinels or other masters are running, which could elect a replica. */
   readonly isWatched: boolean;
   /** Whether its nodes start in the roles that they last had, as ours do. */
   readonly savesRoles: boolean;
-  /** The answers to earlier questions, by {@link keyOf}. */
-  readonly answers: ReadonlyMap<string, Comparison>;
+  /** The answers to earlier questions, by {@link questionKeyOf}. */
+  readonly answers: ReadonlyMap<string, ComparisonResult>;
 }
 
 /** False also if a comparison was not possible. `alike`: no difference was found, but some data cannot be compared. */
-export type Comparison = boolean | 'alike';
+export type ComparisonResult = boolean | 'alike';
 
 /** A fact that is too expensive to read unless a decision depends on it. */
-export type Question =
+export type ShardQuestion =
   | { readonly about: 'details' | 'count'; readonly node: string }
   /** `equal`: whether two nodes have the same contents. The hints: whether one has the last commands or all keys of another. */
   | { readonly about: 'equal' | 'commands' | 'keys'; readonly node: string; readonly of: string };
 
-export const keyOf = (question: Question): string =>
+export const questionKeyOf = (question: ShardQuestion): string =>
   `${question.about} ${question.node} ${'of' in question ? question.of : ''}`;
 
-export const mayHaveData = ({ copy }: Member): boolean =>
+export const mayHaveData = ({ copy }: ShardMember): boolean =>
   copy.content === 'data' || copy.content === 'unknown';
 
-export const isServing = ({ state, follows }: Member): boolean =>
+export const isRunningMaster = ({ state, follows }: ShardMember): boolean =>
   state === 'running' && follows === undefined;
 
-export const electsReplicas = ({ shape }: Pick<Shard, 'shape'>): boolean => shape !== 'replication';
+export const electsReplicas = ({ shape }: Pick<ShardState, 'shape'>): boolean => shape !== 'replication';
 
 /** A node, its master, that node's master and so on, as far as they are among `members`. */
-export function chainOf(member: Member, members: readonly Member[]): Member[] {
-  const chain: Member[] = [];
-  for (let next: Member | undefined = member; next && !chain.includes(next);) {
+export function replicationChainOf(member: ShardMember, members: readonly ShardMember[]): ShardMember[] {
+  const chain: ShardMember[] = [];
+  for (let next: ShardMember | undefined = member; next && !chain.includes(next);) {
     chain.push(next);
     const follows: string | undefined = next.follows;
     next = members.find(({ id }) => id === follows);
@@ -76,7 +76,7 @@ export function chainOf(member: Member, members: readonly Member[]): Member[] {
 }
 
 /** The master whose data reaches a node through `members`, or the node itself if it is a master. */
-export function rootOf(member: Member, members: readonly Member[]): Member | undefined {
-  const last = chainOf(member, members).at(-1);
+export function rootMasterOf(member: ShardMember, members: readonly ShardMember[]): ShardMember | undefined {
+  const last = replicationChainOf(member, members).at(-1);
   return last?.follows === undefined ? last : undefined;
 }

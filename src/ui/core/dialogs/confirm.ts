@@ -2,28 +2,28 @@ import { window, workspace } from 'vscode';
 import { Cancelled, Failure } from '../../../core/model/failure';
 import { LossRefused } from '../../../core/model/operation-context';
 import { type Text, text } from '../../../core/model/text';
-import type { Proposal, Question } from '../../../topologies/proposal';
+import type { Confirmation, Proposal } from '../../../topologies/proposal';
 import type { CommandContext } from '../command-context';
 import { failureSentence, localize, t } from '../localize';
-import { type Act, withNotificationProgress } from './progress';
+import { type ProgressWork, withNotificationProgress } from './progress';
 
 /**
  * Asks in a dialog before anything is changed. The steps and their commands are one click away.
- * @param yes label of the confirming button
+ * @param confirmLabel label of the confirming button
  * @throws Cancelled if the user declines
  */
 export async function confirm(
-  { title, remarks, lines, brief = remarks }: Question,
-  yes: string,
+  { title, remarks, lines, brief = remarks }: Confirmation,
+  confirmLabel: string,
 ): Promise<void> {
   const ask = (detail: string, ...buttons: string[]) =>
-    window.showWarningMessage(localize(title), { modal: true, detail }, yes, ...buttons);
-  const short = brief.map(localize).join('\n');
-  const whole = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
-  const more = t('Show Details');
-  let answer = await (whole === short ? ask(short) : ask(short, more));
-  if (answer === more) answer = await ask(whole);
-  if (answer !== yes) throw new Cancelled();
+    window.showWarningMessage(localize(title), { modal: true, detail }, confirmLabel, ...buttons);
+  const briefDetail = brief.map(localize).join('\n');
+  const fullDetail = [...remarks.map(localize), '', ...lines.map(localize)].join('\n').trim();
+  const detailsButton = t('Show Details');
+  let answer = await (fullDetail === briefDetail ? ask(briefDetail) : ask(briefDetail, detailsButton));
+  if (answer === detailsButton) answer = await ask(fullDetail);
+  if (answer !== confirmLabel) throw new Cancelled();
 }
 
 /** Asks in a dialog that has no further details. @returns the button that was chosen @throws Cancelled */
@@ -38,8 +38,12 @@ export async function askInDialog(
 }
 
 /** Shows progress that can be canceled, and asks about a loss that the work refuses. @throws Failure, Cancelled */
-export const runWithProgress = <T>({ log }: CommandContext, title: string, work: Act<T>): Promise<T> =>
-  askingAboutLoss((acceptLoss) =>
+export const runWithProgress = <T>(
+  { log }: CommandContext,
+  title: string,
+  work: ProgressWork<T>,
+): Promise<T> =>
+  runWithLossPrompt((acceptLoss) =>
     withNotificationProgress(log, title, true, (operation, report) =>
       work({ ...operation, acceptLoss }, report),
     ),
@@ -47,24 +51,24 @@ export const runWithProgress = <T>({ log }: CommandContext, title: string, work:
 
 /**
  * Carries out a proposal if the user agrees.
- * @param doing title of the progress notification
+ * @param progressTitle title of the progress notification
  * @throws Failure, Cancelled
  */
 export async function confirmAndRun<T>(
   context: CommandContext,
   proposal: Proposal<T>,
-  yes: string,
-  doing: string,
+  confirmLabel: string,
+  progressTitle: string,
 ): Promise<T> {
-  await confirm(proposal, yes);
-  return runWithProgress(context, doing, proposal.run);
+  await confirm(proposal, confirmLabel);
+  return runWithProgress(context, progressTitle, proposal.run);
 }
 
 /**
  * Runs an operation. If it refuses because of a loss, shows that loss, and runs it again if the user accepts it.
  * @throws Cancelled if the user declines; what `run` throws
  */
-export async function askingAboutLoss<T>(run: (acceptLoss: boolean) => Promise<T>): Promise<T> {
+export async function runWithLossPrompt<T>(run: (acceptLoss: boolean) => Promise<T>): Promise<T> {
   try {
     return await run(false);
   } catch (error) {

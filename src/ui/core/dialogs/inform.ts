@@ -2,7 +2,7 @@ import { commands, window } from 'vscode';
 import { errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { type Text, text } from '../../../core/model/text';
-import type { CommandId, MANAGE_TRUST, SHOW_PROBLEMS } from '../../command-ids';
+import type { CommandId, MANAGE_TRUST_COMMAND, SHOW_PROBLEMS_COMMAND } from '../../command-ids';
 import { localize, t } from '../localize';
 
 /** A button of a notification. */
@@ -20,16 +20,17 @@ export interface Notice {
 /** Shows notices as one notification, with the gravest severity and all their buttons. Returns immediately. */
 export function showNotices(log: Log, notices: readonly Notice[]): void {
   if (notices.length === 0) return;
-  const message = notices.map(({ what }) => what).reduce(followedBy);
+  const message = notices.map(({ what }) => what).reduce(joinSentences);
   const offers = new Map(notices.flatMap(({ offers = [] }) => offers).map((offer) => [offer.title, offer]));
-  const has = (wanted: Notice['severity']): boolean => notices.some(({ severity }) => severity === wanted);
-  const kind = has('error') ? 'Error' : has('warning') ? 'Warning' : 'Information';
+  const hasSeverity = (expected: Notice['severity']): boolean =>
+    notices.some(({ severity }) => severity === expected);
+  const kind = hasSeverity('error') ? 'Error' : hasSeverity('warning') ? 'Warning' : 'Information';
   window[`show${kind}Message`](localize(message), ...offers.values())
-    .then(runChosen)
+    .then(runClickedOffer)
     .then(undefined, (error: unknown) => log.error(`notification: ${errorMessage(error)}`));
 }
 
-const followedBy = (first: Text, second: Text): Text =>
+const joinSentences = (first: Text, second: Text): Text =>
   /[.!?。！？]$/.test(localize(first)) ? text('{0} {1}', first, second) : text('{0}. {1}', first, second);
 
 /**
@@ -42,7 +43,7 @@ export function inform(log: Log, message: string, ...offers: readonly Offer[]): 
 
 export const offerCommand = (
   title: string,
-  id: CommandId | typeof SHOW_PROBLEMS | typeof MANAGE_TRUST,
+  id: CommandId | typeof SHOW_PROBLEMS_COMMAND | typeof MANAGE_TRUST_COMMAND,
   ...args: readonly unknown[]
 ): Offer => ({
   title,
@@ -64,11 +65,11 @@ export const offerPassword = (topologyId: string): Offer =>
  * When a notification closes, VS Code returns the focus to the dashboard 50 ms later, by a message (webviewElement.ts,
  * _doFocus). That would take the keyboard from a list that has opened meanwhile. No event tells when it has happened.
  */
-const FOCUS_RETURN_MS = 300;
+const FOCUS_RETURN_DELAY_MS = 300;
 
 /** Runs the action of the button that has closed a notification, if one has. */
-async function runChosen(chosen: Offer | undefined): Promise<void> {
-  if (!chosen) return;
-  await new Promise((resolve) => setTimeout(resolve, FOCUS_RETURN_MS));
-  await chosen.run();
+async function runClickedOffer(offer: Offer | undefined): Promise<void> {
+  if (!offer) return;
+  await new Promise((resolve) => setTimeout(resolve, FOCUS_RETURN_DELAY_MS));
+  await offer.run();
 }

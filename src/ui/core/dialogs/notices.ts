@@ -9,39 +9,39 @@ import { type Notice, showNotices } from './inform';
  */
 export function collectNotices(base: CommandContext): {
   readonly context: CommandContext;
-  readonly end: (...last: Notice[]) => void;
+  readonly flush: (...finalNotices: Notice[]) => void;
 } {
-  let waiting: Notice[] | undefined = [];
-  const notify: CommandContext['notify'] = (what, more) => {
-    if (waiting) waiting.push({ what, ...more });
-    else showNotices(base.log, [{ what, ...more }]);
+  let pendingNotices: Notice[] | undefined = [];
+  const notify: CommandContext['notify'] = (message, options) => {
+    if (pendingNotices) pendingNotices.push({ what: message, ...options });
+    else showNotices(base.log, [{ what: message, ...options }]);
   };
-  const collecting = (context: CommandContext): CommandContext => ({
+  const withCollectingNotify = (context: CommandContext): CommandContext => ({
     ...context,
     notify,
-    at: (id) => collecting(context.at(id)),
+    forId: (id) => withCollectingNotify(context.forId(id)),
   });
   return {
-    context: collecting(base),
-    end(...last) {
-      showNotices(base.log, [...(waiting ?? []), ...last]);
-      waiting = undefined;
+    context: withCollectingNotify(base),
+    flush(...finalNotices) {
+      showNotices(base.log, [...(pendingNotices ?? []), ...finalNotices]);
+      pendingNotices = undefined;
     },
   };
 }
 
 /** Entries about programs and nodes may follow that of the operation. */
-const RECENT_ENTRIES = 50;
+const MAX_SEARCHED_ENTRIES = 50;
 
 /** Whether the user has a result in sight already: its dashboard is visible, and the activity has it as a success. */
-export function isToldInActivity(context: CommandContext, topologyId: string, result: Text): boolean {
+export function isVisibleInActivity(context: CommandContext, topologyId: string, result: Text): boolean {
   if (!context.isDashboardVisible(topologyId)) return false;
-  const entries = context.timeline.latest(topologyId, RECENT_ENTRIES);
+  const entries = context.activity.latest(topologyId, MAX_SEARCHED_ENTRIES);
   const entry = entries.findLast(({ what }) => render(what) === render(result));
   return entry?.severity === 'good' || entry?.severity === 'info';
 }
 
 /** Tells the result of an operation, unless the user has it in sight already. */
-export function tellResult(context: CommandContext, topologyId: string, result: Text): void {
-  if (!isToldInActivity(context, topologyId, result)) context.notify(result);
+export function notifyResult(context: CommandContext, topologyId: string, result: Text): void {
+  if (!isVisibleInActivity(context, topologyId, result)) context.notify(result);
 }

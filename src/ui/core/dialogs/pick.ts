@@ -1,25 +1,25 @@
 import { type QuickPickItem, QuickPickItemKind, window } from 'vscode';
 import {
-  type Capability,
-  capabilities,
+  type ContainerCapability,
+  containerCapabilities,
+  type DiscoveredCapability,
   discoveredCapabilities,
-  type FoundCapability,
   type TopologyCapability,
   topologyCapabilities,
 } from '../../../core/model/capabilities';
-import { Cancelled, existing, Failure } from '../../../core/model/failure';
+import { Cancelled, Failure, requireExisting } from '../../../core/model/failure';
 import { describeMembers, describeNode } from '../../../core/model/health/describe';
 import { topologyHealth } from '../../../core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { readOnlyFailure } from '../../../core/model/sources';
 import { type Text, text } from '../../../core/model/text';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
-import { allTopologies, ensureListed, type Somewhere } from '../../../core/monitor/known-topologies';
-import type { ChosenNode } from '../../../topologies/start-stop/node-actions';
+import { allTopologies, ensureListed, type TopologyOnEngine } from '../../../core/monitor/known-topologies';
+import type { SelectedNode } from '../../../topologies/start-stop/node-actions';
 import type { CommandContext } from '../command-context';
 import { engineName } from '../context-keys';
 import { localize, t } from '../localize';
-import { isSelected, selectedFirst, selectedRow } from '../tree/selection';
+import { isSelectedInTree, selectedFirst, selectedRow } from '../tree/selection';
 import { pickUnlessSingle, quickPick, quickPickMany } from './quick-pick';
 
 /** What a command acts on, with the context of its engine, which may not be the one that the command started with. */
@@ -30,7 +30,7 @@ interface PickedTopology {
 
 interface PickedNodes {
   readonly context: CommandContext;
-  readonly chosen: readonly [ChosenNode, ...ChosenNode[]];
+  readonly chosenNodes: readonly [SelectedNode, ...SelectedNode[]];
 }
 
 /**
@@ -39,14 +39,14 @@ interface PickedNodes {
  * @throws Failure, Cancelled
  */
 export async function pickTopology(
-  from: CommandContext,
+  baseContext: CommandContext,
   args: readonly unknown[],
-  which: Text,
-  able: TopologyCapability,
+  prompt: Text,
+  capability: TopologyCapability,
 ): Promise<PickedTopology> {
-  assertOnEngine(from, args);
-  const topology = await chooseTopology(from, args, which, able, []);
-  return { context: from.at(topology.id), topology };
+  assertOnEngine(baseContext, args);
+  const topology = await chooseTopology(baseContext, args, prompt, capability, []);
+  return { context: baseContext.forId(topology.id), topology };
 }
 
 /**
@@ -55,178 +55,185 @@ export async function pickTopology(
  * @throws Failure, Cancelled
  */
 export async function pickShownTopology(
-  from: CommandContext,
+  baseContext: CommandContext,
   args: readonly unknown[],
-  which: Text,
+  prompt: Text,
 ): Promise<TopologySnapshot> {
-  const monitor = from.sessions.addresses?.monitor;
+  const monitor = baseContext.sessions.addressSession?.monitor;
   if (monitor && !monitor.store.listed) await monitor.relist();
   const [id] = args;
-  if (typeof id === 'string' && from.sessions.byAddress(id))
-    return existing(monitor?.store.get(id) ?? monitor?.store.findNode(id)?.topology);
-  return chooseTopology(from, args, which, 'showable', monitor?.store.topologies ?? []);
+  if (typeof id === 'string' && baseContext.sessions.addressSessionOf(id))
+    return requireExisting(monitor?.store.get(id) ?? monitor?.store.findNode(id)?.topology);
+  return chooseTopology(baseContext, args, prompt, 'showable', monitor?.store.topologies ?? []);
 }
 
 function assertOnEngine({ sessions }: CommandContext, [id]: readonly unknown[]): void {
-  if (sessions.byAddress(id)) throw readOnlyFailure();
+  if (sessions.addressSessionOf(id)) throw readOnlyFailure();
 }
 
 async function chooseTopology(
   { monitor }: CommandContext,
   args: readonly unknown[],
-  which: Text,
-  able: TopologyCapability,
-  addressed: readonly TopologySnapshot[],
+  prompt: Text,
+  capability: TopologyCapability,
+  addressTopologies: readonly TopologySnapshot[],
 ): Promise<TopologySnapshot> {
   const [id] = args;
   if (typeof id === 'string') {
     await ensureListed(monitor);
-    return existing(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
+    return requireExisting(monitor.store.get(id) ?? monitor.store.findNode(id)?.topology);
   }
   assertRowExists(args);
-  const several = monitor.beside.length > 0;
+  const hasSeveralEngines = monitor.otherMonitors.length > 0;
   await ensureListed(monitor).catch((error: unknown) => {
-    if (addressed.length === 0) throw error;
+    if (addressTopologies.length === 0) throw error;
   });
-  const all = [...allTopologies(monitor), ...addressed.map((topology) => ({ topology, on: undefined }))];
+  const topologies = [
+    ...allTopologies(monitor),
+    ...addressTopologies.map((topology) => ({ topology, on: undefined })),
+  ];
   const candidates = selectedFirst(
-    all.filter(({ topology }) => topologyCapabilities(topology).includes(able)),
-    ({ topology }) => isSelected(topology.id),
+    topologies.filter(({ topology }) => topologyCapabilities(topology).includes(capability)),
+    ({ topology }) => isSelectedInTree(topology.id),
   );
   if (candidates.length === 0) throw new Failure(text('No topology is available for this command.'));
   const items = candidates.map(({ topology, on }) => ({
     label: topology.name,
-    description: [localize(describeMembers(topology)), ...(several && on ? [engineName(on)] : [])].join(
-      ' · ',
-    ),
+    description: [
+      localize(describeMembers(topology)),
+      ...(hasSeveralEngines && on ? [engineName(on)] : []),
+    ].join(' · '),
     detail: localize(topologyHealth(topology).sentence),
     topology,
   }));
   // Ask even if there is only one candidate when stopping, which may have no further confirmation,
   // or when the user has selected topology A, but only B supports the command.
   const mustAsk =
-    able === 'stoppableAll' ||
+    capability === 'stoppableAll' ||
     allTopologies(monitor).some(
-      ({ topology }) => isSelected(topology.id) && !topologyCapabilities(topology).includes(able),
+      ({ topology }) => isSelectedInTree(topology.id) && !topologyCapabilities(topology).includes(capability),
     );
-  const chosen = await (mustAsk ? quickPick : pickUnlessSingle)(items, {
-    placeHolder: localize(which),
+  const picked = await (mustAsk ? quickPick : pickUnlessSingle)(items, {
+    placeHolder: localize(prompt),
     matchOnDescription: true,
   });
-  return chosen.topology;
+  return picked.topology;
 }
 
 /**
  * The nodes that a command was invoked on: the clicked row, and the other selected rows if it is one of them. Otherwise
  * the user picks one of the nodes that support the command, on any engine.
- * @param able what a node must support; undefined if every node does
+ * @param capability what a node must support; undefined if every node does
  * @param options with `canPickMany`, the user may tick several nodes
  * @throws Failure, Cancelled
  */
 export async function pickNodes(
-  from: CommandContext,
+  baseContext: CommandContext,
   args: readonly unknown[],
-  which: Text,
-  able: Capability | ((one: ChosenNode) => boolean) | undefined,
+  prompt: Text,
+  capability: ContainerCapability | ((one: SelectedNode) => boolean) | undefined,
   { canPickMany = false } = {},
 ): Promise<PickedNodes> {
-  const { monitor } = from;
-  assertOnEngine(from, args);
+  const { monitor } = baseContext;
+  assertOnEngine(baseContext, args);
   await ensureListed(monitor);
   const [clicked, selected] = args;
-  const isAble = (one: ChosenNode) =>
-    typeof able === 'function' ? able(one) : able === undefined || capabilities(one.node).includes(able);
+  const isEligible = (candidate: SelectedNode) =>
+    typeof capability === 'function'
+      ? capability(candidate)
+      : capability === undefined || containerCapabilities(candidate.node).includes(capability);
   if (typeof clicked === 'string') {
     const rows: unknown[] = Array.isArray(selected) && selected.includes(clicked) ? selected : [clicked];
     const ids = rows.filter((id) => typeof id === 'string');
-    const isOn = ({ store }: EngineMonitor, id: string) => store.findNode(id) !== undefined;
-    if (ids.some((id) => !isOn(monitor, id) && monitor.beside.some((other) => isOn(other, id))))
+    const hasNode = ({ store }: EngineMonitor, id: string) => store.findNode(id) !== undefined;
+    if (ids.some((id) => !hasNode(monitor, id) && monitor.otherMonitors.some((other) => hasNode(other, id))))
       throw new Failure(text('The selected nodes are on different engines'), {
         next: text('Select nodes on one engine at a time.'),
       });
-    const found = ids.flatMap((id) => monitor.store.findNode(id) ?? []);
-    const [first, ...others] = found.filter(isAble);
-    if (first) return { context: from, chosen: [first, ...others] };
-    const [present] = found;
-    if (!present) throw new Failure(text('This node no longer exists.'));
+    const clickedNodes = ids.flatMap((id) => monitor.store.findNode(id) ?? []);
+    const [first, ...others] = clickedNodes.filter(isEligible);
+    if (first) return { context: baseContext, chosenNodes: [first, ...others] };
+    const [firstClicked] = clickedNodes;
+    if (!firstClicked) throw new Failure(text('This node no longer exists.'));
     throw new Failure(
       text(
         'This is not possible for {0} now: {1}',
-        present.node.name,
-        describeNode(present.node, present.topology),
+        firstClicked.node.name,
+        describeNode(firstClicked.node, firstClicked.topology),
       ),
     );
   }
   assertRowExists(args);
-  const several = monitor.beside.length > 0;
-  const topologies = selectedFirst(allTopologies(monitor), ({ topology }) => isSelected(topology.id));
-  const items = topologies.flatMap((one) => itemsOf(one, several, isAble));
+  const hasSeveralEngines = monitor.otherMonitors.length > 0;
+  const topologies = selectedFirst(allTopologies(monitor), ({ topology }) => isSelectedInTree(topology.id));
+  const items = topologies.flatMap((one) => nodeItemsOf(one, hasSeveralEngines, isEligible));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
-  const [only, ...others] = items.filter(({ candidate }) => candidate);
-  const onlyReads = able === undefined || able === 'logs' || able === 'reachable';
-  const options = { placeHolder: localize(which), matchOnDescription: true };
+  const [firstItem, ...otherItems] = items.filter(({ candidate }) => candidate);
+  const isReadOnlyCommand = capability === undefined || capability === 'logs' || capability === 'reachable';
+  const options = { placeHolder: localize(prompt), matchOnDescription: true };
   const picked = canPickMany
     ? await quickPickMany(items, options)
-    : [onlyReads && others.length === 0 ? only : await window.showQuickPick(items, options)];
-  const [first, ...further] = picked.flatMap((item) => item?.candidate ?? []);
+    : [isReadOnlyCommand && otherItems.length === 0 ? firstItem : await window.showQuickPick(items, options)];
+  const [first, ...rest] = picked.flatMap((item) => item?.candidate ?? []);
   if (!first) throw new Cancelled();
-  return { context: from.at(first.node.id), chosen: [first, ...further] };
+  return { context: baseContext.forId(first.node.id), chosenNodes: [first, ...rest] };
 }
 
 /** One node for a command that only reads, including servers that are watched by address. @throws Failure, Cancelled */
 export async function pickShownNode(
-  from: CommandContext,
+  baseContext: CommandContext,
   args: readonly unknown[],
-  which: Text,
-): Promise<ChosenNode> {
+  prompt: Text,
+): Promise<SelectedNode> {
   const [id] = args;
-  const isEngineOnly = !from.sessions.addresses?.monitor.store.topologies.length;
-  if (typeof id === 'string' ? !from.sessions.byAddress(id) : isEngineOnly)
-    return (await pickNodes(from, args, which, undefined)).chosen[0];
-  const topology = await pickShownTopology(from, args, text('Select a topology'));
+  const isEngineOnly = !baseContext.sessions.addressSession?.monitor.store.topologies.length;
+  if (typeof id === 'string' ? !baseContext.sessions.addressSessionOf(id) : isEngineOnly)
+    return (await pickNodes(baseContext, args, prompt, undefined)).chosenNodes[0];
+  const topology = await pickShownTopology(baseContext, args, text('Select a topology'));
   const items = topology.nodes
     .filter((node) => typeof id !== 'string' || node.id === id)
     .map((node) => ({ label: node.name, description: localize(describeNode(node, topology)), node }));
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
-  return { node: (await pickUnlessSingle(items, { placeHolder: localize(which) })).node, topology };
+  return { node: (await pickUnlessSingle(items, { placeHolder: localize(prompt) })).node, topology };
 }
 
 interface NodeItem extends QuickPickItem {
   /** Undefined for the separator above a topology's nodes. */
-  readonly candidate?: ChosenNode;
+  readonly candidate?: SelectedNode;
 }
 
 /** The eligible nodes of a topology below a separator with its name, and the engine's name if there are several. */
-function itemsOf(
-  { topology, on }: Somewhere,
-  several: boolean,
-  isAble: (one: ChosenNode) => boolean,
+function nodeItemsOf(
+  { topology, on }: TopologyOnEngine,
+  hasSeveralEngines: boolean,
+  isEligible: (one: SelectedNode) => boolean,
 ): NodeItem[] {
-  const nodes = selectedFirst(topology.nodes, ({ id }) => isSelected(id));
-  const candidates = nodes.map((node) => ({ node, topology })).filter(isAble);
+  const nodes = selectedFirst(topology.nodes, ({ id }) => isSelectedInTree(id));
+  const candidates = nodes.map((node) => ({ node, topology })).filter(isEligible);
   if (candidates.length === 0) return [];
   const rows = candidates.map((candidate) => ({
     label: candidate.node.name,
     description: localize(describeNode(candidate.node, topology)),
     candidate,
   }));
-  const label = several ? `${topology.name} · ${engineName(on)}` : topology.name;
+  const label = hasSeveralEngines ? `${topology.name} · ${engineName(on)}` : topology.name;
   return [{ label, kind: QuickPickItemKind.Separator }, ...rows];
 }
 
 /** The discovered nodes that a command was invoked on; for a topology's row, all of its eligible nodes. */
 export async function pickDiscoveredNodes(
-  from: CommandContext,
+  baseContext: CommandContext,
   args: readonly unknown[],
-  which: Text,
-  able: FoundCapability,
+  prompt: Text,
+  capability: DiscoveredCapability,
 ): Promise<PickedNodes> {
-  const { monitor } = from;
+  const { monitor } = baseContext;
   await ensureListed(monitor);
-  const isAble = ({ node, topology }: ChosenNode) => discoveredCapabilities(node, topology).includes(able);
+  const isEligible = ({ node, topology }: SelectedNode) =>
+    discoveredCapabilities(node, topology).includes(capability);
   const topology = typeof args[0] === 'string' ? monitor.store.get(args[0]) : undefined;
-  const ids = topology?.nodes.filter((node) => isAble({ node, topology })).map(({ id }) => id) ?? [];
-  return pickNodes(from, ids.length > 0 ? [ids[0], ids] : args, which, isAble);
+  const ids = topology?.nodes.filter((node) => isEligible({ node, topology })).map(({ id }) => id) ?? [];
+  return pickNodes(baseContext, ids.length > 0 ? [ids[0], ids] : args, prompt, isEligible);
 }
 
 /**
@@ -234,17 +241,20 @@ export async function pickDiscoveredNodes(
  * command was invoked on an engine's row.
  * @throws Cancelled
  */
-export async function chooseEngine(from: CommandContext, args: readonly unknown[]): Promise<CommandContext> {
-  const { sessions } = from;
-  if (!sessions.several || sessions.of(args[0])) return from;
-  const selected = sessions.of(selectedRow());
+export async function chooseEngine(
+  baseContext: CommandContext,
+  args: readonly unknown[],
+): Promise<CommandContext> {
+  const { sessions } = baseContext;
+  if (!sessions.hasSeveral || sessions.sessionOf(args[0])) return baseContext;
+  const selected = sessions.sessionOf(selectedRow());
   const items = selectedFirst(sessions.all, (session) => session === selected).map((session) => {
     const { engine } = session.monitor.store;
-    const trouble = engine.kind === 'unavailable' ? localize(engine.failure.what) : '';
-    return { label: session.name || t('the current engine'), description: trouble, session };
+    const problem = engine.kind === 'unavailable' ? localize(engine.failure.what) : '';
+    return { label: session.name || t('the current engine'), description: problem, session };
   });
-  const chosen = await quickPick(items, { placeHolder: t('Select a Docker engine') });
-  return from.at(chosen.session.id);
+  const picked = await quickPick(items, { placeHolder: t('Select a Docker engine') });
+  return baseContext.forId(picked.session.id);
 }
 
 /**
@@ -254,18 +264,19 @@ export async function chooseEngine(from: CommandContext, args: readonly unknown[
 export async function chooseMigration(
   { sessions, migrations }: CommandContext,
   args: readonly unknown[],
-  which: Text,
+  prompt: Text,
 ): Promise<string> {
-  const { running } = migrations;
+  const { runningTopologyIds } = migrations;
   const [id] = args;
-  const wanted = typeof id === 'string' ? running.filter((one) => one === id) : running;
-  if (wanted.length === 0) throw new Failure(text('No slot migration is running in this window.'));
-  const items = selectedFirst(wanted, isSelected).map((topologyId) => ({
-    label: sessions.of(topologyId)?.monitor.store.get(topologyId)?.name ?? topologyId,
+  const topologyIds =
+    typeof id === 'string' ? runningTopologyIds.filter((one) => one === id) : runningTopologyIds;
+  if (topologyIds.length === 0) throw new Failure(text('No slot migration is running in this window.'));
+  const items = selectedFirst(topologyIds, isSelectedInTree).map((topologyId) => ({
+    label: sessions.sessionOf(topologyId)?.monitor.store.get(topologyId)?.name ?? topologyId,
     topologyId,
   }));
-  const chosen = await pickUnlessSingle(items, { placeHolder: localize(which) });
-  return chosen.topologyId;
+  const picked = await pickUnlessSingle(items, { placeHolder: localize(prompt) });
+  return picked.topologyId;
 }
 
 /**

@@ -5,11 +5,11 @@ import { render, type Text } from '../../../core/model/text';
 import { localize } from '../localize';
 import { VIEW_ID } from '../tree/tree-view';
 
-export type Act<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
+export type ProgressWork<T> = (operation: OperationContext, report: (line: Text) => void) => Promise<T>;
 
 /** Shows progress in the tree view, for short operations. */
 export function withViewProgress<T>(log: Log, work: (operation: OperationContext) => Promise<T>): Promise<T> {
-  return run(log, { location: { viewId: VIEW_ID } }, work);
+  return withProgress(log, { location: { viewId: VIEW_ID } }, work);
 }
 
 /** Like {@link withViewProgress}, and shows the steps in the status bar, because a view has no room for them. */
@@ -17,7 +17,7 @@ export function withStatusProgress<T>(
   log: Log,
   work: (operation: OperationContext) => Promise<T>,
 ): Promise<T> {
-  return withViewProgress(log, () => run(log, { location: ProgressLocation.Window }, work));
+  return withViewProgress(log, () => withProgress(log, { location: ProgressLocation.Window }, work));
 }
 
 /**
@@ -28,39 +28,39 @@ export function withNotificationProgress<T>(
   log: Log,
   title: string,
   cancellable: boolean,
-  work: Act<T>,
+  work: ProgressWork<T>,
 ): Promise<T> {
-  return run(log, { location: ProgressLocation.Notification, title, cancellable }, work);
+  return withProgress(log, { location: ProgressLocation.Notification, title, cancellable }, work);
 }
 
 /** Nobody reads faster, and each report delays the tree in a busy window. ms */
-const REPORT_EVERY_MS = 500;
+const REPORT_INTERVAL_MS = 500;
 
 /** Shows a line at once, and of those that follow too soon only the last. */
-function latestOnly(show: (line: Text) => void): (line: Text) => void {
-  let isResting = false;
-  let next: Text | undefined;
+function throttle(show: (line: Text) => void): (line: Text) => void {
+  let isThrottled = false;
+  let pendingLine: Text | undefined;
   const report = (line: Text): void => {
-    next = isResting ? line : undefined;
-    if (isResting) return;
+    pendingLine = isThrottled ? line : undefined;
+    if (isThrottled) return;
     show(line);
-    isResting = true;
+    isThrottled = true;
     setTimeout(() => {
-      isResting = false;
-      if (next) report(next);
-    }, REPORT_EVERY_MS);
+      isThrottled = false;
+      if (pendingLine) report(pendingLine);
+    }, REPORT_INTERVAL_MS);
   };
   return report;
 }
 
-async function run<T>(log: Log, options: ProgressOptions, work: Act<T>): Promise<T> {
+async function withProgress<T>(log: Log, options: ProgressOptions, work: ProgressWork<T>): Promise<T> {
   return window.withProgress(options, (progress, token) => {
     const abort = new AbortController();
     token.onCancellationRequested(() => abort.abort());
-    const report = latestOnly((line) => progress.report({ message: localize(line) }));
-    const step = (what: Text) => {
-      log.info(render(what));
-      report(what);
+    const report = throttle((line) => progress.report({ message: localize(line) }));
+    const step = (message: Text) => {
+      log.info(render(message));
+      report(message);
     };
     return work({ signal: abort.signal, step }, report);
   });

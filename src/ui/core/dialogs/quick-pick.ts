@@ -1,6 +1,6 @@
 import { type InputBoxOptions, type QuickPickItem, type QuickPickOptions, window } from 'vscode';
 import { Cancelled } from '../../../core/model/failure';
-import { only } from '../../../core/model/util/collections';
+import { onlyItem } from '../../../core/model/util/collections';
 
 /**
  * Asks for one item, in a list that stays open when it loses the focus. When a list closes, VS Code returns the focus to the
@@ -30,7 +30,7 @@ export async function quickPickMany<T extends QuickPickItem>(
   input.matchOnDescription = matchOnDescription;
   input.ignoreFocusOut = true;
   input.items = items;
-  const chosen = new Promise<readonly T[]>((resolve, reject) => {
+  const selection = new Promise<readonly T[]>((resolve, reject) => {
     input.onDidAccept(() => {
       const picked = input.selectedItems.length > 0 ? input.selectedItems : input.activeItems;
       if (picked.length > 0) resolve(picked);
@@ -38,14 +38,14 @@ export async function quickPickMany<T extends QuickPickItem>(
     input.onDidHide(() => reject(new Cancelled()));
     input.show();
   });
-  return chosen.finally(() => input.dispose());
+  return selection.finally(() => input.dispose());
 }
 
 /** Asks for a line of text, in a box that stays open for the same reason as {@link quickPick}. @throws Cancelled */
 export async function inputBox(options: InputBoxOptions): Promise<string> {
-  const typed = await window.showInputBox({ ...options, ignoreFocusOut: true });
-  if (typed === undefined) throw new Cancelled();
-  return typed;
+  const input = await window.showInputBox({ ...options, ignoreFocusOut: true });
+  if (input === undefined) throw new Cancelled();
+  return input;
 }
 
 /** Like {@link quickPick}, but takes a single item without asking. What follows must name it, or be harmless. */
@@ -53,17 +53,17 @@ export async function pickUnlessSingle<T extends QuickPickItem>(
   items: readonly T[],
   options: QuickPickOptions,
 ): Promise<T> {
-  return only(items) ?? quickPick(items, options);
+  return onlyItem(items) ?? quickPick(items, options);
 }
 
 /**
  * Like {@link quickPick}, but usable before all items are known.
- * @param all replaces `first` when it arrives; the highlighted item stays highlighted if it is among them
+ * @param allItems replaces `first` when it arrives; the highlighted item stays highlighted if it is among them
  * @throws Cancelled, and the error of `all` if the list is still open
  */
 export async function growingQuickPick<T extends QuickPickItem>(
-  first: readonly T[],
-  all: Promise<readonly T[]>,
+  initialItems: readonly T[],
+  allItems: Promise<readonly T[]>,
   { title, placeHolder, matchOnDetail = false }: QuickPickOptions,
 ): Promise<T> {
   const input = window.createQuickPick<T>();
@@ -71,21 +71,21 @@ export async function growingQuickPick<T extends QuickPickItem>(
   input.placeholder = placeHolder;
   input.matchOnDetail = matchOnDetail;
   input.ignoreFocusOut = true;
-  input.items = first;
+  input.items = initialItems;
   input.busy = true;
-  const fillIn = (items: readonly T[]) => {
+  const replaceItems = (items: readonly T[]) => {
     const { activeItems } = input;
     input.items = items;
     // Empty until VS Code has reported the highlighted item. Setting that would leave nothing for Enter to choose.
     if (activeItems.length > 0) input.activeItems = activeItems;
     input.busy = false;
   };
-  const chosen = new Promise<T>((resolve, reject) => {
+  const selection = new Promise<T>((resolve, reject) => {
     input.onDidAccept(() => input.selectedItems[0] && resolve(input.selectedItems[0]));
     input.onDidHide(() => reject(new Cancelled()));
     input.show();
     // VS Code ignores changes to an input that has been disposed.
-    all.then(fillIn, reject);
+    allItems.then(replaceItems, reject);
   });
-  return chosen.finally(() => input.dispose());
+  return selection.finally(() => input.dispose());
 }

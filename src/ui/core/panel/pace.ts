@@ -1,36 +1,36 @@
 /** A page gets its next update after this long, even if the window has not taken the last one. ms */
-const LONGEST_WAIT_MS = 5000;
+const DELIVERY_TIMEOUT_MS = 5000;
 
 /**
  * Sends a page its next update only once the window has taken the last one. All messages to a window stand in one queue,
  * which a busy window empties slowly, and the tree has to pass through it once for each of its levels.
  */
-export class Pace {
-  #waiting: NodeJS.Timeout | undefined;
-  #isWanted = false;
+export class UpdateThrottle {
+  #deliveryTimer: NodeJS.Timeout | undefined;
+  #hasPendingUpdate = false;
 
-  /** @param onFree is called when an update that had to wait may be sent */
-  constructor(private readonly onFree: () => void) {}
+  /** @param onReady is called when an update that had to wait may be sent */
+  constructor(private readonly onReady: () => void) {}
 
   /** @param post sends the messages, whose deliveries never reject */
   send(post: () => readonly PromiseLike<unknown>[]): void {
-    this.#isWanted = this.#waiting !== undefined;
-    if (this.#isWanted) return;
+    this.#hasPendingUpdate = this.#deliveryTimer !== undefined;
+    if (this.#hasPendingUpdate) return;
     const deliveries = post();
     if (deliveries.length === 0) return;
-    const free = (): void => {
-      if (this.#waiting !== waiting) return;
+    const onDelivered = (): void => {
+      if (this.#deliveryTimer !== timer) return;
       this.reset();
-      if (this.#isWanted) this.onFree();
+      if (this.#hasPendingUpdate) this.onReady();
     };
-    const waiting = setTimeout(free, LONGEST_WAIT_MS);
-    this.#waiting = waiting;
-    void Promise.all(deliveries).then(free);
+    const timer = setTimeout(onDelivered, DELIVERY_TIMEOUT_MS);
+    this.#deliveryTimer = timer;
+    void Promise.all(deliveries).then(onDelivered);
   }
 
   /** The page is gone, or has been loaded again. */
   reset(): void {
-    clearTimeout(this.#waiting);
-    this.#waiting = undefined;
+    clearTimeout(this.#deliveryTimer);
+    this.#deliveryTimer = undefined;
   }
 }

@@ -1,22 +1,22 @@
-import { MAX_ENTRIES } from '../../../core/activity/timeline';
-import { cellText, partText, type SectionPart } from '../../../core/document';
+import { MAX_ACTIVITY_ENTRIES } from '../../../core/activity/timeline';
+import { cellText, renderPart, type SectionPart } from '../../../core/document';
 import { Failure, onFailure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
 import type { TopologySource } from '../../../core/monitor/roles';
-import { nodeDocument, readNode } from '../../../diagnosis/reports/node-report';
+import { nodeDocument, readNodeDetails } from '../../../diagnosis/reports/node-report';
 import { runningDrills } from '../../../drills/drill/running-drills';
 import type { HostCall, NodeDetails } from '../../../protocol';
 import { backupOfLoss } from '../../../topologies/lost-writes/lost-writes';
-import { estimateMigration, slotHeat } from '../../../topologies/slots/estimate';
+import { estimateMigration, querySlotStats } from '../../../topologies/slots/estimate';
 import type { CommandId } from '../../command-ids';
 import { COMMANDS } from '../../commands';
-import { showCause } from '../../compose/fix-files';
-import { copyReport, saveReport } from '../../drills/drill';
+import { revealProblemCause } from '../../compose/fix-files';
+import { copyDrillReport, saveDrillReport } from '../../drills/drill';
 import { runConsoleCall, runStepCall } from '../../learn/step-calls';
-import { moveBack, startMoving } from '../../topologies/migration';
+import { offerToMoveSlotsBack, startSlotMoves } from '../../topologies/migration';
 import type { CommandContext } from '../command-context';
 import { failureSentence, localize } from '../localize';
-import { remediesOf, runCommand } from '../run-command';
+import { remedyOffers, runCommand } from '../run-command';
 import { PageFailure } from './panel';
 
 /**
@@ -24,54 +24,58 @@ import { PageFailure } from './panel';
  * @throws PageFailure. If it was a command's, the user has already been told in a notification.
  */
 export const runPageCall = (context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> =>
-  answer(context, topologyId, call).catch(
+  dispatchCall(context, topologyId, call).catch(
     onFailure((failure) => {
       // Without Try Again: the page itself has that button.
-      const remedies = remediesOf(context, failure.remedies, { on: failure.about ?? topologyId });
+      const remedies = remedyOffers(context, failure.remedies, { on: failure.about ?? topologyId });
       throw new PageFailure(failureSentence(failure), remedies);
     }),
   );
 
-async function answer(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
-  const { monitor, timeline } = context.sessions.byAddress(topologyId) ?? context;
+async function dispatchCall(context: CommandContext, topologyId: string, call: HostCall): Promise<unknown> {
+  const { monitor, activity } = context.sessions.addressSessionOf(topologyId) ?? context;
   if (call.name === 'console') return runConsoleCall(context, topologyId, call);
   if (call.name === 'step') return runStepCall(context, topologyId, call);
   if (call.name === 'cancelDrill') return runningDrills.cancel(topologyId);
-  if (call.name === 'dismissLosses') return timeline.dismiss(topologyId, call.entries);
-  if (call.name === 'slotStats') return slotHeat(context.monitor, topologyId);
+  if (call.name === 'dismissLosses') return activity.dismiss(topologyId, call.entries);
+  if (call.name === 'slotStats') return querySlotStats(context.monitor, topologyId);
   if (call.name === 'nodeDetails') return nodeDetails(monitor, topologyId, call.node);
   if (call.name === 'estimateMigration') return estimateMigration(context.monitor, topologyId, call.moves);
   // These are acknowledged as soon as the work has begun.
-  if (call.name === 'startMigration') return startMoving(context, topologyId, call.moves, call.method);
-  if (call.name === 'moveBack') return moveBack(context, topologyId, call.moves);
+  if (call.name === 'startMigration') return startSlotMoves(context, topologyId, call.moves, call.method);
+  if (call.name === 'moveBack') return offerToMoveSlotsBack(context, topologyId, call.moves);
   if (call.name === 'report')
-    return (call.action === 'copyReport' ? copyReport : saveReport)(context, topologyId, call.drill);
+    return (call.action === 'copyReport' ? copyDrillReport : saveDrillReport)(
+      context,
+      topologyId,
+      call.drill,
+    );
   if (call.name === 'topology' && call.place)
-    return showCause(context, topologyId, call.place.file, call.place.line);
+    return revealProblemCause(context, topologyId, call.place.file, call.place.line);
   if (call.name === 'node') {
-    const found = monitor.store.findNode(call.node) ?? monitor.store.findJoining(call.node);
-    if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
+    const match = monitor.store.findNode(call.node) ?? monitor.store.findJoining(call.node);
+    if (match?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
   const { id, args } =
     call.name === 'topology' && call.action === 'compareBackup'
-      ? comparisonOf(context, topologyId, call.loss)
+      ? compareBackupCommandOf(context, topologyId, call.loss)
       : commandOf(call, topologyId);
-  const over = runCommand(context, id, args, COMMANDS[id]);
+  const completion = runCommand(context, id, args, COMMANDS[id]);
   // These take long, so they are not awaited: the notification and the page's migration view show their progress.
   if (call.name === 'migration' && (call.action === 'finish' || call.action === 'undo')) return undefined;
-  const failure = await over;
+  const failure = await completion;
   if (failure) throw new PageFailure(failure.message, failure.remedies);
   return undefined;
 }
 
 /** @throws Failure */
-function comparisonOf(
-  { monitor, timeline }: CommandContext,
+function compareBackupCommandOf(
+  { monitor, activity }: CommandContext,
   topologyId: string,
   entryId: string | undefined,
 ): ReturnType<typeof commandOf> {
-  const entry = timeline.latest(topologyId, MAX_ENTRIES).find(({ id }) => id === entryId);
-  const backup = entry && backupOfLoss(entry, monitor.store.saved);
+  const entry = activity.latest(topologyId, MAX_ACTIVITY_ENTRIES).find(({ id }) => id === entryId);
+  const backup = entry && backupOfLoss(entry, monitor.store.backups);
   if (!backup) throw new Failure(text('This backup no longer exists.'));
   return { id: 'redisTopologyLab.compareBackup', args: [backup.id] };
 }
@@ -95,18 +99,22 @@ async function nodeDetails(
   topologyId: string,
   nodeId: string,
 ): Promise<NodeDetails> {
-  const found = monitor.store.findNode(nodeId);
-  if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
-  const { lead, sections } = nodeDocument(found.node, found.topology, await readNode(monitor, found.node));
+  const match = monitor.store.findNode(nodeId);
+  if (match?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
+  const { lead, sections } = nodeDocument(
+    match.node,
+    match.topology,
+    await readNodeDetails(monitor, match.node),
+  );
   return {
     notes: lead.map(localize),
-    sections: sections.map(({ title, parts }) => ({ title: localize(title), parts: parts.map(shown) })),
+    sections: sections.map(({ title, parts }) => ({ title: localize(title), parts: parts.map(toPagePart) })),
   };
 }
 
-function shown(part: SectionPart): NodeDetails['sections'][number]['parts'][number] {
+function toPagePart(part: SectionPart): NodeDetails['sections'][number]['parts'][number] {
   if (part.kind === 'note') return { note: cellText(part.note, localize) };
   if (part.kind === 'rows')
     return { rows: part.rows.map(({ name, value }) => [localize(name), cellText(value, localize)]) };
-  return { lines: partText(part, localize).replace(/^ {4}/gm, '') };
+  return { lines: renderPart(part, localize).replace(/^ {4}/gm, '') };
 }

@@ -6,10 +6,10 @@ import { isRecord } from '../../../core/model/util/json';
 import type { EngineSessions, Session } from '../../../core/monitor/engine-sessions';
 import type { TopologySource } from '../../../core/monitor/roles';
 import type { Store } from '../../../core/monitor/store';
-import type { WantedView } from '../../../protocol';
+import type { RequestedView } from '../../../protocol';
 import { t } from '../localize';
-import type { Records } from './page-feed';
-import { Panel, type PanelOptions } from './panel';
+import type { PageDataSources } from './page-feed';
+import { DashboardPanel, type PanelOptions } from './panel';
 
 const VIEW_TYPE = 'redisTopologyLab.dashboard';
 
@@ -17,32 +17,32 @@ const VIEW_TYPE = 'redisTopologyLab.dashboard';
  * Script and style sheet are part of the page's HTML. It loads no files, so it needs no folder, and VS Code need not
  * start the webview's service worker before the first paint.
  */
-const OPTIONS: vscode.WebviewOptions = { enableScripts: true, localResourceRoots: [] };
+const WEBVIEW_OPTIONS: vscode.WebviewOptions = { enableScripts: true, localResourceRoots: [] };
 
 interface OpenPanel {
   readonly panel: vscode.WebviewPanel;
-  readonly work: Panel;
-  readonly home: Home;
+  readonly dashboard: DashboardPanel;
+  readonly backend: PanelBackend;
   /** Stops serving the panel, which stays open. */
-  readonly parts: vscode.Disposable;
+  readonly disposables: vscode.Disposable;
 }
 
 /** The open dashboards, at most one per topology, including those that VS Code restores after a reload. */
-export class Panels implements vscode.Disposable {
-  readonly #parts: Omit<PanelOptions, keyof Home>;
-  readonly #open = new Map<string, OpenPanel>();
+export class DashboardPanels implements vscode.Disposable {
+  readonly #sharedOptions: Omit<PanelOptions, keyof PanelBackend>;
+  readonly #openPanels = new Map<string, OpenPanel>();
   readonly #serializer: vscode.Disposable;
   readonly #unsubscribe: () => void;
 
   constructor(
     context: vscode.ExtensionContext,
-    private readonly homes: Homes,
+    private readonly backends: PanelBackends,
     runPageCall: PanelOptions['runPageCall'],
     log: Log,
   ) {
     const { extensionUri, workspaceState } = context;
-    this.#parts = { extension: extensionUri, workspaceState, log, runPageCall };
-    this.#unsubscribe = homes.onChange(() => this.#moveHome());
+    this.#sharedOptions = { extensionUri, workspaceState, log, runPageCall };
+    this.#unsubscribe = backends.onChange(() => this.#reattachPanels());
     this.#serializer = vscode.window.registerWebviewPanelSerializer(VIEW_TYPE, {
       deserializeWebviewPanel: async (panel, state) => this.#restore(panel, state),
     });
@@ -52,100 +52,101 @@ export class Panels implements vscode.Disposable {
    * Opens a topology's dashboard or brings it to the front, optionally at a certain view. VS Code itself takes 2.5 s if
    * another dashboard was closed less than a second ago.
    */
-  open(topologyId: string, wanted?: WantedView, preserveFocus = false): void {
-    const present = this.#open.get(topologyId);
-    if (present) present.panel.reveal(undefined, preserveFocus);
+  open(topologyId: string, view?: RequestedView, preserveFocus = false): void {
+    const openPanel = this.#openPanels.get(topologyId);
+    if (openPanel) openPanel.panel.reveal(undefined, preserveFocus);
     else this.#create(topologyId, preserveFocus);
-    if (wanted) this.#open.get(topologyId)?.work.show(wanted);
+    if (view) this.#openPanels.get(topologyId)?.dashboard.show(view);
   }
 
   isVisible(topologyId: string): boolean {
-    return this.#open.get(topologyId)?.panel.visible ?? false;
+    return this.#openPanels.get(topologyId)?.panel.visible ?? false;
   }
 
   /** If a row is a node, and its dashboard shows the details of another one, shows this one's instead. */
-  follow(rowId: string): void {
-    for (const [id, { home, work }] of this.#open)
-      if (home.monitor.store.findNode(rowId)?.topology.id === id) work.follow(rowId);
+  followSelection(rowId: string): void {
+    for (const [id, { backend, dashboard }] of this.#openPanels)
+      if (backend.monitor.store.findNode(rowId)?.topology.id === id) dashboard.selectNode(rowId);
   }
 
   /** Closes the dashboards of an engine that is no longer shown. */
-  closeOf(monitor: TopologySource): void {
-    for (const { panel, home } of [...this.#open.values()]) if (home.monitor === monitor) panel.dispose();
+  closeAllOf(monitor: TopologySource): void {
+    for (const { panel, backend } of [...this.#openPanels.values()])
+      if (backend.monitor === monitor) panel.dispose();
   }
 
   dispose(): void {
     this.#unsubscribe();
     this.#serializer.dispose();
     // The panels themselves are left open for VS Code to close and restore.
-    for (const { parts } of this.#open.values()) parts.dispose();
-    this.#open.clear();
+    for (const { disposables } of this.#openPanels.values()) disposables.dispose();
+    this.#openPanels.clear();
   }
 
   #create(topologyId: string, preserveFocus: boolean): void {
-    const home = this.homes.of(topologyId);
-    const title = home.monitor.store.get(topologyId)?.name ?? t('Topology');
-    const place = { viewColumn: vscode.ViewColumn.Active, preserveFocus };
-    const panel = vscode.window.createWebviewPanel(VIEW_TYPE, title, place, OPTIONS);
-    this.#take(panel, topologyId, home);
+    const backend = this.backends.of(topologyId);
+    const title = backend.monitor.store.get(topologyId)?.name ?? t('Topology');
+    const showOptions = { viewColumn: vscode.ViewColumn.Active, preserveFocus };
+    const panel = vscode.window.createWebviewPanel(VIEW_TYPE, title, showOptions, WEBVIEW_OPTIONS);
+    this.#attach(panel, topologyId, backend);
   }
 
   async #restore(panel: vscode.WebviewPanel, state: unknown): Promise<void> {
     const id = isRecord(state) && state.topologyId;
-    if (!isString(id) || id === '' || this.#open.has(id)) {
+    if (!isString(id) || id === '' || this.#openPanels.has(id)) {
       // The panel was closed before its page was first filled, or it is a duplicate: there is nothing to restore.
       panel.dispose();
       return;
     }
     let closed = false;
-    const watching = panel.onDidDispose(() => {
+    const disposeListener = panel.onDidDispose(() => {
       closed = true;
     });
-    const home = await this.homes.find(id);
-    watching.dispose();
+    const backend = await this.backends.find(id);
+    disposeListener.dispose();
     if (closed) return;
     // The user has opened the dashboard meanwhile.
-    if (this.#open.has(id)) {
+    if (this.#openPanels.has(id)) {
       panel.dispose();
       return;
     }
-    panel.webview.options = OPTIONS;
-    this.#take(panel, id, home);
+    panel.webview.options = WEBVIEW_OPTIONS;
+    this.#attach(panel, id, backend);
   }
 
   /**
    * Connects each dashboard to the engine that has its topology now: one that could not be reached when the dashboard
    * was restored, or the same engine in another session.
    */
-  #moveHome(): void {
-    for (const [id, { panel, home, parts }] of [...this.#open]) {
-      const now = this.homes.of(id);
+  #reattachPanels(): void {
+    for (const [id, { panel, backend, disposables }] of [...this.#openPanels]) {
+      const currentBackend = this.backends.of(id);
       // If the topology was removed, its dashboard stays with the old engine, where it is most likely to be created again.
-      if (now.monitor === home.monitor || !now.monitor.store.get(id)) continue;
-      parts.dispose();
-      this.#take(panel, id, now);
+      if (currentBackend.monitor === backend.monitor || !currentBackend.monitor.store.get(id)) continue;
+      disposables.dispose();
+      this.#attach(panel, id, currentBackend);
     }
   }
 
-  #take(panel: vscode.WebviewPanel, topologyId: string, home: Home): void {
-    panel.iconPath = vscode.Uri.joinPath(this.#parts.extension, 'media', 'icon.png');
-    const work = new Panel(panel, topologyId, { ...this.#parts, ...home });
-    const leave = () => {
-      this.#open.get(topologyId)?.parts.dispose();
-      this.#open.delete(topologyId);
+  #attach(panel: vscode.WebviewPanel, topologyId: string, backend: PanelBackend): void {
+    panel.iconPath = vscode.Uri.joinPath(this.#sharedOptions.extensionUri, 'media', 'icon.png');
+    const dashboard = new DashboardPanel(panel, topologyId, { ...this.#sharedOptions, ...backend });
+    const detach = () => {
+      this.#openPanels.get(topologyId)?.disposables.dispose();
+      this.#openPanels.delete(topologyId);
     };
-    const succeeded = onSuccessor(home.monitor.store, topologyId, panel, (successor) => {
-      if (this.#open.has(successor)) return;
-      leave();
-      this.#take(panel, successor, home);
+    const stopWatching = watchForSuccessor(backend.monitor.store, topologyId, panel, (successor) => {
+      if (this.#openPanels.has(successor)) return;
+      detach();
+      this.#attach(panel, successor, backend);
     });
-    const parts = vscode.Disposable.from(
-      work,
-      panel.onDidDispose(leave),
-      new vscode.Disposable(succeeded),
-      closeWhenRemoved(home.monitor.store, topologyId, panel),
+    const disposables = vscode.Disposable.from(
+      dashboard,
+      panel.onDidDispose(detach),
+      new vscode.Disposable(stopWatching),
+      closeWhenRemoved(backend.monitor.store, topologyId, panel),
     );
-    this.#open.set(topologyId, { panel, work, home, parts });
+    this.#openPanels.set(topologyId, { panel, dashboard, backend, disposables });
   }
 }
 
@@ -154,27 +155,27 @@ export class Panels implements vscode.Disposable {
  * A topology that was there before the removal is a different one.
  * @returns a function that stops watching
  */
-function onSuccessor(
+function watchForSuccessor(
   store: Store,
   topologyId: string,
   panel: vscode.WebviewPanel,
-  act: (successorId: string) => void,
+  onSuccessor: (successorId: string) => void,
 ): () => void {
-  const idsNow = () => store.topologies.map(({ id }) => id);
-  let present = store.get(topologyId) ? idsNow() : [];
+  const currentIds = () => store.topologies.map(({ id }) => id);
+  let knownIds = store.get(topologyId) ? currentIds() : [];
   return store.subscribe(({ kind }) => {
     if (kind !== 'list' || !store.listed) return;
     if (store.get(topologyId)) {
-      present = idsNow();
+      knownIds = currentIds();
       return;
     }
-    const successor = store.topologies.find(({ id, name }) => name === panel.title && !present.includes(id));
-    if (successor) act(successor.id);
+    const successor = store.topologies.find(({ id, name }) => name === panel.title && !knownIds.includes(id));
+    if (successor) onSuccessor(successor.id);
   });
 }
 
 /** How long the dashboard of a removed topology waits for a successor, ms. Compose may take a while to bring one up. */
-const LINGER_MS = { created: 3000, discovered: 30_000, address: 3000, kubernetes: 30_000 } as const;
+const CLOSE_DELAY_MS = { created: 3000, discovered: 30_000, address: 3000, kubernetes: 30_000 } as const;
 
 /** A topology that was never seen, or whose engine is away or was switched, is not known to be removed. */
 function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.WebviewPanel): vscode.Disposable {
@@ -186,7 +187,7 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
       origin = topology?.origin;
       clearTimeout(timer);
       timer = undefined;
-    } else if (origin) timer ??= setTimeout(() => panel.dispose(), LINGER_MS[origin]);
+    } else if (origin) timer ??= setTimeout(() => panel.dispose(), CLOSE_DELAY_MS[origin]);
   });
   return new vscode.Disposable(() => {
     clearTimeout(timer);
@@ -195,51 +196,52 @@ function closeWhenRemoved(store: Store, topologyId: string, panel: vscode.Webvie
 }
 
 /** The monitor of the engine that a topology is on, and the topology's records. */
-type Home = Pick<PanelOptions, 'monitor' | 'records'>;
+type PanelBackend = Pick<PanelOptions, 'monitor' | 'records'>;
 
-interface Homes {
+interface PanelBackends {
   /** The engine of a known topology; the current engine if the topology is unknown. */
-  of(topologyId: string): Home;
+  of(topologyId: string): PanelBackend;
   /**
    * Also finds a topology on an engine that has not been queried yet. Never rejects: errors show as the engine's state.
    */
-  find(topologyId: string): Promise<Home>;
+  find(topologyId: string): Promise<PanelBackend>;
   /** Calls back when topologies or engines were added or removed. @returns a function that unsubscribes */
   onChange(listener: () => void): () => void;
 }
 
 /** The homes on all engines of this window. */
-export function homesOn(
+export function createPanelBackends(
   sessions: EngineSessions,
-  migrations: Records['migrations'],
-  nextStarts?: Records['nextStarts'],
-): Homes {
-  const homeOn = ({ monitor, history, timeline, diagnostics }: Session): Home => ({
+  migrations: PageDataSources['migrations'],
+  nextStarts?: PageDataSources['nextStarts'],
+): PanelBackends {
+  const backendOfSession = ({ monitor, history, activity, diagnostics }: Session): PanelBackend => ({
     monitor,
-    records: { history, timeline, migrations, findings: diagnostics, nextStarts },
+    records: { history, activity, migrations, findings: diagnostics, nextStarts },
   });
-  const of = (id: string) => homeOn(sessions.byAddress(id) ?? sessions.of(id) ?? sessions.main);
+  const backendOf = (id: string) =>
+    backendOfSession(sessions.addressSessionOf(id) ?? sessions.sessionOf(id) ?? sessions.main);
   return {
-    of,
+    of: backendOf,
     async find(id) {
-      const warnOn = (monitor: TopologySource) => (error: unknown) =>
+      const warningLogger = (monitor: TopologySource) => (error: unknown) =>
         monitor.log.warn(`restored panel ${id}: ${errorMessage(error)}`);
-      const addresses = sessions.byAddress(id);
-      if (addresses) {
-        const { monitor } = addresses;
-        await monitor.relist().catch(warnOn(monitor));
+      const addressSession = sessions.addressSessionOf(id);
+      if (addressSession) {
+        const { monitor } = addressSession;
+        await monitor.relist().catch(warningLogger(monitor));
         // The topologies of a namespace are not known until its pods have answered.
-        if (!monitor.store.get(id)) await monitor.askAll(id);
-        return homeOn(addresses);
+        if (!monitor.store.get(id)) await monitor.queryNodes(id);
+        return backendOfSession(addressSession);
       }
-      const found = Promise.withResolvers<void>();
-      const asking = sessions.all.map(async ({ monitor }) => {
-        await monitor.connect().catch(warnOn(monitor));
-        if (monitor.store.get(id)) found.resolve();
+      const topologyFound = Promise.withResolvers<void>();
+      const connections = sessions.all.map(async ({ monitor }) => {
+        await monitor.connect().catch(warningLogger(monitor));
+        if (monitor.store.get(id)) topologyFound.resolve();
       });
       // With only one engine, the page need not wait for its answer.
-      if (sessions.several) await Promise.race([found.promise, Promise.all(asking)]);
-      return of(id);
+      if (sessions.hasSeveral) await Promise.race([topologyFound.promise, Promise.all(connections)]);
+      return backendOf(id);
     },
     onChange: (listener) =>
       sessions.subscribe((change) => {

@@ -1,14 +1,14 @@
 import { commands, Disposable } from 'vscode';
 import { getOrCreate } from '../../../core/model/util/collections';
 
-let registered = 0;
+let commandCount = 0;
 
 /**
  * A command without arguments for each row that can be clicked. VS Code forgets the arguments of a row's command as soon
  * as the row changes, and a click before it is drawn again fails with "Actual command not found". For the same reason, a
  * command outlives its row, which may still be on the screen.
  */
-export class RowClicks implements Disposable {
+export class RowClickCommands implements Disposable {
   readonly #commands = new Map<string, { readonly id: string; readonly registration: Disposable }>();
 
   constructor(private readonly onClick: (rowId: string) => unknown) {}
@@ -16,7 +16,7 @@ export class RowClicks implements Disposable {
   /** The id of a row's command. The underscore hides it from lists of commands. */
   commandOf(rowId: string): string {
     return getOrCreate(this.#commands, rowId, () => {
-      const id = `_redisTopologyLab.clickRow.${++registered}`;
+      const id = `_redisTopologyLab.clickRow.${++commandCount}`;
       return { id, registration: commands.registerCommand(id, () => this.onClick(rowId)) };
     }).id;
   }

@@ -1,13 +1,13 @@
 /** Elements that are no rows. No row's id has a line break. */
-const PROBE = '\nprobe\n';
-const FORMER = '\nwas\n';
+const PROBE_PREFIX = '\nprobe\n';
+const FORMER_ID_SEPARATOR = '\nwas\n';
 
 /** The element for an item id that a row had before, and that an open menu may still name. */
-export const formerElement = (rowId: string, itemId: string): string => rowId + FORMER + itemId;
+export const formerElement = (rowId: string, itemId: string): string => rowId + FORMER_ID_SEPARATOR + itemId;
 
-export const formerItemId = (element: string): string | undefined => element.split(FORMER)[1];
+export const formerItemId = (element: string): string | undefined => element.split(FORMER_ID_SEPARATOR)[1];
 
-export const rowIdOf = (element: string): string => element.split(FORMER)[0] ?? element;
+export const rowIdOf = (element: string): string => element.split(FORMER_ID_SEPARATOR)[0] ?? element;
 
 /** A command's argument, with rows in place of elements. */
 export const withRowIds = (arg: unknown): unknown =>
@@ -24,18 +24,18 @@ export const withRowIds = (arg: unknown): unknown =>
  */
 export class RowLoader {
   /** The parent of each probe, given when it is that probe's turn. */
-  readonly #parents = new Map<string, Promise<string>>();
+  readonly #probeParents = new Map<string, Promise<string>>();
 
   constructor(private readonly reveal: (element: string) => PromiseLike<void>) {}
 
   /** Whether rows are being fetched for the host alone. */
   get isLoading(): boolean {
-    return this.#parents.size > 0;
+    return this.#probeParents.size > 0;
   }
 
   /** Resolves when the window has drawn all changes, so that the host takes up the next one at once. */
-  idle(): Promise<void> {
-    return this.#probe(PROBE);
+  waitUntilIdle(): Promise<void> {
+    return this.#probe(PROBE_PREFIX);
   }
 
   /** Sends a change, and has these elements, their siblings and their ancestors fetched again. Await `idle` first. */
@@ -44,24 +44,24 @@ export class RowLoader {
     let turn = Promise.resolve().then(() => new Promise<void>((resolve) => process.nextTick(resolve)));
     // All calls start now, because a later one would wait for the window. They take turns, or they would cancel each other.
     for (const element of elements) {
-      this.#parents.set(
-        PROBE + element,
+      this.#probeParents.set(
+        PROBE_PREFIX + element,
         turn.then(() => element),
       );
-      turn = this.#probe(PROBE + element);
+      turn = this.#probe(PROBE_PREFIX + element);
     }
     fire();
     await turn;
-    this.#parents.clear();
+    this.#probeParents.clear();
   }
 
   parentOf(element: string): Promise<string> | undefined {
-    return this.#parents.get(element);
+    return this.#probeParents.get(element);
   }
 
   /** @throws for a probe, which ends its `reveal` */
   endProbe(element: string): void {
-    if (element.startsWith(PROBE)) throw new Error('a probe has no item');
+    if (element.startsWith(PROBE_PREFIX)) throw new Error('a probe has no item');
   }
 
   async #probe(probe: string): Promise<void> {

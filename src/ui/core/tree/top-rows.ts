@@ -1,9 +1,9 @@
 import { env } from 'vscode';
 import type { Backup } from '../../../core/model/backup';
-import { type Failure, withCause } from '../../../core/model/failure';
+import { describeWithCause, type Failure } from '../../../core/model/failure';
 import { formatBytes, formatCount } from '../../../core/model/format';
-import { asShown } from '../../../core/model/health/shown-state';
-import type { Level } from '../../../core/model/snapshot';
+import { toDisplaySnapshot } from '../../../core/model/health/shown-state';
+import type { HealthLevel } from '../../../core/model/snapshot';
 import type { EngineSession, EngineSessions, Session } from '../../../core/monitor/engine-sessions';
 import type { Store } from '../../../core/monitor/store';
 import { addressMonitorOf } from '../../../diagnosis/addresses/address-monitor';
@@ -18,51 +18,54 @@ import {
   healthWord,
   leafRow,
   markdownTable,
-  type Row,
+  type TreeRow,
   topologyRow,
 } from './topology-rows';
 
 /** The top-level rows: the topologies or, if several engines are shown, the engines with their topologies below. */
-export function topRows(sessions: EngineSessions): readonly Row[] {
-  const addressed = watchedRows(sessions);
-  if (!sessions.several) return onlyEngine(sessions, addressed);
-  return [...sessions.all.map((session) => engineRow(sessions, session)), ...addressed];
+export function topRows(sessions: EngineSessions): readonly TreeRow[] {
+  const addressRows = watchedRows(sessions);
+  if (!sessions.hasSeveral) return singleEngineRows(sessions, addressRows);
+  return [...sessions.all.map((session) => engineRow(sessions, session)), ...addressRows];
 }
 
 /** The topologies that are watched by address, and a row for each namespace with its topologies below. */
-function watchedRows(sessions: EngineSessions): readonly Row[] {
+function watchedRows(sessions: EngineSessions): readonly TreeRow[] {
   const monitor = addressMonitorOf(sessions);
-  if (!sessions.addresses || !monitor) return [];
-  const rows = topologyRows(sessions, sessions.addresses);
-  const below = (id: string): Row[] => rows.filter((row) => row.id.startsWith(`${id}@`));
+  if (!sessions.addressSession || !monitor) return [];
+  const rows = topologyRows(sessions, sessions.addressSession);
+  const rowsOfNamespace = (id: string): TreeRow[] => rows.filter((row) => row.id.startsWith(`${id}@`));
   return [
     ...rows.filter(({ id }) => monitor.surveyOf(id)?.id === id),
-    ...monitor.namespaces.map((survey) => namespaceRow(survey, below(survey.id))),
+    ...monitor.podSurveys.map((survey) => namespaceRow(survey, rowsOfNamespace(survey.id))),
   ];
 }
 
-function namespaceRow({ id, name, entry, problem, podCount }: PodSurvey, topologies: readonly Row[]): Row {
-  const empty = podCount === undefined ? t('not checked yet') : t('no Redis or Valkey pods');
-  const usual = topologies.length === 0 ? empty : (entry.context ?? '');
-  const description = problem ? localize(problem.what) : usual;
+function namespaceRow(
+  { id, name, entry, listError, podCount }: PodSurvey,
+  topologies: readonly TreeRow[],
+): TreeRow {
+  const emptyDescription = podCount === undefined ? t('not checked yet') : t('no Redis or Valkey pods');
+  const defaultDescription = topologies.length === 0 ? emptyDescription : (entry.context ?? '');
+  const description = listError ? localize(listError.what) : defaultDescription;
   return {
     id,
     view: {
       label: name,
       description,
-      level: problem ? 'error' : undefined,
+      level: listError ? 'error' : undefined,
       icon: 'symbol-namespace',
       tooltip: () =>
         markdownTable(name, [
           [t('Kubernetes context'), entry.context],
-          [t('State'), problem && failureSentence(problem)],
+          [t('State'), listError && failureSentence(listError)],
         ]),
       context: 'namespace dismissible',
       spoken: [name, t('Kubernetes namespace'), description].join(', '),
       open: true,
       container: true,
     },
-    children: problem ? topologies.map(unknown) : topologies,
+    children: listError ? topologies.map(withUnknownState) : topologies,
   };
 }
 
@@ -70,26 +73,26 @@ function namespaceRow({ id, name, entry, problem, podCount }: PodSurvey, topolog
  * VS Code shows the welcome text only if there are no rows. Backups take its place while the engine is ready: if they
  * left with the last topology, they would seem lost.
  */
-function onlyEngine(sessions: EngineSessions, addressed: readonly Row[]): readonly Row[] {
-  const { engine, saved: backups } = sessions.main.monitor.store;
+function singleEngineRows(sessions: EngineSessions, addressRows: readonly TreeRow[]): readonly TreeRow[] {
+  const { engine, backups } = sessions.main.monitor.store;
   const topologies = topologyRows(sessions, sessions.main);
   if (topologies.length === 0 && engine.kind !== 'ready') {
-    if (addressed.length === 0 || engine.kind !== 'unavailable') return addressed;
+    if (addressRows.length === 0 || engine.kind !== 'unavailable') return addressRows;
     // Whoever only watches addresses may not have Docker at all.
-    return [...addressed, engineLostRow(engine.name, engine.failure, 'off')];
+    return [...addressRows, engineLostRow(engine.name, engine.failure, 'off')];
   }
   const welcome = topologies.length === 0 && backups.length > 0 ? welcomeRows() : [];
-  const rows = [...topologies, ...addressed, ...welcome, ...savedDataRows(sessions.main.id, backups)];
+  const rows = [...topologies, ...addressRows, ...welcome, ...backupGroupRows(sessions.main.id, backups)];
   return engine.kind === 'unavailable' ? [engineLostRow(engine.name, engine.failure), ...rows] : rows;
 }
 
 /** The buttons of the welcome text, for when backups have taken its place. */
-const welcomeRows = (): Row[] => [
+const welcomeRows = (): TreeRow[] => [
   commandRow('redisTopologyLab.createTopology', t('Create Topology…'), 'add'),
   commandRow('redisTopologyLab.startExercise', t('Start Exercise…'), 'mortar-board'),
 ];
 
-const commandRow = (command: CommandId, title: string, icon: string): Row =>
+const commandRow = (command: CommandId, title: string, icon: string): TreeRow =>
   leafRow(`#${command}`, {
     label: title,
     icon,
@@ -98,15 +101,15 @@ const commandRow = (command: CommandId, title: string, icon: string): Row =>
     click: { command, title },
   });
 
-function topologyRows(sessions: EngineSessions, session: Session): readonly Row[] {
+function topologyRows(sessions: EngineSessions, session: Session): readonly TreeRow[] {
   const rows = sessions
     .topologiesOf(session)
-    .map((topology) => topologyRow(asShown(topology), session.diagnostics.of(topology.id)));
-  return session.monitor.store.engine.kind === 'unavailable' ? rows.map(unknown) : rows;
+    .map((topology) => topologyRow(toDisplaySnapshot(topology), session.diagnostics.findingsOf(topology.id)));
+  return session.monitor.store.engine.kind === 'unavailable' ? rows.map(withUnknownState) : rows;
 }
 
 /** Without its engine, a row keeps its place and says nothing about health, like its card in the dashboard. */
-function unknown({ id, view, children }: Row): Row {
+function withUnknownState({ id, view, children }: TreeRow): TreeRow {
   const description = t('unknown');
   return {
     id,
@@ -117,21 +120,21 @@ function unknown({ id, view, children }: Row): Row {
       tooltip: undefined,
       spoken: `${view.label}, ${description}`,
     },
-    children: children.map(unknown),
+    children: children.map(withUnknownState),
   };
 }
 
 /** The row of an engine with its topologies below; if the engine is not responding, it says why. */
-function engineRow(sessions: EngineSessions, session: EngineSession): Row {
-  const { id, name, asked, monitor } = session;
+function engineRow(sessions: EngineSessions, session: EngineSession): TreeRow {
+  const { id, name, requestedEngine, monitor } = session;
   const { store, endpoint } = monitor;
   const status = store.engine;
   // Topologies and backups of an engine that is shown twice appear only under its first row.
-  const doubled = sessions.topologiesOf(session).length < store.topologies.length;
+  const isDuplicate = sessions.topologiesOf(session).length < store.topologies.length;
   const topologies = topologyRows(sessions, session);
   const level =
     status.kind === 'unavailable' ? 'error' : status.kind === 'ready' ? undefined : ('pending' as const);
-  const description = describe(store, doubled, topologies.length);
+  const description = describeEngineStatus(store, isDuplicate, topologies.length);
   const label = name || t('the current engine');
   return {
     id,
@@ -147,33 +150,37 @@ function engineRow(sessions: EngineSessions, session: EngineSession): Row {
               [t('Address'), endpoint?.host],
               [t('Version'), status.kind === 'ready' ? status.version : undefined],
             ]),
-      context: ['engine', ...(asked === undefined ? [] : ['hideable'])].join(' '),
+      context: ['engine', ...(requestedEngine === undefined ? [] : ['hideable'])].join(' '),
       spoken: [label, ...(level ? [healthWord(level)] : []), description].join(', '),
       open: true,
       container: true,
     },
-    children: [...topologies, ...(doubled ? [] : savedDataRows(id, store.saved))],
+    children: [...topologies, ...(isDuplicate ? [] : backupGroupRows(id, store.backups))],
   };
 }
 
-function describe({ engine: status, listed }: Store, doubled: boolean, topologies: number): string {
+function describeEngineStatus(
+  { engine: status, listed }: Store,
+  isDuplicate: boolean,
+  topologyCount: number,
+): string {
   switch (status.kind) {
     case 'idle':
       return t('not connected yet');
     case 'connecting':
       return status.delay ? localize(status.delay) : t('connecting…');
     case 'unavailable':
-      return localize(withCause(status.failure));
+      return localize(describeWithCause(status.failure));
     case 'ready':
-      if (doubled) return t('same engine as above');
+      if (isDuplicate) return t('same engine as above');
       if (!listed) return t('looking for topologies…');
-      if (topologies === 0) return t('no topologies yet');
-      return topologies === 1 ? t('1 topology') : t('{0} topologies', topologies);
+      if (topologyCount === 0) return t('no topologies yet');
+      return topologyCount === 1 ? t('1 topology') : t('{0} topologies', topologyCount);
   }
 }
 
 /** Shown above the topologies while their engine is not responding, because their state may be stale. */
-function engineLostRow(engineName: string, failure: Failure, level: Level = 'error'): Row {
+function engineLostRow(engineName: string, failure: Failure, level: HealthLevel = 'error'): TreeRow {
   const description = localize(failure.what);
   return leafRow('#engine', {
     label: t('{0} is not responding', engineName),
@@ -186,40 +193,43 @@ function engineLostRow(engineName: string, failure: Failure, level: Level = 'err
 }
 
 /** The backups on an engine, in a group that is initially collapsed; no row if there are none. */
-function savedDataRows(sessionId: string, backups: readonly Backup[]): readonly Row[] {
+function backupGroupRows(sessionId: string, backups: readonly Backup[]): readonly TreeRow[] {
   if (backups.length === 0) return [];
   const view = { label: t('Backups'), description: String(backups.length), icon: 'archive', context: 'kept' };
-  const rows = backups.map((backup) => savedRow(sessionId, backup));
+  const rows = backups.map((backup) => backupRow(sessionId, backup));
   return [groupRow(`${sessionId}#saved`, view, rows)];
 }
 
-function savedRow(sessionId: string, backup: Backup): Row {
+function backupRow(sessionId: string, backup: Backup): TreeRow {
   const source = localize(backupOrigin(backup));
   const keys = formatCount(totalKeys(backup));
   const description = backup.name === source ? t('{0} keys', keys) : t('of {0} · {1} keys', source, keys);
-  const at = new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' });
-  return leafRow(savedRowId(sessionId, backup.id), {
+  const savedAt = new Date(backup.at).toLocaleString(env.language, {
+    dateStyle: 'medium',
+    timeStyle: 'medium',
+  });
+  return leafRow(backupRowId(sessionId, backup.id), {
     label: backup.name,
     description,
     icon: 'database',
     tooltip: () =>
       markdownTable(backup.name, [
         [t('Topology'), source],
-        [t('Saved'), at],
+        [t('Saved'), savedAt],
         [t('Server'), backup.server],
         [t('Size'), formatBytes(totalBytes(backup))],
       ]),
     context: 'saved',
     click: { command: 'redisTopologyLab.compareBackup', title: t('Compare with Backup…') },
-    spoken: [backup.name, description, at].join(', '),
+    spoken: [backup.name, description, savedAt].join(', '),
   });
 }
 
-export const savedRowId = (sessionId: string, savedId: string): string => `${sessionId}#saved/${savedId}`;
+export const backupRowId = (sessionId: string, backupId: string): string => `${sessionId}#saved/${backupId}`;
 
 /** The backups that a command was invoked on: all selected rows, or the clicked one. */
 export function backupIdsOf(args: readonly unknown[]): readonly string[] {
-  const [on, selected] = args;
-  const rows: readonly unknown[] = Array.isArray(selected) && selected.length > 0 ? selected : [on];
+  const [clicked, selected] = args;
+  const rows: readonly unknown[] = Array.isArray(selected) && selected.length > 0 ? selected : [clicked];
   return rows.flatMap((row) => (typeof row === 'string' ? (/#saved\/(.+)$/.exec(row)?.[1] ?? []) : []));
 }

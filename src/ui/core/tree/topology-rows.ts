@@ -1,50 +1,50 @@
 import {
+  type DisplayRole,
   discoveredCapabilities,
   isStopped,
   nodeCapabilities,
-  type ShownRole,
   topologyCapabilities,
 } from '../../../core/model/capabilities';
 import { ownSlots } from '../../../core/model/cluster-facts';
-import { openStep } from '../../../core/model/exercise-steps';
+import { currentStepIndex } from '../../../core/model/exercise-steps';
 import { shortId } from '../../../core/model/format';
 import {
-  describeInRow,
   describeMembers,
   describeNode,
+  describeNodeInRow,
   describeTopologyInRow,
 } from '../../../core/model/health/describe';
-import { explainNode } from '../../../core/model/health/explained';
+import { explainNodeSymptom } from '../../../core/model/health/explained';
 import { nodeHealth } from '../../../core/model/health/node-health';
 import { reportsMasterDown } from '../../../core/model/health/outage';
 import {
-  astrayKey,
-  drawnStructure,
+  displayStructure,
+  orphanShardKey,
   type ReplicaChain,
   replicaChains,
 } from '../../../core/model/health/replica-chains';
 import {
   awaitsMaster,
-  shownNodeHealth,
-  shownOutage,
-  shownState,
+  displayNodeHealth,
+  displayOutage,
+  displayStateOf,
 } from '../../../core/model/health/shown-state';
-import { isCutOff, splitOf } from '../../../core/model/health/sides';
+import { isOnCutOffSide, observedPartitionOf } from '../../../core/model/health/sides';
 import { levelWithFindings, needsRepair } from '../../../core/model/health/topology-health';
-import { nameWithin } from '../../../core/model/node-names';
+import { shortNodeName } from '../../../core/model/node-names';
 import { type Finding, repairableFindings } from '../../../core/model/rules/rule';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type {
+  HealthLevel,
   IntendedRole,
   JoiningNode,
-  Level,
   NodeSnapshot,
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { joinTexts, type Text, text } from '../../../core/model/text';
 import {
-  addressOf,
+  nodeAddressOf,
   observedRole,
   requiresClientCertificates,
   type Shard,
@@ -78,7 +78,7 @@ interface RowView {
   readonly label: string;
   readonly description?: string;
   /** Undefined for groups, which have no health of their own. */
-  readonly level?: Level;
+  readonly level?: HealthLevel;
   /** Markdown; text from servers and engines is escaped. It is worked out when the mouse rests on the row. */
   readonly tooltip?: () => string;
   /** The row's type and possible actions, as words that the manifest's when clauses match. */
@@ -100,14 +100,14 @@ interface RowView {
  * row that gets its first children is the exception: the tree gives it a new item, so that it opens.) Commands receive
  * the id: for topologies and nodes it is their own.
  */
-export interface Row {
+export interface TreeRow {
   readonly id: string;
   readonly view: RowView;
-  readonly children: readonly Row[];
+  readonly children: readonly TreeRow[];
 }
 
 /** A row that never has others below it. */
-export const leafRow = (id: string, view: Omit<RowView, 'open'>): Row => ({
+export const leafRow = (id: string, view: Omit<RowView, 'open'>): TreeRow => ({
   id,
   view: { ...view, open: false },
   children: [],
@@ -122,19 +122,21 @@ function withFindings(tooltip: string, findings: readonly Finding[]): string {
 }
 
 /** Adds the findings of nodes to their rows: to icon, description, tooltip and screen reader label. */
-function decorated(row: Row, findings: readonly Finding[]): Row {
+function decorateWithFindings(row: TreeRow, findings: readonly Finding[]): TreeRow {
   if (findings.length === 0) return row;
-  const mine = findings.filter((f) => f.nodes.includes(row.id));
-  const children = row.children.map((child) => decorated(child, findings));
-  if (mine.length === 0) return { ...row, children };
-  const said = mine.map((f) => localize(f.what));
+  const rowFindings = findings.filter((f) => f.nodes.includes(row.id));
+  const children = row.children.map((child) => decorateWithFindings(child, findings));
+  if (rowFindings.length === 0) return { ...row, children };
+  const messages = rowFindings.map((f) => localize(f.what));
   const related = findings.filter((f) =>
-    mine.some((own) => own === f || own.causedBy === f.id || own.id === f.causedBy),
+    rowFindings.some(
+      (rowFinding) => rowFinding === f || rowFinding.causedBy === f.id || rowFinding.id === f.causedBy,
+    ),
   );
-  const brief = mine.find((f) => f.brief)?.brief;
+  const brief = rowFindings.find((f) => f.brief)?.brief;
   const { view } = row;
-  const own = view.level ?? 'ok';
-  const level = levelWithFindings(row.id, own, mine);
+  const baseLevel = view.level ?? 'ok';
+  const level = levelWithFindings(row.id, baseLevel, rowFindings);
   return {
     ...row,
     view: {
@@ -142,13 +144,16 @@ function decorated(row: Row, findings: readonly Finding[]): Row {
       level,
       description: brief ? localize(brief) : view.description,
       tooltip: () => withFindings(view.tooltip?.() ?? '', related),
-      spoken: [view.spoken.replace(`, ${healthWord(own)},`, `, ${healthWord(level)},`), ...said].join(', '),
+      spoken: [
+        view.spoken.replace(`, ${healthWord(baseLevel)},`, `, ${healthWord(level)},`),
+        ...messages,
+      ].join(', '),
     },
     children,
   };
 }
 
-const HEALTH_WORDS: Readonly<Record<Level, Text>> = {
+const HEALTH_WORDS: Readonly<Record<HealthLevel, Text>> = {
   ok: text('healthy'),
   warning: text('needs attention'),
   error: text('has errors'),
@@ -157,19 +162,19 @@ const HEALTH_WORDS: Readonly<Record<Level, Text>> = {
 };
 
 /** A health level in words, for those who cannot see the icon. */
-export const healthWord = (level: Level): string => localize(HEALTH_WORDS[level]);
+export const healthWord = (level: HealthLevel): string => localize(HEALTH_WORDS[level]);
 
 /** An exercise waits for the learner, whereas a spinner would tell the learner to wait. */
-export const exerciseIcon = (level: Level, topology: TopologySnapshot): { readonly icon?: string } =>
-  level === 'pending' && openStep(topology) !== undefined ? { icon: 'mortar-board' } : {};
+export const exerciseIcon = (level: HealthLevel, topology: TopologySnapshot): { readonly icon?: string } =>
+  level === 'pending' && currentStepIndex(topology) !== undefined ? { icon: 'mortar-board' } : {};
 
 /** A node that is not a member yet: it is being added, or its addition was interrupted. */
-function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
+function joiningRow(node: JoiningNode, topology: TopologySnapshot): TreeRow {
   const abandoned = node.state === 'abandoned';
   const level = abandoned ? 'warning' : 'pending';
   const description = abandoned ? t('not fully added') : t('being added');
   return leafRow(node.id, {
-    label: nameWithin(node, topology),
+    label: shortNodeName(node, topology),
     description,
     level,
     context: abandoned ? 'joining abandoned leavable' : 'joining',
@@ -177,7 +182,7 @@ function joiningRow(node: JoiningNode, topology: TopologySnapshot): Row {
   });
 }
 
-const isUnasked = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
+const isNotQueried = ({ answer }: NodeSnapshot): boolean => answer.kind === 'notAsked';
 
 /** The keyboard stays in the tree, to go on to the next node. */
 const inspectClick = (): RowView['click'] => ({
@@ -188,36 +193,39 @@ const inspectClick = (): RowView['click'] => ({
 
 /** The row of a node; `kind` is the first word of its context value. */
 function nodeRow(
-  kind: ShownRole,
+  kind: DisplayRole,
   node: NodeSnapshot,
   topology: TopologySnapshot,
-  children: readonly Row[] = [],
-): Row {
-  const explained = explainNode(node, topology);
+  children: readonly TreeRow[] = [],
+): TreeRow {
+  const explanation = explainNodeSymptom(node, topology);
   // The lag of a healthy replica is not drawn, and would have its row sent again after every write.
-  const whole = localize(explained ?? describeNode(node, topology, { withLag: false }));
-  const mark = isCutOff(node, splitOf(topology)) ? text('cut off') : undefined;
-  const short = explained ?? joinTexts([describeInRow(node) ?? [], mark ?? []].flat(), ' · ');
-  const can = nodeCapabilities(kind, node, topology);
-  const { level } = shownNodeHealth(node, topology);
+  const fullDescription = localize(explanation ?? describeNode(node, topology, { withLag: false }));
+  const cutOffLabel = isOnCutOffSide(node, observedPartitionOf(topology)) ? text('cut off') : undefined;
+  const shortDescription =
+    explanation ?? joinTexts([describeNodeInRow(node) ?? [], cutOffLabel ?? []].flat(), ' · ');
+  const capabilities = nodeCapabilities(kind, node, topology);
+  const { level } = displayNodeHealth(node, topology);
   return {
     id: node.id,
     view: {
-      label: nameWithin(node, topology),
+      label: shortNodeName(node, topology),
       // Side bars are narrow; the full text is in the tooltip.
-      description: short && localize(short),
+      description: shortDescription && localize(shortDescription),
       level,
-      ...(!explained && exerciseIcon(level, topology)),
-      ...(isUnasked(node) && { icon: 'question' }),
+      ...(!explanation && exerciseIcon(level, topology)),
+      ...(isNotQueried(node) && { icon: 'question' }),
       tooltip: () => nodeTooltip(node, topology),
-      context: can.join(' '),
+      context: capabilities.join(' '),
       spoken: [
         node.name,
-        isUnasked(node) ? t('unknown') : healthWord(explained ? level : nodeHealth(node, topology).level),
-        whole,
+        isNotQueried(node)
+          ? t('unknown')
+          : healthWord(explanation ? level : nodeHealth(node, topology).level),
+        fullDescription,
       ].join(', '),
       open: true,
-      ...(can.includes('inspectable') && { click: inspectClick() }),
+      ...(capabilities.includes('inspectable') && { click: inspectClick() }),
     },
     children,
   };
@@ -231,16 +239,16 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
   const { container, pod, answer } = node;
   const server = 'server' in answer ? answer.server : undefined;
   const role = observedRole(node);
-  const { level, sentence } = shownNodeHealth(node, topology);
+  const { level, sentence } = displayNodeHealth(node, topology);
   return markdownTable(node.name, [
     [t('State'), level === 'ok' && role === 'master' ? healthWord(level) : localize(sentence)],
-    [t('Role'), role ? localize(ROLE_WORDS[role]) : unknownRole(node, topology)],
+    [t('Role'), role ? localize(ROLE_WORDS[role]) : describeUnknownRole(node, topology)],
     [t('Slots'), formatSlots(ownSlots(node), MAX_RANGES)],
     [t('Pod'), pod && t('{0}, restarts: {1}', pod.status, pod.restartCount)],
     [t('Container'), container?.name ?? pod?.container],
     [t('Container id'), container && shortId(container.id)],
     [t('Machine'), container?.machine ?? pod?.machine],
-    [container ? t('Container address') : t('Address'), addressOf(node)],
+    [container ? t('Container address') : t('Address'), nodeAddressOf(node)],
     [
       t('Published port'),
       // Engines report published ports only while the container is running.
@@ -254,15 +262,16 @@ function nodeTooltip(node: NodeSnapshot, topology: TopologySnapshot): string {
 }
 
 /** The role that a data node was created with says nothing after a failover. */
-function unknownRole({ intended, container }: NodeSnapshot, { origin }: TopologySnapshot): string {
+function describeUnknownRole({ intended, container }: NodeSnapshot, { origin }: TopologySnapshot): string {
   if (origin === 'created' && intended === 'sentinel') return localize(ROLE_WORDS[intended]);
   return container?.state === 'exited' ? t('no role while stopped') : t('unknown');
 }
 
 /** The replicas of a shard, and its data nodes whose role is unknown. */
-function replicaRows(shard: Shard, topology: TopologySnapshot): Row[] {
-  const row = ({ node, below }: ReplicaChain): Row => nodeRow('replica', node, topology, below.map(row));
-  return replicaChains(shard, topology).map(row);
+function replicaRows(shard: Shard, topology: TopologySnapshot): TreeRow[] {
+  const toRow = ({ node, subReplicas }: ReplicaChain): TreeRow =>
+    nodeRow('replica', node, topology, subReplicas.map(toRow));
+  return replicaChains(shard, topology).map(toRow);
 }
 
 const ROLE_WORDS: Readonly<Record<IntendedRole, Text>> = {
@@ -272,44 +281,57 @@ const ROLE_WORDS: Readonly<Record<IntendedRole, Text>> = {
 };
 
 /** How many sentinels agree on the master, or that it is down. */
-function agreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
+function describeAgreement(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): string {
   if (sentinels.every(({ container }) => container?.state === 'exited')) return t('stopped');
-  const lost = shownOutage(topology)?.lost;
-  const reporting = sentinels.filter(reportsMasterDown).length;
-  if (lost && reporting > 0)
-    return t('{0} of {1} report that {2} is down', reporting, sentinels.length, nameWithin(lost, topology));
-  const agreeing = sentinels.filter((node) => nodeHealth(node, topology).level === 'ok').length;
-  const unasked = sentinels.filter(isUnasked).length;
-  return unasked === 0
-    ? t('{0} of {1} agree', agreeing, sentinels.length)
-    : t('agreeing: {0}, not queried: {1}', agreeing, unasked);
+  const lostMaster = displayOutage(topology)?.lostMaster;
+  const reportingCount = sentinels.filter(reportsMasterDown).length;
+  if (lostMaster && reportingCount > 0)
+    return t(
+      '{0} of {1} report that {2} is down',
+      reportingCount,
+      sentinels.length,
+      shortNodeName(lostMaster, topology),
+    );
+  const agreeingCount = sentinels.filter((node) => nodeHealth(node, topology).level === 'ok').length;
+  const notQueriedCount = sentinels.filter(isNotQueried).length;
+  return notQueriedCount === 0
+    ? t('{0} of {1} agree', agreeingCount, sentinels.length)
+    : t('agreeing: {0}, not queried: {1}', agreeingCount, notQueriedCount);
 }
 
 /** A row that only holds others, and is initially collapsed. */
 export const groupRow = (
   id: string,
   view: Pick<RowView, 'label' | 'description' | 'context' | 'icon'>,
-  children: readonly Row[],
-): Row => ({ id, view: { ...view, spoken: `${view.label}, ${view.description}`, open: false }, children });
+  children: readonly TreeRow[],
+): TreeRow => ({
+  id,
+  view: { ...view, spoken: `${view.label}, ${view.description}`, open: false },
+  children,
+});
 
-function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): Row {
-  const view = { label: t('sentinels'), description: agreement(sentinels, topology), context: 'sentinels' };
+function sentinelsRow(sentinels: readonly NodeSnapshot[], topology: TopologySnapshot): TreeRow {
+  const view = {
+    label: t('sentinels'),
+    description: describeAgreement(sentinels, topology),
+    context: 'sentinels',
+  };
   const rows = sentinels.map((node) => nodeRow('sentinel', node, topology));
   return groupRow(`${topology.id}#sentinels`, view, rows);
 }
 
 /** None of its nodes was asked, so one of them may well be a master that responds. */
-const isUnknown = ({ master, replicas }: Shard): boolean =>
-  !master && replicas.every((node) => isUnasked(node) || node.answer.kind === 'pending');
+const isShardUnknown = ({ master, replicas }: Shard): boolean =>
+  !master && replicas.every((node) => isNotQueried(node) || node.answer.kind === 'pending');
 
 /** A master with its replicas below it, or a shard's nodes if none of them responds as master. */
-function shardRow(shard: Shard, topology: TopologySnapshot): Row {
+function shardRow(shard: Shard, topology: TopologySnapshot): TreeRow {
   const replicas = replicaRows(shard, topology);
   if (shard.master) return nodeRow('master', shard.master, topology, replicas);
-  const heir = shownOutage(topology)?.heir;
+  const successor = displayOutage(topology)?.heir;
   const label = topology.shape === 'cluster' ? t('Shard without a master') : t('No master is responding');
   // If all nodes are stopped, no response is expected, and the rows below say so.
-  const stopped = shard.replicas.every((node) => shownNodeHealth(node, topology).level === 'off');
+  const stopped = shard.replicas.every((node) => displayNodeHealth(node, topology).level === 'off');
   return {
     id: `${topology.id}#${shard.key}`,
     view: {
@@ -319,47 +341,50 @@ function shardRow(shard: Shard, topology: TopologySnapshot): Row {
       spoken: label,
       open: true,
     },
-    children: replicas.map((row) => (row.id === heir?.id ? takingOver(row) : row)),
+    children: replicas.map((row) => (row.id === successor?.id ? markAsTakingOver(row) : row)),
   };
 }
 
-function takingOver(row: Row): Row {
+function markAsTakingOver(row: TreeRow): TreeRow {
   const description = t('taking over');
   return { ...row, view: { ...row.view, description, spoken: `${row.view.spoken}, ${description}` } };
 }
 
 /** A topology with everything in it, including its findings. */
-export function topologyRow(topology: TopologySnapshot, found: readonly Finding[] = []): Row {
-  const state = shownState(topology, found);
+export function topologyRow(topology: TopologySnapshot, allFindings: readonly Finding[] = []): TreeRow {
+  const state = displayStateOf(topology, allFindings);
   const { findings, doing } = state;
   const { level, sentence } = state.health;
   const shape = localize(describeMembers(topology));
   const health = localize(sentence);
-  const can = topologyCapabilities(topology);
+  const capabilities = topologyCapabilities(topology);
   const { temporary } = topology;
-  const marks = temporary ? [localize(temporaryLabel(temporary))] : [];
+  const temporaryLabels = temporary ? [localize(temporaryLabel(temporary))] : [];
   return {
     id: topology.id,
     view: {
       label: topology.name,
-      description: [...marks, localize(describeTopologyInRow(topology, level, findings, doing))].join(' · '),
+      description: [
+        ...temporaryLabels,
+        localize(describeTopologyInRow(topology, level, findings, doing)),
+      ].join(' · '),
       level,
       ...(!doing && exerciseIcon(level, topology)),
       tooltip: () => withFindings(topologyTooltip(topology, health, shape), findings),
       context: [
         'topology',
         topology.shape,
-        ...can,
-        ...foundWords(topology),
+        ...capabilities,
+        ...discoveredCapabilitiesOfNodes(topology),
         ...(!isReadOnly(topology) && repairableFindings(findings).length > 0 ? ['repairable'] : []),
         ...(needsRepair(topology, findings) ? ['broken'] : []),
       ].join(' '),
-      spoken: [topology.name, ...marks, shape, healthWord(level), health].join(', '),
+      spoken: [topology.name, ...temporaryLabels, shape, healthWord(level), health].join(', '),
       open: true,
       container: true,
       click: { command: 'redisTopologyLab.openDashboard', title: t('Open Dashboard') },
     },
-    children: rowsBeneath(topology).map((row) => decorated(row, findings)),
+    children: topologyChildRows(topology).map((row) => decorateWithFindings(row, findings)),
   };
 }
 
@@ -372,24 +397,25 @@ function topologyTooltip(topology: TopologySnapshot, health: string, shape: stri
     [t('Temporary'), temporary && localize(temporaryWarning(temporary))],
     [t('Image'), [...images].join(', ')],
     [t('Created by'), origin === 'discovered' ? t('someone else; discovered on this engine') : undefined],
-    [t('TLS'), tlsWords(topology)],
+    [t('TLS'), describeTls(topology)],
     [t('Network'), nodes.find((node) => node.container?.networkName)?.container?.networkName],
   ]);
 }
 
 /** Empty until the nodes have first been queried: their roles decide where they appear, and rows would jump. */
-function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
-  const unasked = topology.nodes.filter((node) => node.answer.kind === 'pending');
+function topologyChildRows(topology: TopologySnapshot): readonly TreeRow[] {
+  const pendingNodes = topology.nodes.filter((node) => node.answer.kind === 'pending');
   const running = topology.nodes.filter((node) =>
-    node.container ? node.container.state === 'running' : !isUnasked(node),
+    node.container ? node.container.state === 'running' : !isNotQueried(node),
   );
-  if (topology.state === 'creating' || (unasked.length > 0 && unasked.length >= running.length)) return [];
-  const { shards, sentinels } = drawnStructure(topology);
+  if (topology.state === 'creating' || (pendingNodes.length > 0 && pendingNodes.length >= running.length))
+    return [];
+  const { shards, sentinels } = displayStructure(topology);
   return [
     ...shards.flatMap((shard) =>
-      isUnknown(shard) ||
+      isShardUnknown(shard) ||
       isStopped(topology) ||
-      shard.key === astrayKey(topology) ||
+      shard.key === orphanShardKey(topology) ||
       (!shard.master && awaitsMaster(shard, topology))
         ? replicaRows(shard, topology)
         : shardRow(shard, topology),
@@ -403,13 +429,13 @@ function rowsBeneath(topology: TopologySnapshot): readonly Row[] {
  * Topologies created with TLS accept nothing else. Discovered ones may also accept connections without TLS, which this
  * extension does not use then.
  */
-function tlsWords(topology: TopologySnapshot): string | undefined {
+function describeTls(topology: TopologySnapshot): string | undefined {
   if (requiresClientCertificates(topology)) return t('with client certificates');
   if (!usesTls(topology)) return undefined;
   return topology.spec?.tls ? t('required') : t('server certificate only');
 }
 
 /** The actions that at least one node offers because it was discovered, not created here. */
-function foundWords(topology: TopologySnapshot): ReadonlySet<string> {
+function discoveredCapabilitiesOfNodes(topology: TopologySnapshot): ReadonlySet<string> {
   return new Set(topology.nodes.flatMap((node) => discoveredCapabilities(node, topology)));
 }

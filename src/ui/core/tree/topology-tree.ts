@@ -9,59 +9,61 @@ import {
   TreeItem,
   TreeItemCollapsibleState,
 } from 'vscode';
-import type { Level } from '../../../core/model/snapshot';
+import type { HealthLevel } from '../../../core/model/snapshot';
 import type { EngineSessions } from '../../../core/monitor/engine-sessions';
-import { RowClicks } from './row-clicks';
+import { RowClickCommands } from './row-clicks';
 import { formerElement, formerItemId, RowLoader } from './row-loader';
 import { topRows } from './top-rows';
-import type { Row } from './topology-rows';
+import type { TreeRow } from './topology-rows';
 
 /** One event, such as a kill, is reported in several changes that follow each other at once. ms */
-const GATHER_MS = 10;
+const UPDATE_DELAY_MS = 10;
 
 /**
  * VS Code passes a change on at once only if none came in the 200 ms before it. Otherwise it waits for such a pause, which
  * steady changes would never leave (`extHostTreeViews.ts`). ms
  */
-const PAUSE_MS = 210;
+const MIN_UPDATE_INTERVAL_MS = 210;
 
 /** A size as `formatBytes` writes it. */
-const SIZE = /\b\d[\d.,]* [KMGT]?B\b/g;
+const BYTE_SIZE_PATTERN = /\b\d[\d.,]* [KMGT]?B\b/g;
 
 /**
  * All rows below a row are drawn again with it. So such a row is not sent for a size that is only spoken, such as a
  * replica's lag, which differs at every look.
  */
-const looks = ({ view, children }: Row): string =>
-  JSON.stringify(children.length === 0 ? view : { ...view, spoken: view.spoken.replace(SIZE, '') });
+const appearanceKey = ({ view, children }: TreeRow): string =>
+  JSON.stringify(
+    children.length === 0 ? view : { ...view, spoken: view.spoken.replace(BYTE_SIZE_PATTERN, '') },
+  );
 
 /** The rows for the engines' stores, by id. Tells VS Code only about rows that changed. */
 export class TopologyTree implements TreeDataProvider<string>, Disposable {
-  readonly #changes = new EventEmitter<string[] | undefined>();
-  readonly onDidChangeTreeData = this.#changes.event;
-  readonly #displaced = new EventEmitter<readonly string[]>();
+  readonly #changeEmitter = new EventEmitter<string[] | undefined>();
+  readonly onDidChangeTreeData = this.#changeEmitter.event;
+  readonly #displaceEmitter = new EventEmitter<readonly string[]>();
   /**
    * Rows that VS Code may deselect. One that got its first children is a new row to it. One that moved to another
    * parent can be missing for a moment: VS Code asks for one level at a time, and the move may fall between two levels.
    */
-  readonly onDidDisplaceRows = this.#displaced.event;
+  readonly onDidDisplaceRows = this.#displaceEmitter.event;
   readonly #sessions: EngineSessions;
-  readonly #parts: Disposable;
-  #top: readonly Row[] = [];
-  #rows: ReadonlyMap<string, Row> = new Map();
-  #parentOf = new Map<string, string>();
+  readonly #disposables: Disposable;
+  #topRows: readonly TreeRow[] = [];
+  #rows: ReadonlyMap<string, TreeRow> = new Map();
+  #parentIds = new Map<string, string>();
   /**
    * Ids for VS Code of rows that got their first children, latest first. It only expands rows that are new to it, and a request to
    * expand one (`reveal`) is silently dropped if the tree changes again meanwhile.
    */
   readonly #itemIds = new Map<string, readonly string[]>();
   /** Earlier item ids, by the childless row that carries them. The window never asks for that row's children. */
-  readonly #formers = new Map<string, readonly string[]>();
+  readonly #formerElements = new Map<string, readonly string[]>();
   readonly #loader: RowLoader;
-  readonly #clicks = new RowClicks((id) => this.#click(id));
+  readonly #clicks = new RowClickCommands((id) => this.#onRowClick(id));
   /** The tooltips that VS Code has asked for. It keeps each until its row is sent again. */
   readonly #tooltips = new Map<string, string>();
-  #updates = 0;
+  #updateCount = 0;
   #isStale = false;
   /** Set from a change until the pause after it has ended. */
   #timer: NodeJS.Timeout | undefined;
@@ -71,25 +73,25 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   constructor(sessions: EngineSessions, reveal: (element: string) => PromiseLike<void>) {
     this.#sessions = sessions;
     this.#loader = new RowLoader(reveal);
-    this.#setTop(topRows(sessions));
-    const soon = () => this.#soon();
-    this.#parts = Disposable.from(
+    this.#setTopRows(topRows(sessions));
+    const scheduleUpdate = () => this.#scheduleUpdate();
+    this.#disposables = Disposable.from(
       this.#clicks,
-      { dispose: sessions.subscribe(soon) },
-      sessions.eachShown(({ diagnostics }) => ({ dispose: diagnostics.onChange(soon) })),
+      { dispose: sessions.subscribe(scheduleUpdate) },
+      sessions.attachToAll(({ diagnostics }) => ({ dispose: diagnostics.onChange(scheduleUpdate) })),
     );
   }
 
   getChildren(id?: string): string[] {
-    if (id === undefined) return this.#top.map((row) => row.id);
-    const formers = this.#loader.isLoading ? this.#formers.get(id) : undefined;
-    return [...(formers ?? this.#rows.get(id)?.children.map((row) => row.id) ?? [])];
+    if (id === undefined) return this.#topRows.map((row) => row.id);
+    const formerElements = this.#loader.isLoading ? this.#formerElements.get(id) : undefined;
+    return [...(formerElements ?? this.#rows.get(id)?.children.map((row) => row.id) ?? [])];
   }
 
   getTreeItem(id: string): TreeItem {
     this.#loader.endProbe(id);
-    const former = formerItemId(id);
-    if (former !== undefined) return { id: former, label: '' };
+    const formerId = formerItemId(id);
+    if (formerId !== undefined) return { id: formerId, label: '' };
     const row = this.#rows.get(id);
     // The row has been removed; VS Code was told, but had already asked for it.
     if (!row) return new TreeItem('');
@@ -109,56 +111,56 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
   }
 
   getParent(id: string): string | Promise<string> | undefined {
-    return this.#loader.parentOf(id) ?? this.#parentOf.get(id);
+    return this.#loader.parentOf(id) ?? this.#parentIds.get(id);
   }
 
   dispose(): void {
     this.#isDisposed = true;
-    this.#parts.dispose();
+    this.#disposables.dispose();
     clearTimeout(this.#timer);
-    this.#changes.dispose();
-    this.#displaced.dispose();
+    this.#changeEmitter.dispose();
+    this.#displaceEmitter.dispose();
   }
 
-  async #click(id: string): Promise<void> {
+  async #onRowClick(id: string): Promise<void> {
     const click = this.#rows.get(id)?.view.click;
     if (click) await commands.executeCommand(click.command, id, ...(click.options ? [click.options] : []));
   }
 
-  #soon(): void {
+  #scheduleUpdate(): void {
     this.#isStale = true;
-    this.#timer ??= setTimeout(() => void this.#catchUp(), GATHER_MS);
+    this.#timer ??= setTimeout(() => void this.#updateIfStale(), UPDATE_DELAY_MS);
   }
 
-  async #catchUp(): Promise<void> {
-    if (this.#isStale) await this.#loader.idle();
+  async #updateIfStale(): Promise<void> {
+    if (this.#isStale) await this.#loader.waitUntilIdle();
     this.#timer = undefined;
     if (this.#isStale && !this.#isDisposed) this.#update();
   }
 
   #update(): void {
     this.#isStale = false;
-    const top = this.#top;
-    const rows = this.#rows;
-    const parentOf = this.#parentOf;
-    this.#setTop(topRows(this.#sessions));
-    const parents = newParents(rows, this.#rows.values());
-    this.#updates++;
+    const previousTopRows = this.#topRows;
+    const previousRows = this.#rows;
+    const previousParentIds = this.#parentIds;
+    this.#setTopRows(topRows(this.#sessions));
+    const newParentIds = findNewParents(previousRows, this.#rows.values());
+    this.#updateCount++;
     for (const id of this.#itemIds.keys()) if (!this.#rows.has(id)) this.#itemIds.delete(id);
-    for (const id of parents)
-      this.#itemIds.set(id, [`${id}#${this.#updates}`, ...(this.#itemIds.get(id) ?? [id])]);
-    this.#placeFormers();
-    this.#send(treeDifference(top, this.#top));
-    const moved = [...parentOf.keys()].filter(
-      (id) => this.#rows.has(id) && this.#parentOf.get(id) !== parentOf.get(id),
+    for (const id of newParentIds)
+      this.#itemIds.set(id, [`${id}#${this.#updateCount}`, ...(this.#itemIds.get(id) ?? [id])]);
+    this.#attachFormerElements();
+    this.#send(treeDifference(previousTopRows, this.#topRows));
+    const moved = [...previousParentIds.keys()].filter(
+      (id) => this.#rows.has(id) && this.#parentIds.get(id) !== previousParentIds.get(id),
     );
-    const displaced = [...parents, ...moved];
-    if (displaced.length > 0) this.#displaced.fire(displaced);
+    const displaced = [...newParentIds, ...moved];
+    if (displaced.length > 0) this.#displaceEmitter.fire(displaced);
   }
 
-  #send(difference: Difference): void {
-    const outdated = [...this.#tooltips].flatMap(([id, shown]) =>
-      this.#rows.get(id)?.view.tooltip?.() === shown ? [] : id,
+  #send(difference: TreeDifference): void {
+    const outdated = [...this.#tooltips].flatMap(([id, cachedTooltip]) =>
+      this.#rows.get(id)?.view.tooltip?.() === cachedTooltip ? [] : id,
     );
     for (const id of outdated) this.#tooltips.delete(id);
     const ids =
@@ -166,80 +168,82 @@ export class TopologyTree implements TreeDataProvider<string>, Disposable {
         ? undefined
         : [...new Set([...difference, ...outdated.filter((id) => this.#rows.has(id))])];
     if (ids?.length === 0) return;
-    const below = [...this.#rows.values()].map(({ children }) => children[0]?.id);
-    const formers = [...this.#formers.values()].map(([first]) => first);
-    const firsts = [this.#top[0]?.id, ...below, ...formers].filter((id) => id !== undefined);
-    void this.#loader.send(() => this.#changes.fire(ids), firsts);
+    const firstChildIds = [...this.#rows.values()].map(({ children }) => children[0]?.id);
+    const firstFormerElements = [...this.#formerElements.values()].map(([first]) => first);
+    const elementsToReload = [this.#topRows[0]?.id, ...firstChildIds, ...firstFormerElements].filter(
+      (id) => id !== undefined,
+    );
+    void this.#loader.send(() => this.#changeEmitter.fire(ids), elementsToReload);
     // Started after VS Code's own timer, so that it also ends after it on a busy machine.
-    this.#timer = setTimeout(() => void this.#catchUp(), PAUSE_MS);
+    this.#timer = setTimeout(() => void this.#updateIfStale(), MIN_UPDATE_INTERVAL_MS);
   }
 
   /** They stay below their own top-level row, which is sent whenever they or their carrier change. */
-  #placeFormers(): void {
-    this.#formers.clear();
-    for (const top of this.#top) {
-      const rows = flatten(top);
-      const carrier = rows.find(({ view, children }) => children.length === 0 && !view.container);
-      if (!carrier) continue;
-      const formers = rows.flatMap(({ id }) =>
+  #attachFormerElements(): void {
+    this.#formerElements.clear();
+    for (const topRow of this.#topRows) {
+      const rows = flattenRows(topRow);
+      const carrierRow = rows.find(({ view, children }) => children.length === 0 && !view.container);
+      if (!carrierRow) continue;
+      const formerElements = rows.flatMap(({ id }) =>
         (this.#itemIds.get(id) ?? []).slice(1).map((itemId) => formerElement(id, itemId)),
       );
-      this.#formers.set(carrier.id, formers);
-      for (const former of formers) this.#parentOf.set(former, carrier.id);
+      this.#formerElements.set(carrierRow.id, formerElements);
+      for (const element of formerElements) this.#parentIds.set(element, carrierRow.id);
     }
   }
 
-  #setTop(top: readonly Row[]): void {
-    const rows = top.flatMap(flatten);
-    this.#top = top;
+  #setTopRows(rootRows: readonly TreeRow[]): void {
+    const rows = rootRows.flatMap(flattenRows);
+    this.#topRows = rootRows;
     this.#rows = new Map(rows.map((row) => [row.id, row]));
-    this.#parentOf = new Map(rows.flatMap(({ id, children }) => children.map((child) => [child.id, id])));
+    this.#parentIds = new Map(rows.flatMap(({ id, children }) => children.map((child) => [child.id, id])));
   }
 }
 
-const flatten = (row: Row): Row[] => [row, ...row.children.flatMap(flatten)];
+const flattenRows = (row: TreeRow): TreeRow[] => [row, ...row.children.flatMap(flattenRows)];
 
 /** What has to be redrawn: everything, or certain rows including those below them. */
-type Difference = 'all' | readonly string[];
+type TreeDifference = 'all' | readonly string[];
 
 /**
  * Compares two states of the tree. Rows whose looks changed are listed themselves. Where rows were added, removed or
  * moved, the top-level row above them is listed instead: VS Code holds the old rows while it fetches the new ones, and
  * cannot have the same id under two parents.
  */
-export function treeDifference(before: readonly Row[], after: readonly Row[]): Difference {
+export function treeDifference(before: readonly TreeRow[], after: readonly TreeRow[]): TreeDifference {
   if (before.map((row) => row.id).join('\n') !== after.map((row) => row.id).join('\n')) return 'all';
-  return after.flatMap((row, place) => {
-    const old = before[place];
-    if (!old || outline(old) !== outline(row)) return [row.id];
-    return differingLooks(old, row);
+  return after.flatMap((row, index) => {
+    const previous = before[index];
+    if (!previous || structureKey(previous) !== structureKey(row)) return [row.id];
+    return changedRowIds(previous, row);
   });
 }
 
-function outline(row: Row): string {
-  return `${row.id}(${row.children.map(outline).join()})`;
+function structureKey(row: TreeRow): string {
+  return `${row.id}(${row.children.map(structureKey).join()})`;
 }
 
-function differingLooks(before: Row, after: Row): string[] {
-  const beneath = after.children.flatMap((row, place) => {
-    const old = before.children[place];
-    return old ? differingLooks(old, row) : [row.id];
+function changedRowIds(before: TreeRow, after: TreeRow): string[] {
+  const changedChildIds = after.children.flatMap((row, index) => {
+    const previous = before.children[index];
+    return previous ? changedRowIds(previous, row) : [row.id];
   });
-  return looks(before) === looks(after) ? beneath : [after.id, ...beneath];
+  return appearanceKey(before) === appearanceKey(after) ? changedChildIds : [after.id, ...changedChildIds];
 }
 
 /**
  * Rows that now have children to show and had none, such as a replica that became master. That includes rows that were
  * missing: VS Code skips states that do not last, and may still know them from before.
  */
-export function newParents(before: ReadonlyMap<string, Row>, after: Iterable<Row>): string[] {
+export function findNewParents(before: ReadonlyMap<string, TreeRow>, after: Iterable<TreeRow>): string[] {
   return [...after]
     .filter(({ view, children }) => view.open && !view.container && children.length > 0)
     .filter(({ id }) => !before.get(id)?.children.length)
     .map((row) => row.id);
 }
 
-function treeItem({ view, children }: Row, itemId: string): TreeItem {
+function treeItem({ view, children }: TreeRow, itemId: string): TreeItem {
   const item = new TreeItem(view.label, collapsibleState(view, children.length));
   item.id = itemId;
   item.contextValue = view.context;
@@ -249,23 +253,23 @@ function treeItem({ view, children }: Row, itemId: string): TreeItem {
   return item;
 }
 
-function collapsibleState(view: Row['view'], children: number): TreeItemCollapsibleState {
+function collapsibleState(view: TreeRow['view'], childCount: number): TreeItemCollapsibleState {
   // A topology whose nodes are not known yet is not expandable: VS Code only expands rows that were expandable when it
   // first saw them.
-  const empty = children === 0 && !view.container;
+  const empty = childCount === 0 && !view.container;
   if (empty) return TreeItemCollapsibleState.None;
   return view.open ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed;
 }
 
 /** Each level has its own shape, so that nothing depends on color alone. */
-const HEALTH_ICONS: Readonly<Record<Exclude<Level, 'pending'>, { id: string; color: string }>> = {
+const HEALTH_ICONS: Readonly<Record<Exclude<HealthLevel, 'pending'>, { id: string; color: string }>> = {
   ok: { id: 'pass-filled', color: 'testing.iconPassed' },
   warning: { id: 'warning', color: 'problemsWarningIcon.foreground' },
   error: { id: 'error', color: 'problemsErrorIcon.foreground' },
   off: { id: 'circle-outline', color: 'disabledForeground' },
 };
 
-function iconOf({ level, icon }: Row['view']): ThemeIcon {
+function iconOf({ level, icon }: TreeRow['view']): ThemeIcon {
   // Groups have an icon too: next to one without, VS Code misaligns rows that have no children.
   if (level === undefined) return new ThemeIcon(icon ?? 'eye');
   if (level === 'pending') return new ThemeIcon(icon ?? 'loading~spin');

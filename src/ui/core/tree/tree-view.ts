@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Disposable, type Event, EventEmitter, type TreeView, window } from 'vscode';
-import { debugOf, errorMessage, Failure } from '../../../core/model/failure';
+import { debugOnError, errorMessage, Failure } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import type { EngineSessions } from '../../../core/monitor/engine-sessions';
@@ -14,16 +14,16 @@ import { TopologyTree } from './topology-tree';
  * A failover causes several refreshes in a row. VS Code silently drops a `reveal` that one of them overtakes, and a late
  * one can undo a `reveal` that worked. So the selection is checked this often after its row was displaced.
  */
-const SELECTION_CHECKS = 10;
-const CHECK_EVERY_MS = 250;
+const SELECTION_CHECK_COUNT = 10;
+const SELECTION_CHECK_INTERVAL_MS = 250;
 
 /** Restores the selection and the expanded rows, which VS Code can lose while it loads the tree. */
-export class RowKeeper implements Disposable {
-  readonly #parts: Disposable;
+export class TreeStateRestorer implements Disposable {
+  readonly #disposables: Disposable;
   /** The rows that were last selected. The view's own `selection` leaves out rows that it is reloading. */
   #selected: readonly string[] = [];
   /** How many calls of `#keepSelected` are running. While any is, an empty selection is VS Code's doing. */
-  #restoring = 0;
+  #restoringCount = 0;
   /** Rows that were just expanded and are waiting for the loading to finish. Collapsing any row cancels them all. */
   readonly #expanding = new Set<string>();
 
@@ -33,10 +33,10 @@ export class RowKeeper implements Disposable {
     onDidDisplaceRows: Event<readonly string[]>,
     private readonly log: Log,
   ) {
-    this.#parts = Disposable.from(
+    this.#disposables = Disposable.from(
       onDidDisplaceRows((ids) => void this.#keepSelected(ids)),
       view.onDidChangeSelection(({ selection }) => {
-        if (selection.length > 0 || this.#restoring === 0) this.#selected = selection.map(rowIdOf);
+        if (selection.length > 0 || this.#restoringCount === 0) this.#selected = selection.map(rowIdOf);
       }),
       view.onDidExpandElement(({ element }) => void this.#keepExpanded(element)),
       view.onDidCollapseElement(() => this.#expanding.clear()),
@@ -44,20 +44,20 @@ export class RowKeeper implements Disposable {
   }
 
   dispose(): void {
-    this.#parts.dispose();
+    this.#disposables.dispose();
   }
 
   async #keepSelected(displaced: readonly string[]): Promise<void> {
     const [id, ...others] = this.#selected;
     // An extension can only select one row.
     if (id === undefined || others.length > 0 || !displaced.includes(id)) return;
-    this.#restoring++;
-    for (let check = 0; check < SELECTION_CHECKS && this.#selected[0] === id; check++) {
+    this.#restoringCount++;
+    for (let check = 0; check < SELECTION_CHECK_COUNT && this.#selected[0] === id; check++) {
       if (check === 0 || this.view.selection.length === 0)
         await this.#reveal(id, { select: true, expand: true });
-      await sleep(CHECK_EVERY_MS);
+      await sleep(SELECTION_CHECK_INTERVAL_MS);
     }
-    this.#restoring--;
+    this.#restoringCount--;
   }
 
   /** VS Code silently collapses a row again if it was expanded while its parent was loading (asyncDataTree.ts). */
@@ -72,7 +72,9 @@ export class RowKeeper implements Disposable {
   async #reveal(id: string, options: { select: boolean; expand?: boolean }): Promise<void> {
     if (!this.view.visible) return;
     // The row may have been removed meanwhile.
-    await this.view.reveal(id, { ...options, focus: false }).then(undefined, debugOf(this.log, `row ${id}`));
+    await this.view
+      .reveal(id, { ...options, focus: false })
+      .then(undefined, debugOnError(this.log, `row ${id}`));
   }
 }
 
@@ -80,10 +82,10 @@ export class RowKeeper implements Disposable {
 export class TopologyView implements Disposable {
   readonly tree: TopologyTree;
   readonly #view: TreeView<string>;
-  readonly #parts: Disposable;
-  readonly #selections = new EventEmitter<string>();
+  readonly #disposables: Disposable;
+  readonly #selectEmitter = new EventEmitter<string>();
   /** Fires with a row that was selected, but not when it gets back a selection that VS Code has lost. */
-  readonly onDidSelect = this.#selections.event;
+  readonly onDidSelect = this.#selectEmitter.event;
   #lastSelection: readonly string[] = [];
 
   constructor(
@@ -96,20 +98,20 @@ export class TopologyView implements Disposable {
       showCollapseAll: true,
       canSelectMany: true,
     });
-    this.#parts = Disposable.from(
+    this.#disposables = Disposable.from(
       this.#view,
       this.tree,
-      this.#selections,
-      new RowKeeper(this.#view, this.tree.onDidDisplaceRows, log),
-      this.#view.onDidChangeSelection(({ selection }) => this.#select(selection.map(rowIdOf))),
-      this.#view.onDidChangeVisibility(({ visible }) => this.#look(visible)),
-      { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#describe()) },
-      sessions.eachShown(({ monitor }) => {
-        if (this.#view.visible) this.#lookAt(monitor);
-        return { dispose: () => monitor.attention('tree', undefined) };
+      this.#selectEmitter,
+      new TreeStateRestorer(this.#view, this.tree.onDidDisplaceRows, log),
+      this.#view.onDidChangeSelection(({ selection }) => this.#onSelectionChanged(selection.map(rowIdOf))),
+      this.#view.onDidChangeVisibility(({ visible }) => this.#onVisibilityChanged(visible)),
+      { dispose: sessions.subscribe((change) => change?.kind !== 'topology' && this.#updateTitle()) },
+      sessions.attachToAll(({ monitor }) => {
+        if (this.#view.visible) this.#startWatching(monitor);
+        return { dispose: () => monitor.setViewing('tree', undefined) };
       }),
     );
-    this.#describe();
+    this.#updateTitle();
   }
 
   /** The selected rows, except those that VS Code is reloading. */
@@ -123,28 +125,28 @@ export class TopologyView implements Disposable {
   }
 
   dispose(): void {
-    this.#parts.dispose();
+    this.#disposables.dispose();
   }
 
-  #select(selection: readonly string[]): void {
+  #onSelectionChanged(selection: readonly string[]): void {
     selectRow(selection[0]);
     if (selection.length === 0) return;
-    const before = this.#lastSelection;
+    const previous = this.#lastSelection;
     this.#lastSelection = selection;
-    const added = selection.findLast((id) => !before.includes(id));
-    const id = added ?? (selection.length < before.length ? selection.at(-1) : undefined);
-    if (id !== undefined) this.#selections.fire(id);
+    const added = selection.findLast((id) => !previous.includes(id));
+    const id = added ?? (selection.length < previous.length ? selection.at(-1) : undefined);
+    if (id !== undefined) this.#selectEmitter.fire(id);
   }
 
-  #look(visible: boolean): void {
-    for (const { monitor } of this.sessions.shown) {
-      if (visible) this.#lookAt(monitor);
-      else monitor.attention('tree', undefined);
+  #onVisibilityChanged(visible: boolean): void {
+    for (const { monitor } of this.sessions.allWithAddresses) {
+      if (visible) this.#startWatching(monitor);
+      else monitor.setViewing('tree', undefined);
     }
   }
 
-  #lookAt(monitor: TopologySource): void {
-    monitor.attention('tree', 'all');
+  #startWatching(monitor: TopologySource): void {
+    monitor.setViewing('tree', 'all');
     if (monitor instanceof EngineMonitor && monitor.store.engine.kind !== 'ready') this.#connect(monitor);
   }
 
@@ -161,10 +163,10 @@ export class TopologyView implements Disposable {
    * Shows the current engine in the title ("Redis Topologies: default"), because VS Code does not show a description
    * there.
    */
-  #describe(): void {
-    const { all, several, main } = this.sessions;
+  #updateTitle(): void {
+    const { all, hasSeveral, main } = this.sessions;
     const name = main.name.replace(/(unix|npipe):\/\/.*/, t('local'));
-    const title = several ? t('{0} engines', all.length) : name;
+    const title = hasSeveral ? t('{0} engines', all.length) : name;
     if (title !== '' && this.#view.title !== title) this.#view.title = title;
   }
 }

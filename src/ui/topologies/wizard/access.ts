@@ -1,26 +1,26 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import type { ClientLocation } from '../../../core/model/connection-info';
 import { passwordProblem } from '../../../core/model/secrets';
-import { type AppRights, masterNameOf, USUAL_RIGHTS } from '../../../core/model/spec';
+import { type AppRights, DEFAULT_APP_RIGHTS, masterNameOf } from '../../../core/model/spec';
 import { masterNameProblem } from '../../../core/model/validate-spec';
 import { generatePassword } from '../../../topologies/create/new-secrets';
 import { t } from '../../core/localize';
 import { settings } from '../../core/settings';
-import type { Draft } from './draft';
-import { askInTurn, askLine, type Choice, forbid, type Step } from './prompt';
+import type { WizardDraft } from './draft';
+import { askForLine, askSteps, type PromptChoice, type PromptStep, validationError } from './prompt';
 
-type Kind = 'none' | 'generated' | 'own' | 'users';
+type AuthChoice = 'none' | 'generated' | 'own' | 'users';
 
 /** Asks who may connect: anyone, anyone with the password, or users with permissions. Passwords are never shown. */
-export const passwordStep: Step<Draft> = async (ask, draft) => {
-  const { appRights: rights, ...spec } = draft.spec;
-  const typed = draft.isPasswordTyped ? draft.password : undefined;
-  const passwordKind = typed === undefined ? 'generated' : 'own';
+export const passwordStep: PromptStep<WizardDraft> = async (ask, draft) => {
+  const { appRights: currentRights, ...spec } = draft.spec;
+  const typedPassword = draft.isPasswordTyped ? draft.password : undefined;
+  const passwordKind = typedPassword === undefined ? 'generated' : 'own';
   for (;;) {
-    const kind = await ask.pick<Kind>({
+    const kind = await ask.pick<AuthChoice>({
       placeholder: t('How should clients authenticate?'),
       items: [
-        { value: 'none', label: t('No password'), detail: whoReachesPorts() },
+        { value: 'none', label: t('No password'), detail: describePortExposure() },
         {
           value: 'generated',
           label: t('Generate a password'),
@@ -38,45 +38,49 @@ export const passwordStep: Step<Draft> = async (ask, draft) => {
     if (kind === undefined) return undefined;
     if (kind === 'none') return { ...draft, spec: { ...spec, auth: 'none' }, password: undefined };
     if (kind === 'users') {
-      const chosen = await askAppRights(ask.title, rights);
-      if (chosen)
-        return { ...draft, spec: { ...spec, auth: 'users', appRights: chosen }, password: undefined };
+      const chosenRights = await askAppRights(ask.title, currentRights);
+      if (chosenRights)
+        return { ...draft, spec: { ...spec, auth: 'users', appRights: chosenRights }, password: undefined };
       continue;
     }
-    const password = kind === 'generated' ? generatePassword() : await ownPassword(ask.title, typed);
+    const password =
+      kind === 'generated' ? generatePassword() : await askForPassword(ask.title, typedPassword);
     if (password !== undefined)
       return { ...draft, spec: { ...spec, auth: 'password' }, password, isPasswordTyped: kind === 'own' };
   }
 };
 
-function whoReachesPorts(): string {
+function describePortExposure(): string {
   const { publishOn } = settings.containers();
   return isLoopback(publishOn)
     ? t('Ports are reachable from this machine only.')
     : t('Ports are open to everyone who can reach this machine on {0}.', publishOn);
 }
 
-function ownPassword(title: string, present = ''): Promise<string | undefined> {
-  return askLine(title, {
+function askForPassword(title: string, currentPassword = ''): Promise<string | undefined> {
+  return askForLine(title, {
     prompt: t('Password of every data node (requirepass, masterauth)'),
-    value: present,
+    value: currentPassword,
     masked: true,
-    validate: (typed) => forbid(passwordProblem(typed)),
+    validate: (input) => validationError(passwordProblem(input)),
   });
 }
 
 /** Asks what applications may do, which log in as the user `app`. */
-function askAppRights(title: string, present: AppRights = USUAL_RIGHTS): Promise<AppRights | undefined> {
-  const ask: Step<AppRights> = (prompt, now) =>
+function askAppRights(
+  title: string,
+  currentRights: AppRights = DEFAULT_APP_RIGHTS,
+): Promise<AppRights | undefined> {
+  const step: PromptStep<AppRights> = (prompt, selected) =>
     prompt.pick<AppRights>({
       placeholder: t('What may your programs do?'),
-      items: rights(),
-      isActive: (value) => value === now,
+      items: rightsChoices(),
+      isActive: (value) => value === selected,
     });
-  return askInTurn({ title, within: true }, [ask], present);
+  return askSteps({ title, isNested: true }, [step], currentRights);
 }
 
-const rights = (): Choice<AppRights>[] => [
+const rightsChoices = (): PromptChoice<AppRights>[] => [
   {
     value: 'readWrite',
     label: t('Read and write'),
@@ -90,8 +94,8 @@ const rights = (): Choice<AppRights>[] => [
   { value: 'full', label: t('Everything'), detail: t('Includes administration: as risky as no password.') },
 ];
 
-export const tlsStep: Step<Draft> = async (ask, draft) => {
-  const wanted = await ask.pick<boolean>({
+export const tlsStep: PromptStep<WizardDraft> = async (ask, draft) => {
+  const useTls = await ask.pick<boolean>({
     placeholder: t('Use TLS?'),
     items: [
       { value: false, label: t('No TLS'), detail: t('Clients connect without encryption.') },
@@ -105,13 +109,13 @@ export const tlsStep: Step<Draft> = async (ask, draft) => {
     ],
     isActive: (value) => value === (draft.spec.tls === true),
   });
-  if (wanted === undefined) return undefined;
-  const { tls: _, ...without } = draft.spec;
-  return { ...draft, spec: wanted ? { ...draft.spec, tls: true } : without };
+  if (useTls === undefined) return undefined;
+  const { tls: _, ...specWithoutTls } = draft.spec;
+  return { ...draft, spec: useTls ? { ...draft.spec, tls: true } : specWithoutTls };
 };
 
 /** Asks where clients run, because cluster nodes and sentinels send them to other nodes' addresses. */
-export const clientsStep: Step<Draft> = async (ask, draft) => {
+export const clientsStep: PromptStep<WizardDraft> = async (ask, draft) => {
   const { spec } = draft;
   if (spec.shape === 'replication') return draft;
   const isCluster = spec.shape === 'cluster';
@@ -140,16 +144,16 @@ export const clientsStep: Step<Draft> = async (ask, draft) => {
   return clients && { ...draft, spec: { ...spec, clients } };
 };
 
-export const masterNameStep: Step<Draft> = async (ask, draft) => {
+export const masterNameStep: PromptStep<WizardDraft> = async (ask, draft) => {
   const { spec } = draft;
   if (spec.shape !== 'sentinel') return draft;
-  const typed = await ask.line({
+  const input = await ask.inputText({
     prompt: t('The name by which clients ask the sentinels for the master, such as mymaster.'),
     value: masterNameOf(spec),
-    validate: (name) => forbid(masterNameProblem(name.trim())),
+    validate: (name) => validationError(masterNameProblem(name.trim())),
   });
-  if (typed === undefined) return undefined;
-  const { masterName: _, ...unnamed } = spec;
-  const masterName = typed.trim();
-  return { ...draft, spec: masterName === spec.name ? unnamed : { ...spec, masterName } };
+  if (input === undefined) return undefined;
+  const { masterName: _, ...specWithoutName } = spec;
+  const masterName = input.trim();
+  return { ...draft, spec: masterName === spec.name ? specWithoutName : { ...spec, masterName } };
 };

@@ -3,17 +3,17 @@ import { text } from '../../../core/model/text';
 import { describeSize, sizeOf } from '../../../topologies/create/spec-summary';
 import type { TopologyFields } from '../../../topologies/topology-file/topology-fields';
 import { localize, t } from '../../core/localize';
-import type { Draft, WizardContext } from './draft';
+import type { WizardContext, WizardDraft } from './draft';
 import { type OptionId, type OptionRow, optionRows, optionStep } from './options';
-import { askInTurn, type Choice, type Step } from './prompt';
+import { askSteps, type PromptChoice, type PromptStep } from './prompt';
 import { sizeStep } from './shape-size';
 
 type SettingId = OptionId | 'size';
 
-const NOT_OFFERED: readonly SettingId[] = ['firstPort', 'firstSentinelPort', 'password'];
+const UNCHANGEABLE_SETTINGS: readonly SettingId[] = ['firstPort', 'firstSentinelPort', 'password'];
 
 function settingRows(spec: Spec): OptionRow<SettingId>[] {
-  const rows = optionRows(spec).filter(({ id }) => !NOT_OFFERED.includes(id));
+  const rows = optionRows(spec).filter(({ id }) => !UNCHANGEABLE_SETTINGS.includes(id));
   return [
     { id: 'size', label: text('Size'), value: describeSize(sizeOf(spec)) },
     ...rows.filter(({ id }) => !needsCopy(spec, id)),
@@ -26,48 +26,49 @@ const needsCopy = ({ shape }: Spec, id: SettingId): boolean =>
 
 /**
  * Lets the user edit the settings of an existing topology, with the wizard's questions.
- * @param first the field to ask for before the list is shown
+ * @param firstField the field to ask for before the list is shown
  * @returns the fields that the user entered; null for those that were cleared
  * @throws Cancelled
  */
 export async function askForChanges(
   context: WizardContext,
   current: Spec,
-  first: unknown,
+  firstField: unknown,
 ): Promise<TopologyFields> {
   const title = t('Change the settings of {0}', current.name);
-  let draft: Draft = { spec: current, password: undefined };
+  let draft: WizardDraft = { spec: current, password: undefined };
   // A value that is only confirmed counts too: a node may have been given another one by hand.
-  const answered = new Set<string>();
-  const list: Step<Draft> = async (ask) => {
+  const answeredFields = new Set<string>();
+  const listStep: PromptStep<WizardDraft> = async (ask) => {
     const choose = (): Promise<SettingId | 'review' | undefined> => {
-      const review: Choice<'review'> = { value: 'review', label: `$(check) ${t('Review and Apply…')}` };
-      const all = [...(answered.size > 0 ? [review] : []), ...items(current, draft.spec)];
-      return ask.pick<SettingId | 'review'>({ placeholder: t('Select a setting to change'), items: all });
+      const review: PromptChoice<'review'> = { value: 'review', label: `$(check) ${t('Review and Apply…')}` };
+      const choices = [...(answeredFields.size > 0 ? [review] : []), ...settingItems(current, draft.spec)];
+      return ask.pick<SettingId | 'review'>({ placeholder: t('Select a setting to change'), items: choices });
     };
-    let chosen = settingRows(current).find(({ id }) => id === first)?.id ?? (await choose());
+    let chosen = settingRows(current).find(({ id }) => id === firstField)?.id ?? (await choose());
     while (chosen && chosen !== 'review') {
       const step = chosen === 'size' ? sizeStep : optionStep(chosen, context);
-      const next = await askInTurn({ title, within: true }, [step], draft);
-      if (next) {
-        draft = next;
-        for (const field of chosen === 'size' ? Object.keys(sizeOf(current)) : [chosen]) answered.add(field);
+      const changedDraft = await askSteps({ title, isNested: true }, [step], draft);
+      if (changedDraft) {
+        draft = changedDraft;
+        for (const field of chosen === 'size' ? Object.keys(sizeOf(current)) : [chosen])
+          answeredFields.add(field);
       }
       chosen = await choose();
     }
     return draft;
   };
-  await askInTurn({ title }, [list], draft);
+  await askSteps({ title }, [listStep], draft);
   const values: TopologyFields = { clients: 'containers', ...draft.spec };
-  return Object.fromEntries([...answered].map((field) => [field, values[field] ?? null]));
+  return Object.fromEntries([...answeredFields].map((field) => [field, values[field] ?? null]));
 }
 
-function items(current: Spec, edited: Spec): Choice<SettingId>[] {
-  const before = new Map(settingRows(current).map(({ id, value }) => [id, localize(value)]));
+function settingItems(current: Spec, edited: Spec): PromptChoice<SettingId>[] {
+  const currentValues = new Map(settingRows(current).map(({ id, value }) => [id, localize(value)]));
   return settingRows(edited).map(({ id, label, value }) => ({
     value: id,
     label: localize(label),
-    description: [...new Set([before.get(id), localize(value)])].join(' → '),
+    description: [...new Set([currentValues.get(id), localize(value)])].join(' → '),
     ...(needsCopy(current, id) && { detail: t('Needs a new topology with a copy of the data') }),
   }));
 }

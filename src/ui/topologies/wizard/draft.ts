@@ -5,15 +5,15 @@ import { listLocalImages } from '../../../core/docker/images/images';
 import { listTopologyNetworks } from '../../../core/docker/networks/networks';
 import { listTopologyVolumes } from '../../../core/docker/volumes/volumes';
 import { DEFAULT_IMAGE } from '../../../core/model/images/official-images';
-import { defaultSpec, inShape, type Shape, type Spec } from '../../../core/model/spec';
+import { convertToShape, defaultSpec, type Shape, type Spec } from '../../../core/model/spec';
 import type { Text } from '../../../core/model/text';
-import { freeName } from '../../../core/model/validate-spec';
+import { findFreeName } from '../../../core/model/validate-spec';
 import type { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import { needsHostClients } from '../../../core/monitor/reachability';
-import { holderOfPorts, withFreePorts } from '../../../topologies/create/create';
+import { describePortRangeOwner, withFreePorts } from '../../../topologies/create/create';
 
 /** The wizard's answers so far. Initially it is what pressing Enter at every step would create. */
-export interface Draft {
+export interface WizardDraft {
   readonly spec: Spec;
   /** Set if and only if `spec.auth` is `password`. */
   readonly password: string | undefined;
@@ -24,12 +24,12 @@ export interface Draft {
 }
 
 /** The draft that the wizard starts with. Nodes are named after it, so its name must not read like a role. */
-export function firstDraft(taken: readonly string[]): Draft {
-  return { spec: defaultSpec('replication', freeName('demo', taken), ''), password: undefined };
+export function initialDraft(usedNames: readonly string[]): WizardDraft {
+  return { spec: defaultSpec('replication', findFreeName('demo', usedNames), ''), password: undefined };
 }
 
-export const withShape = (draft: Draft, shape: Shape): Draft =>
-  draft.spec.shape === shape ? draft : { ...draft, spec: inShape(draft.spec, shape) };
+export const withShape = (draft: WizardDraft, shape: Shape): WizardDraft =>
+  draft.spec.shape === shape ? draft : { ...draft, spec: convertToShape(draft.spec, shape) };
 
 /** Callers only pass fields of the spec's own shape. */
 export function withNumber(spec: Spec, field: string, value: number | undefined): Spec {
@@ -51,7 +51,7 @@ export interface WizardContext extends Pick<Engine, 'machines' | 'absentMachines
 }
 
 /** The context for an engine. @throws Failure if the engine is not responding */
-export async function surroundingsOf(monitor: EngineMonitor): Promise<WizardContext> {
+export async function createWizardContext(monitor: EngineMonitor): Promise<WizardContext> {
   const engine = await monitor.connect();
   return {
     defaultImage: defaultImage(),
@@ -59,10 +59,10 @@ export async function surroundingsOf(monitor: EngineMonitor): Promise<WizardCont
     absentMachines: engine.absentMachines,
     machineFacts: engine.machineFacts,
     needsHostClients: await needsHostClients(monitor),
-    takenNames: () => takenNames(monitor, engine),
+    takenNames: () => listTakenNames(monitor, engine),
     localImages: () => listLocalImages(engine),
     withFreePorts: (spec) => withFreePorts({ monitor }, spec),
-    holderOfPorts: (first, count) => holderOfPorts({ monitor }, first, count),
+    holderOfPorts: (first, count) => describePortRangeOwner({ monitor }, first, count),
   };
 }
 
@@ -70,7 +70,7 @@ export const defaultImage = (): string =>
   vscode.workspace.getConfiguration('redisTopologyLab').get<string>('defaultImage', '').trim() ||
   DEFAULT_IMAGE;
 
-async function takenNames(monitor: EngineMonitor, engine: Engine): Promise<readonly string[]> {
+async function listTakenNames(monitor: EngineMonitor, engine: Engine): Promise<readonly string[]> {
   const [containers, networks, volumes] = await Promise.all([
     listAllContainers(engine),
     listTopologyNetworks(engine),
@@ -78,10 +78,10 @@ async function takenNames(monitor: EngineMonitor, engine: Engine): Promise<reado
   ]);
   // Includes the networks of containers created by others. An unused network with the same name is noticed when ours
   // is created.
-  const joined = containers.flatMap((c) => c.facts.networkName ?? []);
-  const taken = [...monitor.store.topologies, ...networks].map(({ name }) => name);
-  const ofNodes = [...containers.map((c) => c.facts.name), ...volumes.map((v) => v.name)];
-  return namesInUse([...taken, ...joined], ofNodes);
+  const joinedNetworks = containers.flatMap((c) => c.facts.networkName ?? []);
+  const topologyAndNetworkNames = [...monitor.store.topologies, ...networks].map(({ name }) => name);
+  const containerAndVolumeNames = [...containers.map((c) => c.facts.name), ...volumes.map((v) => v.name)];
+  return namesInUse([...topologyAndNetworkNames, ...joinedNetworks], containerAndVolumeNames);
 }
 
 /**

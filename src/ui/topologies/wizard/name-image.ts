@@ -1,61 +1,69 @@
 import {
   DEFAULT_IMAGE,
-  NEWEST_REDIS,
-  NEWEST_VALKEY,
+  NEWEST_REDIS_IMAGE,
+  NEWEST_VALKEY_IMAGE,
   OFFICIAL_IMAGES,
 } from '../../../core/model/images/official-images';
 import { text } from '../../../core/model/text';
-import { freeName, imageProblem, nameProblem, OWN_IMAGE } from '../../../core/model/validate-spec';
+import {
+  EXAMPLE_PRIVATE_IMAGE,
+  findFreeName,
+  imageProblem,
+  topologyNameProblem,
+} from '../../../core/model/validate-spec';
 import { t } from '../../core/localize';
-import type { Draft, WizardContext } from './draft';
-import { askLine, type Choice, forbid, type Step } from './prompt';
+import type { WizardContext, WizardDraft } from './draft';
+import { askForLine, type PromptChoice, type PromptStep, validationError } from './prompt';
 
 /** Asks for the name. If it is taken on the engine, the error suggests a free one. */
-export function nameStep(context: WizardContext): Step<Draft> {
+export function nameStep(context: WizardContext): PromptStep<WizardDraft> {
   return async (ask, draft) => {
-    const typed = await ask.line({
+    const input = await ask.inputText({
       prompt: t('Enter a name for the topology. Its containers, network and volumes are named after it.'),
       value: draft.spec.name,
-      validate: async (value) => forbid(problem(value.trim(), await context.takenNames())),
+      validate: async (value) =>
+        validationError(nameProblemWithSuggestion(value.trim(), await context.takenNames())),
     });
-    return typed === undefined ? undefined : { ...draft, spec: { ...draft.spec, name: typed.trim() } };
+    return input === undefined ? undefined : { ...draft, spec: { ...draft.spec, name: input.trim() } };
   };
 }
 
-function problem(name: string, taken: readonly string[]) {
-  const what = nameProblem(name, taken);
-  return what && taken.includes(name)
-    ? text('{0} The name {1} is available.', what, freeName(name, taken))
-    : what;
+function nameProblemWithSuggestion(name: string, takenNames: readonly string[]) {
+  const reason = topologyNameProblem(name, takenNames);
+  return reason && takenNames.includes(name)
+    ? text('{0} The name {1} is available.', reason, findFreeName(name, takenNames))
+    : reason;
 }
 
-const OTHER = 'other';
+const OTHER_CHOICE = 'other';
 
 /**
  * Asks for the server image, newest first; the user can also enter any other.
  * @param unavailable an image that could not be pulled; images that the engine already has are then listed first
  */
-export function imageStep(context: WizardContext, unavailable?: string): Step<Draft> {
+export function imageStep(context: WizardContext, unavailable?: string): PromptStep<WizardDraft> {
   return async (ask, draft) => {
     for (;;) {
-      const wanted = draft.spec.image || context.defaultImage;
-      const items = context.localImages().then((local) => {
-        const choices = imageChoices(local, wanted);
-        return [...(unavailable ? presentFirst(choices) : choices).map(imageItem), otherItem()];
+      const currentImage = draft.spec.image || context.defaultImage;
+      const items = context.localImages().then((localImages) => {
+        const choices = imageChoices(localImages, currentImage);
+        return [...(unavailable ? localFirst(choices) : choices).map(imageItem), otherItem()];
       });
-      const chosen = await ask.pick<ImageChoice | typeof OTHER>({
+      const chosen = await ask.pick<ImageChoice | typeof OTHER_CHOICE>({
         placeholder: t('Select an image'),
         items,
-        isActive: (value) => value !== OTHER && value.image === wanted && wanted !== unavailable,
+        isActive: (value) =>
+          value !== OTHER_CHOICE && value.image === currentImage && currentImage !== unavailable,
       });
       if (chosen === undefined) return undefined;
-      const image = chosen === OTHER ? await otherImage(ask.title, draft.spec.image) : chosen.image;
+      const image =
+        chosen === OTHER_CHOICE ? await askForOtherImage(ask.title, draft.spec.image) : chosen.image;
       if (image !== undefined) return { ...draft, spec: { ...draft.spec, image } };
     }
   };
 }
 
-function imageItem(choice: ImageChoice): Choice<ImageChoice> {
+function imageItem(choice: ImageChoice): PromptChoice<ImageChoice> {
   return {
     value: choice,
     label: `$(package) ${choice.image}`,
@@ -63,20 +71,20 @@ function imageItem(choice: ImageChoice): Choice<ImageChoice> {
   };
 }
 
-function otherItem(): Choice<typeof OTHER> {
+function otherItem(): PromptChoice<typeof OTHER_CHOICE> {
   return {
-    value: OTHER,
+    value: OTHER_CHOICE,
     label: t('Other image…'),
     detail: t('Any image with a Redis or Valkey server.'),
   };
 }
 
-async function otherImage(title: string, present: string): Promise<string | undefined> {
-  const image = await askLine(title, {
+async function askForOtherImage(title: string, currentImage: string): Promise<string | undefined> {
+  const image = await askForLine(title, {
     prompt: t('Image reference. It is downloaded if the engine does not have it.'),
-    placeholder: OWN_IMAGE,
-    value: present,
-    validate: (typed) => forbid(imageProblem(typed.trim())),
+    placeholder: EXAMPLE_PRIVATE_IMAGE,
+    value: currentImage,
+    validate: (input) => validationError(imageProblem(input.trim())),
   });
   return image?.trim();
 }
@@ -88,50 +96,54 @@ interface ImageChoice {
 }
 
 /** Names of related programs that are not servers. */
-const notAServer = /exporter|insight|commander|operator|admin|ui|proxy|benchmark|twemproxy|sentinel/;
+const NON_SERVER_PATTERN = /exporter|insight|commander|operator|admin|ui|proxy|benchmark|twemproxy|sentinel/;
 
 /** Whether an image looks like a Redis or Valkey server, judging by its name alone. */
 export function looksLikeServer(image: string): boolean {
-  const { name } = parts(image);
-  const last = name.split('/').at(-1) ?? '';
-  return /(^|[-_.])(redis|valkey|keydb)($|[-_.\d])/.test(last) && !notAServer.test(last);
+  const { name } = parseImageReference(image);
+  const baseName = name.split('/').at(-1) ?? '';
+  return /(^|[-_.])(redis|valkey|keydb)($|[-_.\d])/.test(baseName) && !NON_SERVER_PATTERN.test(baseName);
 }
 
 /**
  * The images to offer: the default and the newest official ones, then all official ones by product and version, then the engine's other
  * server images. If `wanted` is not among them, it comes first.
  */
-export function imageChoices(local: readonly string[], wanted = ''): ImageChoice[] {
-  const here = new Set(local.map(plain));
-  const known = [...OFFICIAL_IMAGES, ...[...here].filter(looksLikeServer)].sort(newestFirst);
-  const offered = new Set([DEFAULT_IMAGE, NEWEST_REDIS, NEWEST_VALKEY, ...known]);
-  const own = plain(wanted);
-  const images = own === '' || offered.has(own) ? [...offered] : [own, ...offered];
-  return images.map((image) => ({ image, local: here.has(image) }));
+export function imageChoices(localImages: readonly string[], currentImage = ''): ImageChoice[] {
+  const localNames = new Set(localImages.map(shortImageName));
+  const serverImages = [...OFFICIAL_IMAGES, ...[...localNames].filter(looksLikeServer)].sort(newestFirst);
+  const offered = new Set([DEFAULT_IMAGE, NEWEST_REDIS_IMAGE, NEWEST_VALKEY_IMAGE, ...serverImages]);
+  const currentName = shortImageName(currentImage);
+  const images = currentName === '' || offered.has(currentName) ? [...offered] : [currentName, ...offered];
+  return images.map((image) => ({ image, local: localNames.has(image) }));
 }
 
-export function presentFirst(choices: readonly ImageChoice[]): ImageChoice[] {
+export function localFirst(choices: readonly ImageChoice[]): ImageChoice[] {
   return [...choices.filter(({ local }) => local), ...choices.filter(({ local }) => !local)];
 }
 
 /** Official images first, Redis before Valkey, then by tag from the newest version down. */
 function newestFirst(a: string, b: string): number {
-  const x = parts(a);
-  const y = parts(b);
-  return rank(x.name) - rank(y.name) || x.name.localeCompare(y.name) || compareVersions(y.tag, x.tag);
+  const partsA = parseImageReference(a);
+  const partsB = parseImageReference(b);
+  return (
+    productRank(partsA.name) - productRank(partsB.name) ||
+    partsA.name.localeCompare(partsB.name) ||
+    compareVersions(partsB.tag, partsA.tag)
+  );
 }
 
-function rank(name: string): number {
-  const at = ['redis', 'valkey/valkey'].indexOf(name);
-  return at < 0 ? 2 : at;
+function productRank(name: string): number {
+  const index = ['redis', 'valkey/valkey'].indexOf(name);
+  return index < 0 ? 2 : index;
 }
 
 function compareVersions(a: string, b: string): number {
-  const x = versionOf(a);
-  const y = versionOf(b);
-  const at = x.findIndex((number, i) => number !== y[i]);
+  const versionA = versionOf(a);
+  const versionB = versionOf(b);
+  const index = versionA.findIndex((number, i) => number !== versionB[i]);
   // Of two tags for the same version, the shorter is the plainer: "8.0" before "8.0-alpine".
-  return at < 0 ? b.length - a.length : (x[at] ?? 0) - (y[at] ?? 0);
+  return index < 0 ? b.length - a.length : (versionA[index] ?? 0) - (versionB[index] ?? 0);
 }
 
 /**
@@ -144,10 +156,10 @@ function versionOf(tag: string): number[] {
 }
 
 /** Podman reports official images by their full name. */
-const plain = (image: string) => image.trim().replace(/^docker\.io\/(library\/)?/, '');
+const shortImageName = (image: string) => image.trim().replace(/^docker\.io\/(library\/)?/, '');
 
-function parts(image: string): { name: string; tag: string } {
-  const [reference = ''] = plain(image).split('@');
+function parseImageReference(image: string): { name: string; tag: string } {
+  const [reference = ''] = shortImageName(image).split('@');
   const colon = reference.lastIndexOf(':');
   return colon > reference.lastIndexOf('/')
     ? { name: reference.slice(0, colon), tag: reference.slice(colon + 1) }

@@ -4,69 +4,76 @@ import {
   masterNameOf,
   type Persistence,
   type PortField,
-  portsIn,
+  portRangeOf,
   type SentinelSpec,
   type Spec,
 } from '../../../core/model/spec';
 import { type Text, text } from '../../../core/model/text';
 import { extraConfigProblem, specProblems } from '../../../core/model/validate-spec';
-import { misspelling } from '../../../topologies/create/rejected-line';
+import { suggestSpelling } from '../../../topologies/create/rejected-line';
 import {
   describeAuth,
   describeClients,
-  describeExtra,
-  describeMemory,
+  describeExtraConfig,
+  describeMemoryLimit,
   describePersistence,
   describeSize,
-  describeTime,
-  portRange,
+  formatMilliseconds,
+  formatPortRange,
   sizeOf,
   specWarnings,
-  summary,
+  summarizeSpec,
 } from '../../../topologies/create/spec-summary';
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
 import { clientsStep, masterNameStep, passwordStep, tlsStep } from './access';
-import type { Draft, WizardContext } from './draft';
-import { askInTurn, askLine, type Choice, forbid, type Step, warn } from './prompt';
-import { numberStep, remarkOn } from './shape-size';
+import type { WizardContext, WizardDraft } from './draft';
+import {
+  askForLine,
+  askSteps,
+  type PromptChoice,
+  type PromptStep,
+  validationError,
+  validationWarning,
+} from './prompt';
+import { numberStep, validateFields } from './shape-size';
 
 /**
  * Shows every option with its current value until the user creates the topology or goes back.
- * @param keep gets the draft after each question
+ * @param saveDraft gets the draft after each question
  * @returns false to return to the summary
  */
-export async function optionsMenu(
+export async function showOptionsMenu(
   title: string,
   context: WizardContext,
-  start: Draft,
-  keep: (draft: Draft) => void,
+  startDraft: WizardDraft,
+  saveDraft: (draft: WizardDraft) => void,
 ): Promise<boolean> {
-  let draft = start;
-  let last: OptionId | 'create' = 'create';
-  const sequence = { title: t('{0}: Options', title), within: true };
-  const menu: Step<OptionId | 'create'> = (ask, active) =>
+  let draft = startDraft;
+  let lastChoice: OptionId | 'create' = 'create';
+  const sequence = { title: t('{0}: Options', title), isNested: true };
+  const menu: PromptStep<OptionId | 'create'> = (ask, active) =>
     ask.pick<OptionId | 'create'>({
       placeholder: t('Select an option to change, or Create'),
       items: [createItem(draft, context), ...optionRows(draft.spec).map(optionItem)],
       isActive: (value) => value === active,
     });
   for (;;) {
-    const chosen: OptionId | 'create' | undefined = await askInTurn(sequence, [menu], last);
+    const chosen: OptionId | 'create' | undefined = await askSteps(sequence, [menu], lastChoice);
     if (chosen === undefined || chosen === 'create') return chosen === 'create';
-    last = chosen;
-    draft = (await askInTurn(sequence, [optionStep(chosen, context)], draft)) ?? draft;
-    keep(draft);
+    lastChoice = chosen;
+    draft = (await askSteps(sequence, [optionStep(chosen, context)], draft)) ?? draft;
+    saveDraft(draft);
   }
 }
 
-const optionItem = ({ id, label, value }: OptionRow): Choice<OptionId> => ({
+const optionItem = ({ id, label, value }: OptionRow): PromptChoice<OptionId> => ({
   value: id,
   label: localize(label),
   description: localize(value),
 });
 
-export type OptionId = NumberOption | keyof typeof STEPS;
+export type OptionId = NumberOption | keyof typeof OPTION_STEPS;
 
 export interface OptionRow<Id = OptionId> {
   readonly id: Id;
@@ -76,23 +83,23 @@ export interface OptionRow<Id = OptionId> {
 
 /** The options for a spec's shape, each with its current value. */
 export function optionRows(spec: Spec): OptionRow[] {
-  const ports = (field: PortField): string => portRange(portsIn(spec, field));
+  const formatPorts = (field: PortField): string => formatPortRange(portRangeOf(spec, field));
   return [
-    row('firstPort', text('First port'), ports('firstPort')),
+    optionRow('firstPort', text('First port'), formatPorts('firstPort')),
     ...(spec.shape === 'sentinel'
-      ? [row('firstSentinelPort', text('First sentinel port'), ports('firstSentinelPort'))]
+      ? [optionRow('firstSentinelPort', text('First sentinel port'), formatPorts('firstSentinelPort'))]
       : []),
-    row('password', text('Password or users'), authValue(spec)),
-    row('tls', text('TLS'), spec.tls ? text('required') : text('none')),
-    row('persistence', text('Persistence'), describePersistence(spec.persistence)),
-    row('maxmemoryMb', text('Memory limit'), describeMemory(spec)),
+    optionRow('password', text('Password or users'), authValue(spec)),
+    optionRow('tls', text('TLS'), spec.tls ? text('required') : text('none')),
+    optionRow('persistence', text('Persistence'), describePersistence(spec.persistence)),
+    optionRow('maxmemoryMb', text('Memory limit'), describeMemoryLimit(spec)),
     ...shapeRows(spec),
-    row('extraConfig', text('Configuration lines'), describeExtra(spec)),
+    optionRow('extraConfig', text('Configuration lines'), describeExtraConfig(spec)),
   ];
 }
 
 /** @param value a string if it is the same in every language */
-function row(id: OptionId, label: Text, value: Text | string): OptionRow {
+function optionRow(id: OptionId, label: Text, value: Text | string): OptionRow {
   return { id, label, value: typeof value === 'string' ? text('{0}', value) : value };
 }
 
@@ -103,32 +110,35 @@ function authValue(spec: Spec): Text {
 
 function shapeRows(spec: Spec): OptionRow[] {
   if (spec.shape === 'replication') return [];
-  const clients = row('clients', text('Clients'), describeClients(spec));
+  const clients = optionRow('clients', text('Clients'), describeClients(spec));
   if (spec.shape === 'cluster')
-    return [row('nodeTimeoutMs', text('Node timeout'), describeTime(spec.nodeTimeoutMs)), clients];
+    return [
+      optionRow('nodeTimeoutMs', text('Node timeout'), formatMilliseconds(spec.nodeTimeoutMs)),
+      clients,
+    ];
   return [
-    row('downAfterMs', text('Down after'), describeTime(spec.downAfterMs)),
-    row('failoverTimeoutMs', text('Failover timeout'), describeTime(spec.failoverTimeoutMs)),
-    row('parallelSyncs', text('Parallel syncs'), String(spec.parallelSyncs)),
-    row('masterName', text('Master name'), masterNameOf(spec)),
+    optionRow('downAfterMs', text('Down after'), formatMilliseconds(spec.downAfterMs)),
+    optionRow('failoverTimeoutMs', text('Failover timeout'), formatMilliseconds(spec.failoverTimeoutMs)),
+    optionRow('parallelSyncs', text('Parallel syncs'), String(spec.parallelSyncs)),
+    optionRow('masterName', text('Master name'), masterNameOf(spec)),
     clients,
   ];
 }
 
-export function optionStep(id: OptionId, context: WizardContext): Step<Draft> {
-  if (!isNumberOption(id)) return STEPS[id];
-  return numberStep(id, localize(prompts[id]), async (spec) =>
+export function optionStep(id: OptionId, context: WizardContext): PromptStep<WizardDraft> {
+  if (!isNumberOption(id)) return OPTION_STEPS[id];
+  return numberStep(id, localize(NUMBER_PROMPTS[id]), async (spec) =>
     id === 'firstPort' || id === 'firstSentinelPort'
-      ? forbid(portProblem(spec, id) ?? (await taken(spec, id, context)))
-      : remarkOn(spec, [id]),
+      ? validationError(portProblem(spec, id) ?? (await portsInUseProblem(spec, id, context)))
+      : validateFields(spec, [id]),
   );
 }
 
-const isNumberOption = (id: OptionId): id is NumberOption => id in prompts;
+const isNumberOption = (id: OptionId): id is NumberOption => id in NUMBER_PROMPTS;
 
-type NumberOption = keyof typeof prompts;
+type NumberOption = keyof typeof NUMBER_PROMPTS;
 
-const prompts = {
+const NUMBER_PROMPTS = {
   firstPort: text(
     'Port of the first node. The other nodes use the next port numbers, both in their containers and on this machine.',
   ),
@@ -144,7 +154,7 @@ const prompts = {
   parallelSyncs: text('Parallel syncs: how many replicas synchronize with a new master at the same time.'),
 };
 
-const persistenceStep: Step<Draft> = async (ask, draft) => {
+const persistenceStep: PromptStep<WizardDraft> = async (ask, draft) => {
   const persistence = await ask.pick<Persistence>({
     placeholder: t('How should nodes persist their data?'),
     items: [
@@ -172,13 +182,13 @@ const persistenceStep: Step<Draft> = async (ask, draft) => {
 };
 
 /** If a port is taken, the error suggests the next free range. */
-async function taken(spec: Spec, field: PortField, context: WizardContext) {
+async function portsInUseProblem(spec: Spec, field: PortField, context: WizardContext) {
   try {
-    const free = portsIn(await context.withFreePorts(spec), field).first;
-    const { first } = portsIn(spec, field);
-    if (free === first) return undefined;
-    const inUse = text('Some of these ports are in use. A free range starts at port {0}.', free);
-    const holder = await context.holderOfPorts(first, free - first);
+    const firstFreePort = portRangeOf(await context.withFreePorts(spec), field).first;
+    const { first } = portRangeOf(spec, field);
+    if (firstFreePort === first) return undefined;
+    const inUse = text('Some of these ports are in use. A free range starts at port {0}.', firstFreePort);
+    const holder = await context.holderOfPorts(first, firstFreePort - first);
     return holder ? text('{0} {1}', inUse, holder) : inUse;
   } catch (error) {
     if (error instanceof Failure) return error.what;
@@ -193,18 +203,18 @@ export function portProblem(spec: Spec, field: PortField): Text | undefined {
   const { firstSentinelPort: first, sentinels } = spec;
   if (first < 1024) return text('Enter a port number of at least 1024.');
   if (first + sentinels - 1 > 65_535) return text('The last port would be above {0}.', 65_535);
-  return overlap(spec)
+  return portRangesOverlap(spec)
     ? text('These ports are used by the data nodes ({0} and up).', spec.firstPort)
     : undefined;
 }
 
-function overlap(spec: SentinelSpec): boolean {
+function portRangesOverlap(spec: SentinelSpec): boolean {
   const dataEnd = spec.firstPort + dataNodeCount(spec);
   return spec.firstSentinelPort < dataEnd && spec.firstPort < spec.firstSentinelPort + spec.sentinels;
 }
 
 /** Lets the user add, edit and delete lines for the data nodes' configuration file. */
-const extraLinesStep: Step<Draft> = async (ask, draft) => {
+const extraLinesStep: PromptStep<WizardDraft> = async (ask, draft) => {
   let lines = draft.spec.extraConfig;
   for (;;) {
     const picked = await ask.pick<number>({
@@ -212,23 +222,24 @@ const extraLinesStep: Step<Draft> = async (ask, draft) => {
       items: [
         ...lines.map((label, value) => ({ value, label })),
         { value: lines.length, label: `$(add) ${t('Add a line…')}` },
-        { value: DONE, label: `$(check) ${t('Done')}` },
+        { value: DONE_CHOICE, label: `$(check) ${t('Done')}` },
       ],
-      isActive: (value) => value === (lines.length === 0 ? 0 : DONE),
+      isActive: (value) => value === (lines.length === 0 ? 0 : DONE_CHOICE),
     });
     // Each line was validated when it was entered, so going back counts as done.
-    const chosen = picked ?? DONE;
-    if (chosen === DONE) return { ...draft, spec: { ...draft.spec, extraConfig: lines } };
-    const typed = await askLine(ask.title, {
+    const index = picked ?? DONE_CHOICE;
+    if (index === DONE_CHOICE) return { ...draft, spec: { ...draft.spec, extraConfig: lines } };
+    const input = await askForLine(ask.title, {
       prompt: t('A directive and its value, such as hz 20. Leave it empty to delete the line.'),
-      value: lines[chosen] ?? '',
-      validate: (line) => forbid(extraConfigProblem(line)) ?? warn(misspelling(line)),
+      value: lines[index] ?? '',
+      validate: (line) =>
+        validationError(extraConfigProblem(line)) ?? validationWarning(suggestSpelling(line)),
     });
-    if (typed !== undefined) lines = withLine(lines, chosen, typed.trim());
+    if (input !== undefined) lines = withLine(lines, index, input.trim());
   }
 };
 
-const STEPS = {
+const OPTION_STEPS = {
   password: passwordStep,
   tls: tlsStep,
   clients: clientsStep,
@@ -237,22 +248,22 @@ const STEPS = {
   extraConfig: extraLinesStep,
 };
 
-const DONE = -1;
+const DONE_CHOICE = -1;
 
 /** Replaces or appends a line; an empty one deletes it. */
-const withLine = (lines: readonly string[], at: number, line: string): readonly string[] =>
-  line === '' ? lines.toSpliced(at, 1) : lines.toSpliced(at, 1, line);
+const withLine = (lines: readonly string[], index: number, line: string): readonly string[] =>
+  line === '' ? lines.toSpliced(index, 1) : lines.toSpliced(index, 1, line);
 
 /** The item that finishes the wizard. It describes the topology and warns of unwise settings. */
-export function createItem({ spec, machines }: Draft, context: WizardContext): Choice<'create'> {
+export function createItem({ spec, machines }: WizardDraft, context: WizardContext): PromptChoice<'create'> {
   const { publishOn } = settings.containers();
   const warnings = specWarnings(spec, publishOn, machines ?? context.machines).map(
-    (what) => `$(warning) ${localize(what)}`,
+    (warning) => `$(warning) ${localize(warning)}`,
   );
   return {
     value: 'create',
     label: `$(rocket) ${t('Create {0}', spec.name)}`,
     description: [localize(describeSize(sizeOf(spec))), ...warnings].join(' '),
-    detail: localize(summary(spec)),
+    detail: localize(summarizeSpec(spec)),
   };
 }

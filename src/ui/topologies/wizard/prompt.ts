@@ -4,29 +4,29 @@ import type { Text } from '../../../core/model/text';
 import { localize } from '../../core/localize';
 
 /** Delay before input is validated, ms: long enough that typing a word queries the engine only once. */
-const TYPING_PAUSE_MS = 150;
+const VALIDATION_DELAY_MS = 150;
 
 /**
  * The input that was answered last. It stays open until the next one has replaced it, or the questions are over. If it
  * closed first, VS Code would return the focus to the dashboard, partly by a message (webviewElement.ts, _doFocus) that
  * can arrive after the next input has opened, and takes the keyboard from it.
  */
-let answered: vscode.Disposable | undefined;
+let lastAnsweredInput: vscode.Disposable | undefined;
 
-function closeAnswered(): void {
-  answered?.dispose();
-  answered = undefined;
+function closeLastAnsweredInput(): void {
+  lastAnsweredInput?.dispose();
+  lastAnsweredInput = undefined;
 }
 
 /** How many sequences are asking, one within another. */
-let depth = 0;
+let nestingDepth = 0;
 
-async function asking<T>(questions: () => Promise<T>): Promise<T> {
-  depth++;
+async function runSequence<T>(questions: () => Promise<T>): Promise<T> {
+  nestingDepth++;
   try {
     return await questions();
   } finally {
-    if (--depth === 0) closeAnswered();
+    if (--nestingDepth === 0) closeLastAnsweredInput();
   }
 }
 
@@ -40,23 +40,23 @@ class Prompt {
   constructor(
     readonly title: string,
     private readonly canGoBack: boolean,
-    private readonly number?: { readonly step: number; readonly total: number },
+    private readonly position?: { readonly step: number; readonly total: number },
   ) {}
 
-  pick<T>({ placeholder, items, isActive }: Pick<T>): Promise<T | undefined> {
-    const input = vscode.window.createQuickPick<Choice<T>>();
+  pick<T>({ placeholder, items, isActive }: PickOptions<T>): Promise<T | undefined> {
+    const input = vscode.window.createQuickPick<PromptChoice<T>>();
     input.placeholder = placeholder;
     input.matchOnDescription = true;
     return this.#show(input, (accept, fail) => {
-      const fill = (found: readonly Choice<T>[]) => {
-        input.items = found;
-        const active = found.find((item) => isActive?.(item.value));
+      const setItems = (choices: readonly PromptChoice<T>[]) => {
+        input.items = choices;
+        const active = choices.find((item) => isActive?.(item.value));
         if (active) input.activeItems = [active];
         input.busy = false;
       };
       input.busy = true;
-      if (items instanceof Promise) items.then(fill).catch(fail);
-      else fill(items);
+      if (items instanceof Promise) items.then(setItems).catch(fail);
+      else setItems(items);
       return input.onDidAccept(() => {
         const [chosen] = input.selectedItems;
         if (chosen) accept(chosen.value);
@@ -64,7 +64,14 @@ class Prompt {
     });
   }
 
-  line({ prompt, value, placeholder, masked = false, validate, until }: Entry): Promise<string | undefined> {
+  inputText({
+    prompt,
+    value,
+    placeholder,
+    masked = false,
+    validate,
+    signal,
+  }: TextInputOptions): Promise<string | undefined> {
     const input = vscode.window.createInputBox();
     input.prompt = prompt;
     input.value = value;
@@ -72,36 +79,36 @@ class Prompt {
     input.password = masked;
     return this.#show(input, (accept, fail) => {
       let timer: NodeJS.Timeout | undefined;
-      let latest = 0;
+      let latestValidation = 0;
       /** @returns the value, if it can be accepted */
-      const check = async (): Promise<string | undefined> => {
-        const mine = ++latest;
+      const validateInput = async (): Promise<string | undefined> => {
+        const validationId = ++latestValidation;
         input.busy = true;
-        const checked = input.value;
-        const problem = await validate(checked);
+        const validatedValue = input.value;
+        const problem = await validate(validatedValue);
         // Only the latest validation counts: the value has changed since the earlier ones began.
-        if (mine !== latest) return undefined;
+        if (validationId !== latestValidation) return undefined;
         input.busy = false;
         input.validationMessage = problem;
-        return problem?.severity === vscode.InputBoxValidationSeverity.Error ? undefined : checked;
+        return problem?.severity === vscode.InputBoxValidationSeverity.Error ? undefined : validatedValue;
       };
-      const later = () => {
+      const scheduleValidation = () => {
         clearTimeout(timer);
-        timer = setTimeout(() => check().catch(fail), TYPING_PAUSE_MS);
+        timer = setTimeout(() => validateInput().catch(fail), VALIDATION_DELAY_MS);
       };
-      const enter = async () => {
+      const onAccept = async () => {
         clearTimeout(timer);
-        const allowed = await check();
-        if (allowed !== undefined) accept(allowed);
+        const validValue = await validateInput();
+        if (validValue !== undefined) accept(validValue);
       };
       // An empty input is not an error until the user has typed something.
-      if (value !== '') check().catch(fail);
-      const withdraw = () => input.hide();
-      until?.addEventListener('abort', withdraw);
+      if (value !== '') validateInput().catch(fail);
+      const hideInput = () => input.hide();
+      signal?.addEventListener('abort', hideInput);
       return vscode.Disposable.from(
-        new vscode.Disposable(() => until?.removeEventListener('abort', withdraw)),
-        input.onDidChangeValue(later),
-        input.onDidAccept(() => enter().catch(fail)),
+        new vscode.Disposable(() => signal?.removeEventListener('abort', hideInput)),
+        input.onDidChangeValue(scheduleValidation),
+        input.onDidAccept(() => onAccept().catch(fail)),
         new vscode.Disposable(() => clearTimeout(timer)),
       );
     });
@@ -109,31 +116,31 @@ class Prompt {
 
   #show<T>(
     input: vscode.QuickPick<vscode.QuickPickItem> | vscode.InputBox,
-    wire: (accept: (value: T) => void, fail: (error: unknown) => void) => vscode.Disposable,
+    addListeners: (accept: (value: T) => void, fail: (error: unknown) => void) => vscode.Disposable,
   ): Promise<T | undefined> {
     input.title = this.title;
-    const { number } = this;
-    if (number && number.total > 1) {
-      input.step = number.step;
-      input.totalSteps = number.total;
+    const { position } = this;
+    if (position && position.total > 1) {
+      input.step = position.step;
+      input.totalSteps = position.total;
     }
     input.ignoreFocusOut = true;
     input.buttons = this.canGoBack ? [vscode.QuickInputButtons.Back] : [];
-    const parts: vscode.Disposable[] = [];
+    const disposables: vscode.Disposable[] = [];
     return new Promise<T | undefined>((accept, fail) => {
       const goBack = () => accept(undefined);
-      parts.push(
-        wire(accept, fail),
+      disposables.push(
+        addListeners(accept, fail),
         input.onDidTriggerButton(goBack),
         // Also fires when another input replaces this one; VS Code does not say why an input was hidden.
-        input.onDidHide(() => (number ? fail(new Cancelled()) : goBack())),
+        input.onDidHide(() => (position ? fail(new Cancelled()) : goBack())),
       );
       input.show();
-      closeAnswered();
+      closeLastAnsweredInput();
     }).finally(() => {
-      vscode.Disposable.from(...parts).dispose();
-      closeAnswered();
-      answered = input;
+      vscode.Disposable.from(...disposables).dispose();
+      closeLastAnsweredInput();
+      lastAnsweredInput = input;
     });
   }
 }
@@ -142,87 +149,95 @@ class Prompt {
  * One step: asks a question and returns the updated state, or undefined to go back; state that it passed to `keep`
  * before is not lost.
  */
-export type Step<S> = (ask: Prompt, known: S, keep: (known: S) => void) => Promise<S | undefined>;
+export type PromptStep<S> = (
+  ask: Prompt,
+  currentState: S,
+  saveState: (currentState: S) => void,
+) => Promise<S | undefined>;
 
 /**
  * How a sequence is presented. A nested one (`within`) has no step numbers, and its first step also has a back button.
  */
-interface Sequence {
+interface SequenceOptions {
   readonly title: string;
-  readonly within?: boolean;
+  readonly isNested?: boolean;
   /** Index of the first step to ask, if those before it are already answered. */
-  readonly first?: number;
+  readonly firstStep?: number;
 }
 
 /**
  * Asks the steps in order. Going back returns to the previous step, which shows its previous answer.
  * @returns undefined if the user went back from the first step
  */
-export function askInTurn<S>(
-  sequence: Sequence,
-  steps: readonly Step<S>[],
-  start: S,
+export function askSteps<S>(
+  sequence: SequenceOptions,
+  steps: readonly PromptStep<S>[],
+  initialState: S,
 ): Promise<S | undefined> {
-  const { title, within = false, first = 0 } = sequence;
-  let known = start;
-  const keep = (state: S) => {
-    known = state;
+  const { title, isNested = false, firstStep = 0 } = sequence;
+  let currentState = initialState;
+  const saveState = (state: S) => {
+    currentState = state;
   };
-  return asking(async () => {
-    for (let at = first, step = steps[at]; step; step = steps[at]) {
-      const number = within ? undefined : { step: at + 1, total: steps.length };
-      const next = await step(new Prompt(title, within || at > 0, number), known, keep);
-      if (next !== undefined) {
-        known = next;
-        at++;
-      } else if (at === 0) return undefined;
-      else at--;
+  return runSequence(async () => {
+    for (let index = firstStep, step = steps[index]; step; step = steps[index]) {
+      const position = isNested ? undefined : { step: index + 1, total: steps.length };
+      const nextState = await step(
+        new Prompt(title, isNested || index > 0, position),
+        currentState,
+        saveState,
+      );
+      if (nextState !== undefined) {
+        currentState = nextState;
+        index++;
+      } else if (index === 0) return undefined;
+      else index--;
     }
-    return known;
+    return currentState;
   });
 }
 
 /** Asks for one line, alone or within a sequence. @returns undefined if the user went back */
-export const askLine = (title: string, entry: Entry): Promise<string | undefined> =>
-  asking(() => new Prompt(title, depth > 1).line(entry));
+export const askForLine = (title: string, options: TextInputOptions): Promise<string | undefined> =>
+  runSequence(() => new Prompt(title, nestingDepth > 1).inputText(options));
 
-export interface Choice<T> extends vscode.QuickPickItem {
+export interface PromptChoice<T> extends vscode.QuickPickItem {
   readonly value: T;
 }
 
-interface Pick<T> {
+interface PickOptions<T> {
   readonly placeholder: string;
   /** If this is a promise, the input shows that it is busy until it resolves. */
-  readonly items: Promise<readonly Choice<T>[]> | readonly Choice<T>[];
+  readonly items: Promise<readonly PromptChoice<T>[]> | readonly PromptChoice<T>[];
   /** Selects the item that is initially active. */
   readonly isActive?: (value: T) => boolean;
 }
 
-interface Entry {
+interface TextInputOptions {
   readonly prompt: string;
   readonly value: string;
   readonly placeholder?: string;
   readonly masked?: boolean;
   /** Closes the input, as Escape would. */
-  readonly until?: AbortSignal;
+  readonly signal?: AbortSignal;
   /** A message of severity Error blocks the value; others only inform. */
-  readonly validate: (value: string) => Promise<Remark> | Remark;
+  readonly validate: (value: string) => Promise<ValidationMessage> | ValidationMessage;
 }
 
-export type Remark = vscode.InputBoxValidationMessage | undefined;
+export type ValidationMessage = vscode.InputBoxValidationMessage | undefined;
 
 /** An error for an input box: the value cannot be accepted. */
-export function forbid(what: Text | undefined): Remark {
-  return what && { message: localize(what), severity: vscode.InputBoxValidationSeverity.Error };
+export function validationError(message: Text | undefined): ValidationMessage {
+  return message && { message: localize(message), severity: vscode.InputBoxValidationSeverity.Error };
 }
 
 /** A warning for an input box: the value is allowed but unwise. */
-export function warn(what: Text | undefined): Remark {
-  return what && { message: localize(what), severity: vscode.InputBoxValidationSeverity.Warning };
+export function validationWarning(message: Text | undefined): ValidationMessage {
+  return message && { message: localize(message), severity: vscode.InputBoxValidationSeverity.Warning };
 }
 
 /** Parses a whole number, ignoring surrounding spaces; undefined if it is not one. */
-export function wholeNumber(typed: string): number | undefined {
-  const digits = typed.trim();
+export function parseWholeNumber(input: string): number | undefined {
+  const digits = input.trim();
   return /^\d{1,9}$/.test(digits) ? Number(digits) : undefined;
 }

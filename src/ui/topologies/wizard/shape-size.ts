@@ -4,23 +4,31 @@ import { type Text, text } from '../../../core/model/text';
 import { deepEqual } from '../../../core/model/util/deep-equal';
 import { specProblems } from '../../../core/model/validate-spec';
 import {
-  describeCost,
   describeSize,
+  describeSizeRequirements,
+  SUGGESTED_SIZES,
   sizeOf,
   sizeWarnings,
   type TopologySize,
-  usualSizes,
   withSize,
 } from '../../../topologies/create/spec-summary';
 import { localize, t } from '../../core/localize';
-import { type Draft, withNumber, withShape } from './draft';
-import { askInTurn, type Choice, forbid, type Remark, type Step, warn, wholeNumber } from './prompt';
+import { type WizardDraft, withNumber, withShape } from './draft';
+import {
+  askSteps,
+  type PromptChoice,
+  type PromptStep,
+  parseWholeNumber,
+  type ValidationMessage,
+  validationError,
+  validationWarning,
+} from './prompt';
 
-export function shapeStep(needsHostClients: boolean): Step<Draft> {
+export function shapeStep(needsHostClients: boolean): PromptStep<WizardDraft> {
   return async (ask, draft) => {
     const shape = await ask.pick({
       placeholder: t('Select the kind of topology'),
-      items: shapes(),
+      items: shapeChoices(),
       isActive: (value) => value === draft.spec.shape,
     });
     if (shape === undefined) return undefined;
@@ -30,7 +38,7 @@ export function shapeStep(needsHostClients: boolean): Step<Draft> {
   };
 }
 
-function shapes(): Choice<Shape>[] {
+function shapeChoices(): PromptChoice<Shape>[] {
   return [
     {
       value: 'replication',
@@ -53,42 +61,46 @@ function shapes(): Choice<Shape>[] {
   ];
 }
 
-const OTHER = 'other';
+const OTHER_CHOICE = 'other';
 
 /** Asks how many nodes of each role: one of the usual sizes, or custom numbers. */
-export const sizeStep: Step<Draft> = async (ask, draft) => {
+export const sizeStep: PromptStep<WizardDraft> = async (ask, draft) => {
   for (;;) {
-    const chosen = await ask.pick<TopologySize | typeof OTHER>({
+    const chosen = await ask.pick<TopologySize | typeof OTHER_CHOICE>({
       placeholder: t('Select a size'),
-      items: [...offered(draft.spec).map((size) => sizeItem(draft.spec, size)), otherItem(draft.spec)],
-      isActive: (value) => value !== OTHER && deepEqual(value, sizeOf(draft.spec)),
+      items: [...offeredSizes(draft.spec).map((size) => sizeItem(draft.spec, size)), otherItem(draft.spec)],
+      isActive: (value) => value !== OTHER_CHOICE && deepEqual(value, sizeOf(draft.spec)),
     });
     if (chosen === undefined) return undefined;
-    if (chosen !== OTHER) return { ...draft, spec: withSize(draft.spec, chosen) };
-    const custom = await askInTurn({ title: ask.title, within: true }, sizeNumbers(draft.spec), draft);
-    if (custom) return custom;
+    if (chosen !== OTHER_CHOICE) return { ...draft, spec: withSize(draft.spec, chosen) };
+    const customDraft = await askSteps(
+      { title: ask.title, isNested: true },
+      customSizeSteps(draft.spec),
+      draft,
+    );
+    if (customDraft) return customDraft;
   }
 };
 
 /** The usual sizes, preceded by the current size if it is a custom one. */
-function offered(spec: Spec): readonly TopologySize[] {
-  const usual = usualSizes[spec.shape];
-  const present = sizeOf(spec);
-  return usual.some((size) => deepEqual(size, present)) ? usual : [present, ...usual];
+function offeredSizes(spec: Spec): readonly TopologySize[] {
+  const presets = SUGGESTED_SIZES[spec.shape];
+  const currentSize = sizeOf(spec);
+  return presets.some((size) => deepEqual(size, currentSize)) ? presets : [currentSize, ...presets];
 }
 
-function sizeItem(spec: Spec, size: TopologySize): Choice<TopologySize> {
-  const sized = withSize(spec, size);
-  const warnings = sizeWarnings(sized);
+function sizeItem(spec: Spec, size: TopologySize): PromptChoice<TopologySize> {
+  const resizedSpec = withSize(spec, size);
+  const warnings = sizeWarnings(resizedSpec);
   return {
     value: size,
     label: localize(describeSize(size)),
-    description: localize(describeCost(sized)),
+    description: localize(describeSizeRequirements(resizedSpec)),
     detail: warnings && `$(warning) ${localize(warnings)}`,
   };
 }
 
-const LIMITS: Readonly<Record<Shape, Text>> = {
+const SIZE_LIMIT_HINTS: Readonly<Record<Shape, Text>> = {
   replication: text('Any number of replicas, at most 100 nodes.'),
   sentinel: text(
     'At least 1 replica and 1 sentinel, at most 100 nodes. The quorum cannot exceed the number of sentinels.',
@@ -96,12 +108,12 @@ const LIMITS: Readonly<Record<Shape, Text>> = {
   cluster: text('Automatic failover needs at least 3 masters. At most 100 nodes.'),
 };
 
-function otherItem({ shape }: Spec): Choice<typeof OTHER> {
-  return { value: OTHER, label: t('Other…'), detail: localize(LIMITS[shape]) };
+function otherItem({ shape }: Spec): PromptChoice<typeof OTHER_CHOICE> {
+  return { value: OTHER_CHOICE, label: t('Other…'), detail: localize(SIZE_LIMIT_HINTS[shape]) };
 }
 
 /** The questions for a custom size, one number each. */
-function sizeNumbers({ shape }: Spec): Step<Draft>[] {
+function customSizeSteps({ shape }: Spec): PromptStep<WizardDraft>[] {
   if (shape === 'cluster')
     return [
       countStep('masters', t('How many masters? They share the 16384 slots.')),
@@ -121,37 +133,39 @@ function sizeNumbers({ shape }: Spec): Step<Draft>[] {
   ];
 }
 
-const countStep = (field: string, prompt: string): Step<Draft> =>
-  numberStep(field, prompt, (spec) => remarkOn(spec, [field, 'size']));
+const countStep = (field: string, prompt: string): PromptStep<WizardDraft> =>
+  numberStep(field, prompt, (spec) => validateFields(spec, [field, 'size']));
 
-/** Asks for a whole number. @param judge gets the spec with that number while the user types */
+/** Asks for a whole number. @param validateSpec gets the spec with that number while the user types */
 export function numberStep(
   field: string,
   prompt: string,
-  judge: (spec: Spec) => Promise<Remark> | Remark,
-): Step<Draft> {
+  validateSpec: (spec: Spec) => Promise<ValidationMessage> | ValidationMessage,
+): PromptStep<WizardDraft> {
   return async (ask, draft) => {
-    const put = (n: number | undefined): Spec => {
-      const changed = withNumber(draft.spec, field, n);
+    const specWith = (value: number | undefined): Spec => {
+      const changed = withNumber(draft.spec, field, value);
       // The old quorum may no longer fit, so the next question proposes a majority.
-      return field === 'sentinels' ? withNumber(changed, 'quorum', majorityOf(n ?? 0)) : changed;
+      return field === 'sentinels' ? withNumber(changed, 'quorum', majorityOf(value ?? 0)) : changed;
     };
-    const typed = await ask.line({
+    const answer = await ask.inputText({
       prompt,
       value: String(draft.spec[field as keyof Spec] ?? ''),
       validate: (input) => {
         if (field === 'maxmemoryMb' && input.trim() === '') return undefined;
-        const n = wholeNumber(input);
-        return n === undefined ? forbid(text('Enter a whole number.')) : judge(put(n));
+        const value = parseWholeNumber(input);
+        return value === undefined
+          ? validationError(text('Enter a whole number.'))
+          : validateSpec(specWith(value));
       },
     });
-    return typed === undefined ? undefined : { ...draft, spec: put(wholeNumber(typed)) };
+    return answer === undefined ? undefined : { ...draft, spec: specWith(parseWholeNumber(answer)) };
   };
 }
 
 /** The first error in these fields of a spec, or else the first warning. */
-export function remarkOn(spec: Spec, fields: readonly string[]): Remark {
+export function validateFields(spec: Spec, fields: readonly string[]): ValidationMessage {
   const problems = specProblems(spec, []).filter(({ field }) => fields.includes(field));
   const error = problems.find((p) => p.severity === 'error');
-  return forbid(error?.what) ?? warn(problems[0]?.what);
+  return validationError(error?.what) ?? validationWarning(problems[0]?.what);
 }

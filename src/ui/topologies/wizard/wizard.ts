@@ -6,10 +6,10 @@ import { isEncrypted, machineWarnings } from '../../../topologies/create/placeme
 import { describePlacement, describeSize, sizeOf } from '../../../topologies/create/spec-summary';
 import { localize, t } from '../../core/localize';
 import { settings } from '../../core/settings';
-import { type Draft, firstDraft, surroundingsOf, type WizardContext } from './draft';
+import { createWizardContext, initialDraft, type WizardContext, type WizardDraft } from './draft';
 import { imageStep, nameStep } from './name-image';
-import { createItem, optionStep, optionsMenu } from './options';
-import { askInTurn, type Choice, type Step } from './prompt';
+import { createItem, optionStep, showOptionsMenu } from './options';
+import { askSteps, type PromptChoice, type PromptStep } from './prompt';
 import { shapeStep, sizeStep } from './shape-size';
 
 /**
@@ -17,12 +17,16 @@ import { shapeStep, sizeStep } from './shape-size';
  * With a correction, the wizard starts at the answer that was wrong.
  * @throws Failure if the engine is not responding; Cancelled
  */
-export async function runWizard(monitor: EngineMonitor, log: Log, correction?: Correction): Promise<Draft> {
-  const context = await surroundingsOf(monitor);
-  const taken = await context.takenNames();
-  const sequence = { title: t('Create Topology'), first: correction && SUMMARY_STEP };
+export async function runWizard(
+  monitor: EngineMonitor,
+  log: Log,
+  correction?: WizardCorrection,
+): Promise<WizardDraft> {
+  const context = await createWizardContext(monitor);
+  const takenNames = await context.takenNames();
+  const sequence = { title: t('Create Topology'), firstStep: correction && SUMMARY_STEP_INDEX };
   const steps = wizardSteps(context, correction);
-  const draft = await askInTurn(sequence, steps, correction?.draft ?? firstDraft(taken));
+  const draft = await askSteps(sequence, steps, correction?.draft ?? initialDraft(takenNames));
   if (!draft) throw new Cancelled();
   const { spec } = draft;
   log.info(`wizard: ${spec.shape} ${spec.name} of ${spec.image}, first port ${spec.firstPort}`);
@@ -30,69 +34,84 @@ export async function runWizard(monitor: EngineMonitor, log: Log, correction?: C
 }
 
 /** The previous answers, and which of them turned out to be unusable. */
-export interface Correction {
-  readonly draft: Draft;
-  readonly wrong: 'image' | 'ports' | 'lines';
+export interface WizardCorrection {
+  readonly draft: WizardDraft;
+  readonly invalidAnswer: 'image' | 'ports' | 'lines';
 }
 
-export const SUMMARY_STEP = 1;
+export const SUMMARY_STEP_INDEX = 1;
 
-export function wizardSteps(context: WizardContext, correction?: Correction): Step<Draft>[] {
+export function wizardSteps(
+  context: WizardContext,
+  correction?: WizardCorrection,
+): PromptStep<WizardDraft>[] {
   return [shapeStep(context.needsHostClients), summaryStep(context, correction)];
 }
 
-type Field = 'name' | 'size' | 'image';
+type SummaryField = 'name' | 'size' | 'image';
 
 /**
  * Shows what will be created, on ports that are free now; Enter creates it.
  * It begins by asking for another image if one could not be pulled, or with the configuration lines if a server has
  * rejected one.
  */
-function summaryStep(context: WizardContext, correction: Correction | undefined): Step<Draft> {
-  let wrong = correction?.wrong;
-  const questions: Record<Field | 'lines', Step<Draft>> = {
+function summaryStep(
+  context: WizardContext,
+  correction: WizardCorrection | undefined,
+): PromptStep<WizardDraft> {
+  let invalidAnswer = correction?.invalidAnswer;
+  const questions: Record<SummaryField | 'lines', PromptStep<WizardDraft>> = {
     lines: optionStep('extraConfig', context),
     name: nameStep(context),
     size: sizeStep,
-    image: imageStep(context, wrong === 'image' ? correction?.draft.spec.image : undefined),
+    image: imageStep(context, invalidAnswer === 'image' ? correction?.draft.spec.image : undefined),
   };
-  return async (ask, draft, keep) => {
-    let now: Draft = { ...draft, spec: { ...draft.spec, image: draft.spec.image || context.defaultImage } };
-    const remember = (changed: Draft): void => {
-      now = changed;
-      keep(changed);
+  return async (ask, draft, saveState) => {
+    let current: WizardDraft = {
+      ...draft,
+      spec: { ...draft.spec, image: draft.spec.image || context.defaultImage },
     };
-    const edit = async (field: Field | 'lines'): Promise<void> => {
-      now = (await askInTurn({ title: ask.title, within: true }, [questions[field]], now)) ?? now;
+    const updateDraft = (changed: WizardDraft): void => {
+      current = changed;
+      saveState(changed);
     };
-    if (wrong === 'image' || wrong === 'lines') await edit(wrong);
-    wrong = undefined;
+    const edit = async (field: SummaryField | 'lines'): Promise<void> => {
+      current =
+        (await askSteps({ title: ask.title, isNested: true }, [questions[field]], current)) ?? current;
+    };
+    if (invalidAnswer === 'image' || invalidAnswer === 'lines') await edit(invalidAnswer);
+    invalidAnswer = undefined;
     for (;;) {
-      const wanted = now;
-      const items = context.withFreePorts(wanted.spec).then((spec) => {
-        remember({ ...wanted, spec });
-        return [createItem(now, context), ...fieldItems(now), ...machineItems(now, context), moreItem()];
+      const requested = current;
+      const items = context.withFreePorts(requested.spec).then((spec) => {
+        updateDraft({ ...requested, spec });
+        return [
+          createItem(current, context),
+          ...fieldItems(current),
+          ...machineItems(current, context),
+          moreItem(),
+        ];
       });
-      const chosen = await ask.pick<'create' | Field | 'machines' | 'more'>({
+      const chosen = await ask.pick<'create' | SummaryField | 'machines' | 'more'>({
         placeholder: t('Press Enter to create it, or select what to change'),
         items,
       });
       if (chosen === undefined) return undefined;
-      if (chosen === 'create') return now;
-      if (chosen === 'machines') now = await chooseMachines(ask.title, now, context);
+      if (chosen === 'create') return current;
+      if (chosen === 'machines') current = await chooseMachines(ask.title, current, context);
       else if (chosen !== 'more') await edit(chosen);
-      else if (await optionsMenu(ask.title, context, now, remember)) return now;
+      else if (await showOptionsMenu(ask.title, context, current, updateDraft)) return current;
     }
   };
 }
 
-const fieldItems = ({ spec }: Draft): Choice<Field>[] => [
+const fieldItems = ({ spec }: WizardDraft): PromptChoice<SummaryField>[] => [
   { value: 'name', label: `$(tag) ${t('Name')}`, description: spec.name },
   { value: 'size', label: `$(layers) ${t('Nodes')}`, description: localize(describeSize(sizeOf(spec))) },
   { value: 'image', label: `$(package) ${t('Image')}`, description: spec.image },
 ];
 
-function moreItem(): Choice<'more'> {
+function moreItem(): PromptChoice<'more'> {
   return {
     value: 'more',
     label: `$(settings-gear) ${t('More options…')}`,
@@ -101,11 +120,11 @@ function moreItem(): Choice<'more'> {
 }
 
 /** Which machine of a Swarm gets what, and what could go wrong between them; none for a single engine. */
-function machineItems({ spec, machines }: Draft, context: WizardContext): Choice<'machines'>[] {
+function machineItems({ spec, machines }: WizardDraft, context: WizardContext): PromptChoice<'machines'>[] {
   if (context.machines.length === 0) return [];
-  const chosen = machines ?? context.machines;
-  const placement = describePlacement(spec, chosen, machines ? [] : context.absentMachines);
-  const facts = context.machineFacts.filter(({ name }) => chosen.includes(name));
+  const chosenMachines = machines ?? context.machines;
+  const placement = describePlacement(spec, chosenMachines, machines ? [] : context.absentMachines);
+  const facts = context.machineFacts.filter(({ name }) => chosenMachines.includes(name));
   return [
     {
       value: 'machines',
@@ -121,9 +140,13 @@ function machineItems({ spec, machines }: Draft, context: WizardContext): Choice
   ];
 }
 
-async function chooseMachines(title: string, draft: Draft, context: WizardContext): Promise<Draft> {
-  const present = draft.machines ?? context.machines;
-  const items = context.machines.map((label) => ({ label, picked: present.includes(label) }));
+async function chooseMachines(
+  title: string,
+  draft: WizardDraft,
+  context: WizardContext,
+): Promise<WizardDraft> {
+  const currentMachines = draft.machines ?? context.machines;
+  const items = context.machines.map((label) => ({ label, picked: currentMachines.includes(label) }));
   const placeHolder = t('Select the machines that get nodes');
   const chosen = await window.showQuickPick(items, {
     title,

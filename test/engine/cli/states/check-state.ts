@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { Shape } from '../../../../src/core/model/spec';
 import { resultsDir } from '../../../lab/paths';
 import { COMMANDS, type Command, type Use } from './commands';
@@ -41,11 +41,11 @@ function cellsOf(state: StateName): Cell[] {
   const { shapes = ['replication'], shapeFor } = STATES[state];
   const rotation = ROTATION.filter((shape) => shapes.includes(shape));
   const cells = [...OUTCOMES_OF].map(([name, outcomes], row): Cell => {
-    const [command, outcome] = [existing(COMMANDS[name]), existing(outcomes[column])];
+    const [command, outcome] = [requireExisting(COMMANDS[name]), requireExisting(outcomes[column])];
     // A run removes what killed runs have left.
     const sweeps = name === 'run' && state === 'left by a killed run';
     const changes = sweeps || (command.changes !== undefined && ['ok', 'warn'].includes(outcome));
-    const rotated = existing(changes ? rotation[(row + column) % rotation.length] : shapes[0]);
+    const rotated = requireExisting(changes ? rotation[(row + column) % rotation.length] : shapes[0]);
     const needed = shapeFor?.[name] ?? command.shape;
     const shape = needed && shapes.includes(needed) ? needed : rotated;
     return { name, command: sweeps ? { ...command, changes: 'data' } : command, outcome, shape, changes };
@@ -71,7 +71,7 @@ function expectOutcome({ outcome }: Cell, { reason }: State, { code, output }: R
   const nothing = /Nothing to do|nothing to repair|Nothing was moved/;
   if (outcome === 'ok') expect(output).not.toMatch(nothing);
   else if (outcome === 'noop') expect(output).toMatch(nothing);
-  else expect(output).toMatch(outcome === 'n/a' ? /cluster/i : existing(reason));
+  else expect(output).toMatch(outcome === 'n/a' ? /cluster/i : requireExisting(reason));
 }
 
 /** Starts what is stopped first: keys on a volume count as long as they come back. */

@@ -5,13 +5,13 @@ import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { expect, vi } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import { nodeCount, type Shape } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
-import { readTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
 import { projectDir } from '../../../lab/paths';
 import { nextPorts } from '../../../lab/port-blocks';
 import { uniqueName } from '../../../lab/run-record';
@@ -256,7 +256,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
         run: ['repair', subject.argument, '--yes', ...strategy],
         async effect() {
           await expectAllUp(subject, count);
-          expect(openSlots(existing(await subject.look()))).toEqual([]);
+          expect(openSlots(requireExisting(await subject.look()))).toEqual([]);
         },
       };
     },
@@ -312,8 +312,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       return {
         run: ['reshard', subject.argument, '--to', to, '--slots', '2'],
         async effect() {
-          const now = existing((await subject.nodes()).find(({ name }) => name === to));
-          expect(countSlots(ownSlots(now))).toBe(countSlots(ownSlots(existing(first))) + 2);
+          const now = requireExisting((await subject.nodes()).find(({ name }) => name === to));
+          expect(countSlots(ownSlots(now))).toBe(countSlots(ownSlots(requireExisting(first))) + 2);
         },
       };
     },
@@ -353,7 +353,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       return {
         run: ['backup', subject.argument, name],
         async effect() {
-          const backup = existing((await savedBackups(stage)).find((one) => one.name === name));
+          const backup = requireExisting((await savedBackups(stage)).find((one) => one.name === name));
           expect(totalKeys(backup)).toBe((await subject.readKeys()).length);
         },
       };
@@ -414,7 +414,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       return {
         run: ['export', subject.argument, '--format', 'topology'],
         effect({ stdout }) {
-          const spec = readTopologyFile(stdout, 'exported.redis-topology.json');
+          const spec = parseSpecFromFile(stdout, 'exported.redis-topology.json');
           expect([spec.shape, spec.image, nodeCount(spec)]).toEqual([subject.spec.shape, IMAGE, count]);
         },
       };

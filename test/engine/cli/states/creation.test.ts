@@ -1,8 +1,8 @@
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { nodeCount } from '../../../../src/core/model/spec';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
-import { readTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
+import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { mustRun, runInProcess } from './in-process';
 import { Stage } from './stage';
@@ -29,7 +29,7 @@ test('up finishes a creation that was killed between two containers, as it was a
   // Until the lease of the killed process has lapsed, it may still be at work.
   await expect.poll(async () => (await subject.look())?.state, { timeout: 20_000 }).toBe('partial');
   await mustRun('up', spec.name);
-  const { nodes, spec: now } = existing(await subject.look());
+  const { nodes, spec: now } = requireExisting(await subject.look());
   expect(nodes.map(observedRole)).toEqual(['master', 'replica', 'replica', 'replica']);
   expect(now).toEqual(spec);
 });
@@ -40,13 +40,13 @@ testRows([forRelease(['running']), ['removed']])(
     const spec = await stage.spec('replication', { replicas: 3 });
     // No step lies between the start of the first container and the creation of the last.
     const subject = await killedAt(stage, spec, 'Connecting');
-    const last = containerOf(existing(subject.created.nodes.at(-1)));
+    const last = requireContainer(requireExisting(subject.created.nodes.at(-1)));
     await docker('rm', '-f', last.id);
     await docker('volume', 'rm', `${last.volumeName}`);
     await expect.poll(() => subject.withRole('master')).not.toEqual([]);
-    const master = existing((await subject.withRole('master'))[0]);
+    const master = requireExisting((await subject.withRole('master'))[0]);
     await subject.send(master, 'SET', 'order', '1');
-    const { id, volumeName } = containerOf(master);
+    const { id, volumeName } = requireContainer(master);
     if (node === 'removed') {
       await docker('stop', id);
       await docker('rm', id);
@@ -65,7 +65,7 @@ test('a node whose container was removed is still exported and explained', { tag
   const removed = subject.replica(-1);
   await docker('rm', '-f', removed);
   const file = await mustRun('export', name, '--format', 'topology');
-  expect(nodeCount(readTopologyFile(file, 'exported.redis-topology.json'))).toBe(nodeCount(spec));
+  expect(nodeCount(parseSpecFromFile(file, 'exported.redis-topology.json'))).toBe(nodeCount(spec));
   const script = await mustRun('export', name, '--format', 'script');
   expect(script.match(/ -p "?127\.0\.0\.1:/g)).toHaveLength(nodeCount(spec));
   expect(await mustRun('explain', name)).toContain(`${removed}\` | container removed`);

@@ -6,9 +6,9 @@ import { build } from 'esbuild';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { listTopologyNetworks } from '../../../../src/core/docker/networks/networks';
 import { listAllLeaseVolumes, listBackups, removeVolume } from '../../../../src/core/docker/volumes/volumes';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { ofName } from '../../../../src/core/monitor/known-topologies';
+import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { ByHand } from '../../../fixtures/by-hand';
@@ -69,8 +69,8 @@ export class Stage {
   async find(spec: Spec): Promise<Subject> {
     const { monitor } = this.fixture;
     await monitor.refresh();
-    const { id } = existing(ofName(monitor, spec.name));
-    return new Subject(monitor, spec, existing(await pollTopology(monitor, id)));
+    const { id } = requireExisting(findCreatedTopology(monitor, spec.name));
+    return new Subject(monitor, spec, requireExisting(await pollTopology(monitor, id)));
   }
 
   /** Call when a process that was working on a topology has been killed. */
@@ -78,7 +78,7 @@ export class Stage {
     if (!this.skipsLapse) return;
     const engine = await this.fixture.engine();
     const network = (await listTopologyNetworks(engine)).find((one) => one.name === name);
-    const id = existing(network?.labels[LABEL.topology]);
+    const id = requireExisting(network?.labels[LABEL.topology]);
     for (const volume of await listAllLeaseVolumes(engine))
       if (volume.labels[LABEL.lease]?.includes(id)) await removeVolume(engine, volume.name);
   }

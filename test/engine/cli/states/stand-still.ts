@@ -2,7 +2,7 @@ import { writeSync } from 'node:fs';
 import { createApplication } from '../../../../src/cli/core/application';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { silentLog } from '../../../../src/core/model/log';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render, type Text } from '../../../../src/core/model/text';
 import { restoreTopology } from '../../../../src/topologies/backup/backup';
 import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
@@ -21,7 +21,7 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
   const app = createApplication({}, silentLog);
   const isLast = (what: Text): boolean => render(what).includes(lastStep);
   const doomed = {
-    signal: NEVER,
+    signal: NEVER_ABORTED,
     step: (what: Text) => isLast(what) && process.kill(process.pid, 'SIGKILL'),
   };
   if (job === 'frozen-heal') {
@@ -32,7 +32,7 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
       writeSync(1, 'stopping\n');
       process.kill(process.pid, 'SIGSTOP');
     };
-    await (await proposeHeal(app, await readTopology(app, subject))).run({ signal: NEVER, step });
+    await (await proposeHeal(app, await readTopology(app, subject))).run({ signal: NEVER_ABORTED, step });
     if (hasStopped) process.exit(0);
   } else if (job === 'create') await setUpTopology(app, JSON.parse(subject), undefined, doomed);
   else if (job === 'partition')
@@ -43,7 +43,7 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
     const { saved } = await listBackups(await app.monitor.connect());
     let isThere = false;
     await restoreTopology(app, selectBackup(saved, backup), topology, {
-      signal: NEVER,
+      signal: NEVER_ABORTED,
       step(what) {
         isThere ||= isLast(what);
       },

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { expect } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
-import { containerOf, findNodeByName } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { findNodeByName, requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { start } from '../../../fixtures/command-line';
@@ -47,10 +47,11 @@ const after =
     return subject;
   };
 
-const lastReplica = (subject: Subject) => containerOf(findNodeByName(subject.created, subject.replica(-1)));
+const lastReplica = (subject: Subject) =>
+  requireContainer(findNodeByName(subject.created, subject.replica(-1)));
 
 async function removeContainers({ created }: Subject): Promise<void> {
-  await docker('rm', '-f', ...created.nodes.map((node) => containerOf(node).id));
+  await docker('rm', '-f', ...created.nodes.map((node) => requireContainer(node).id));
 }
 
 export async function createUntil(stage: Stage, spec: Spec, step: string): Promise<void> {
@@ -68,7 +69,7 @@ export async function killedAt(stage: Stage, spec: Spec, step: string): Promise<
 async function killedEarly(stage: Stage, shape: Shape): Promise<Subject> {
   const subject = await killedAt(stage, await stage.spec(shape, { replicas: 3 }), '(4 of');
   // The engine creates a volume just before its container, and no step lies between the two.
-  const volumes = subject.created.nodes.map((node) => `${containerOf(node).volumeName}`);
+  const volumes = subject.created.nodes.map((node) => `${requireContainer(node).volumeName}`);
   const labels = await Promise.all(volumes.map((name) => docker('volume', 'inspect', name)));
   await removeContainers(subject);
   await docker('volume', 'rm', ...volumes);
@@ -88,7 +89,7 @@ async function startRestore(subject: Subject, stage: Stage): Promise<void> {
   const worker = await stage.startOther('restore', 'Deleting the current data', subject.name, name);
   subject.worker = worker;
   const first = await Promise.race([
-    once(existing(worker.stdout ?? undefined), 'data'),
+    once(requireExisting(worker.stdout ?? undefined), 'data'),
     once(worker, 'exit'),
   ]);
   expect(String(first)).toBe('waiting\n');
@@ -100,12 +101,12 @@ async function moveHalf(subject: Subject): Promise<void> {
   await subject.write(keys);
   subject.keys = [...subject.keys, ...keys];
   const masters = await subject.withRole('master');
-  const [from, to] = [existing(masters.at(-1)), existing(masters[0])];
+  const [from, to] = [requireExisting(masters.at(-1)), requireExisting(masters[0])];
   const slot = String(await subject.send(from, 'CLUSTER', 'KEYSLOT', keys[0]));
   const [source, target] = await Promise.all([from, to].map((node) => subject.send(node, 'CLUSTER', 'MYID')));
   await subject.send(to, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', String(source));
   await subject.send(from, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', String(target));
-  await subject.send(from, 'MIGRATE', `${containerOf(to).ip}`, String(to.port), keys[0], '0', '2500');
+  await subject.send(from, 'MIGRATE', `${requireContainer(to).ip}`, String(to.port), keys[0], '0', '2500');
 }
 
 async function createdElsewhere(stage: Stage): Promise<Subject> {
@@ -223,7 +224,7 @@ export const STATES: Readonly<Record<StateName, State>> = {
       const { name, firstPort, ...ports } = await stage.spec(shape);
       const more = 'firstSentinelPort' in ports && { firstSentinelPort: ports.firstSentinelPort };
       const spec = { ...exerciseSpec(WIRING_PLANS[shape], name, IMAGE), firstPort, ...more } as Spec;
-      await startExercise(applicationOn(stage.fixture.monitor, 'test', '0'), spec, work());
+      await startExercise(createEngineApplication(stage.fixture.monitor, 'test', '0'), spec, work());
       return stage.find(spec);
     },
   },
@@ -237,7 +238,7 @@ export const STATES: Readonly<Record<StateName, State>> = {
     shapes: ['replication'],
     reason: /watched by address/,
     reach: after(async (subject) => {
-      const { publishedPort } = containerOf(existing((await subject.withRole('master'))[0]));
+      const { publishedPort } = requireContainer(requireExisting((await subject.withRole('master'))[0]));
       subject.argument = `redis://127.0.0.1:${publishedPort}`;
     }),
   },

@@ -47,7 +47,7 @@ export class Subject {
 
   async look(): Promise<TopologySnapshot | undefined> {
     await this.monitor.relist();
-    return this.#listed && this.monitor.askAll(this.#listed.id);
+    return this.#listed && this.monitor.queryNodes(this.#listed.id);
   }
 
   async nodes(): Promise<readonly NodeSnapshot[]> {

@@ -1,12 +1,17 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
-import { Timelines } from '../../../../src/core/activity/timelines';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import { peersOf } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, masterOf, observedRole, viewsOf } from '../../../../src/core/model/topology';
+import {
+  masterOf,
+  observedRole,
+  requireContainer,
+  sentinelViewsOf,
+} from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, node, quickFailover, work } from '../../../fixtures/fixture';
 import { onServers } from '../../../fixtures/variants';
@@ -14,17 +19,17 @@ import { onServers } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-let timelines: Timelines;
+let timelines: ActivityLogs;
 let t: TopologySnapshot;
 beforeEach(() => {
-  timelines = new Timelines(fixture.monitor);
+  timelines = new ActivityLogs(fixture.monitor);
 });
 afterEach(async () => {
   timelines.dispose();
   await removeTopology(fixture.monitor, t.id, work());
 });
 
-const lineOf = ({ what, details = [] }: Pick<TimelineEntry, 'what' | 'details'>): string =>
+const lineOf = ({ what, details = [] }: Pick<ActivityEntry, 'what' | 'details'>): string =>
   [what, ...details].map((one) => render(one)).join(' | ');
 
 /** Every entry and step, each with its details. */
@@ -51,7 +56,7 @@ async function watch(shape: Shape, image: string, changes: Partial<Spec>) {
 
 /** As somebody else would do it. */
 const container = async (one: NodeSnapshot) =>
-  (await fixture.engine()).docker.getContainer(containerOf(one).id);
+  (await fixture.engine()).docker.getContainer(requireContainer(one).id);
 const kill = async (one: NodeSnapshot): Promise<unknown> => (await container(one)).kill();
 
 /** Disconnects the replicas, and writes this many kilobytes before they can be back. */
@@ -103,7 +108,7 @@ onServers('redis:8.8', (image) => {
         `${again(other)}full resynchronization, 1.0 MB \\| .* did not know the replica’s replication id`,
       ),
     );
-    await timelines.dated();
+    await timelines.whenIdle();
     expect(lines().filter((line) => /resynchronization|refused/.test(line))).toHaveLength(5);
   });
 
@@ -121,7 +126,7 @@ onServers('redis:8.8', (image) => {
     // The sentinels read it anew when they connect again.
     await fixture.run(best, 'CLIENT', 'KILL', 'TYPE', 'normal');
     await fixture.see(t.id, 'the priority', 15_000, ({ nodes }) =>
-      nodes.flatMap(viewsOf).every((view) => view.replicas.some(({ priority }) => priority === 10)),
+      nodes.flatMap(sentinelViewsOf).every((view) => view.replicas.some(({ priority }) => priority === 10)),
     );
     await kill(master);
     await told(RegExp(`^${master.name} → ${best.name}: a new master after ([2-9]|\\d\\d)[.\\d]* s$`), 60_000);

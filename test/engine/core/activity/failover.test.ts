@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
-import { Timelines } from '../../../../src/core/activity/timelines';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import type { EngineEvent } from '../../../../src/core/docker/events';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
@@ -20,10 +20,10 @@ import { onServers } from '../../../fixtures/variants';
 const fixture = new Fixture();
 afterAll(() => fixture.dispose());
 
-let timelines: Timelines;
+let timelines: ActivityLogs;
 let history: ReplicationHistory;
 beforeEach(() => {
-  timelines = new Timelines(fixture.monitor);
+  timelines = new ActivityLogs(fixture.monitor);
   history = new ReplicationHistory(fixture.monitor.store, fixture.monitor.now);
 });
 afterEach(() => {
@@ -31,7 +31,7 @@ afterEach(() => {
   history.dispose();
 });
 
-const words = (entry: TimelineEntry | undefined) => (entry?.steps ?? []).map((s) => render(s.what));
+const words = (entry: ActivityEntry | undefined) => (entry?.steps ?? []).map((s) => render(s.what));
 const failovers = (id: string) => timelines.latest(id, 200).filter((e) => e.kind === 'failover');
 
 /** That the steps that match come in this order. */
@@ -169,7 +169,7 @@ test('what the engine and the sentinels tell is there at once', async () => {
 
   // Nobody looks: nothing is listening either.
   expect(await listenersOf(sentinel)).toBe(1);
-  fixture.monitor.attention('test', undefined);
+  fixture.monitor.setViewing('test', undefined);
   await expect.poll(() => listenersOf(sentinel)).toBe(0);
   await removeTopology(fixture.monitor, t.id, work());
 });

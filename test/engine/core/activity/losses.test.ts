@@ -2,20 +2,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
-import { existing } from '../../../../src/core/model/failure';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
 import {
-  containerOf,
-  keysOf,
+  keyCountOf,
   observedRole,
+  requireContainer,
   sentinelNodes,
-  viewsOf,
+  sentinelViewsOf,
 } from '../../../../src/core/model/topology';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
-import { reconnect } from '../../../../src/topologies/partition/cut';
+import { removePartition } from '../../../../src/topologies/partition/cut';
 import { proposePartition } from '../../../../src/topologies/partition/partition';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { runOperation } from '../../../../src/topologies/run-operation';
@@ -46,7 +46,9 @@ const docker = (...args: string[]) => run('docker', args, { timeoutMs: 60_000 })
 
 /** A client that stays with one node, and remembers which of its writes were acknowledged. */
 function startLedger(master: NodeSnapshot) {
-  const redis = new Redis(containerOf(master).publishedPort ?? 0, '127.0.0.1', { maxRetriesPerRequest: 0 });
+  const redis = new Redis(requireContainer(master).publishedPort ?? 0, '127.0.0.1', {
+    maxRetriesPerRequest: 0,
+  });
   // Its commands are rejected too, and so not entered.
   redis.on('error', () => {});
   const acknowledged: string[] = [];
@@ -77,11 +79,11 @@ async function watched(shape: Shape, image: string, changes = QUICK[shape]) {
   const created = await lab.create(await lab.spec(shape, image, changes));
   const { id } = created;
   onTestFinished(() => removeTopology(lab.monitor, id, work()).then(() => {}), 60_000);
-  lab.monitor.attention('test', id);
+  lab.monitor.setViewing('test', id);
   const master = headOf(created);
   const replicas = replicasOf(created);
   const reports = () =>
-    lab.app.timeline
+    lab.app.activity
       .latest(id, 500)
       .filter(({ details, what }) => details && /acknowledged|unknown|empty/.test(render(what)));
   const now = (one: NodeSnapshot) => node(lab.get(id), (other) => other.id === one.id);
@@ -95,18 +97,18 @@ async function watched(shape: Shape, image: string, changes = QUICK[shape]) {
       lab.see(id, 'a new master', 40_000, () =>
         replicas.map(now).find((one) => observedRole(one) === 'master'),
       ),
-    async report(): Promise<TimelineEntry> {
+    async report(): Promise<ActivityEntry> {
       const first = await lab.see(id, 'the loss', 40_000, () => reports()[0]);
       // The next polls may add a count to that entry, but no second entry.
       await sleep(2000);
       expect(reports().map((entry) => entry.id)).toEqual([first.id]);
-      return existing(reports()[0]);
+      return requireExisting(reports()[0]);
     },
   };
 }
 
 /** The figure in the user's sentence is within a tenth of the ledger's, or its range contains it. */
-function expectFigure({ what }: TimelineEntry, lost: number): void {
+function expectFigure({ what }: ActivityEntry, lost: number): void {
   const said = render(what);
   const [, kind, first = '', last] = /(about |at least )?([\d,]+)(?: to ([\d,]+))? writes/.exec(said) ?? [];
   const numberIn = (digits: string): number => Number(digits.replaceAll(',', ''));
@@ -119,7 +121,7 @@ function expectFigure({ what }: TimelineEntry, lost: number): void {
     expect(lost >= figure && lost <= (last ? numberIn(last) : Number.POSITIVE_INFINITY), context).toBe(true);
 }
 
-const explanation = ({ details = [] }: TimelineEntry): string => details.map((one) => render(one)).join(' ');
+const explanation = ({ details = [] }: ActivityEntry): string => details.map((one) => render(one)).join(' ');
 
 async function splitBrain(shape: Shape, image: string, changes?: Partial<Spec>) {
   const topology = await watched(shape, image, changes);
@@ -141,9 +143,9 @@ async function expectSplitBrain(
   changes?: Partial<Spec>,
 ): Promise<void> {
   const { id, master, heir, ledger, report, now } = await splitBrain(shape, image, changes);
-  await reconnect(lab.monitor, id, work());
+  await removePartition(lab.monitor, id, work());
   if (shape === 'replication')
-    await lab.run(master, 'REPLICAOF', containerOf(heir).ip ?? '', String(heir.port));
+    await lab.run(master, 'REPLICAOF', requireContainer(heir).ip ?? '', String(heir.port));
   const entry = await report();
   expect(entry).toMatchObject({ loss: 'new', severity: 'error', nodes: [master.id] });
   expect(explanation(entry)).toMatch(why);
@@ -168,7 +170,7 @@ onServers('redis:8.8', (image) => {
       await sleep(2000);
       for (const replica of replicas) await lab.run(replica, 'CLIENT', 'PAUSE', '5000', 'WRITE');
       await sleep(3000);
-      await docker('kill', containerOf(master).id);
+      await docker('kill', requireContainer(master).id);
       if (shape === 'replication' && replicas[0]) await lab.run(replicas[0], 'REPLICAOF', 'NO', 'ONE');
       const entry = await report();
       expect(explanation(entry)).toMatch(/asynchronous.*WAIT/);
@@ -195,7 +197,7 @@ onServers('redis:8.8', (image) => {
       });
       const allHave = (keys: number) =>
         lab.see(id, `${keys} keys`, 20_000, () =>
-          [master, ...replicas].every((one) => keysOf(now(one)) === keys),
+          [master, ...replicas].every((one) => keyCountOf(now(one)) === keys),
         );
       const fill = async (): Promise<void> => {
         await lab.run(master, 'MSET', ...Array.from({ length: 1002 }, (_, i) => [`${KEY}${i}`, 'v']).flat());
@@ -206,8 +208,8 @@ onServers('redis:8.8', (image) => {
       await allHave(0);
       await fill();
       expect(reports()).toEqual([]);
-      await docker('exec', containerOf(master).id, 'rm', '-f', '/data/dump.rdb');
-      await docker('restart', '-t', '0', containerOf(master).id);
+      await docker('exec', requireContainer(master).id, 'rm', '-f', '/data/dump.rdb');
+      await docker('restart', '-t', '0', requireContainer(master).id);
       const entry = await report();
       expect(render(entry.what)).toMatch(/went from 1,002 keys to 0, because .* restarted empty/);
       expect(explanation(entry)).toContain('set appendonly to yes');
@@ -223,11 +225,11 @@ onServers('redis:8.8', (image) => {
     await lab.run(master, 'CLIENT', 'PAUSE', '10000', 'WRITE');
     await lab.run(sentinel, 'SENTINEL', 'FAILOVER', lab.get(id).name);
     const promoted = await heir();
-    await lab.run(master, 'REPLICAOF', containerOf(promoted).ip ?? '', String(promoted.port));
+    await lab.run(master, 'REPLICAOF', requireContainer(promoted).ip ?? '', String(promoted.port));
     await lab.run(master, 'CLIENT', 'UNPAUSE');
     // The leader names the old master until it has reconfigured the other replica.
     await lab.see(id, 'the end of the failover', 40_000, ({ nodes }) =>
-      nodes.flatMap(viewsOf).every(({ masterPort }) => masterPort === promoted.port),
+      nodes.flatMap(sentinelViewsOf).every(({ masterPort }) => masterPort === promoted.port),
     );
     await lab.expectHealthy(id);
     expect(observedRole(now(master))).toBe('replica');
@@ -238,12 +240,12 @@ onServers('redis:8.8', (image) => {
 
 test('a heal by another process is reported with its backup, in the header too', async () => {
   const { id, heir, ledger, report } = await splitBrain('sentinel', 'redis:8.0', ON_HOST);
-  const isAnnounced = lab.see(id, 'the heal', 40_000, ({ activities }) =>
-    activities?.some(({ doing }) => render(doing).startsWith('Healing')),
+  const isAnnounced = lab.see(id, 'the heal', 40_000, ({ runningOperations }) =>
+    runningOperations?.some(({ doing }) => render(doing).startsWith('Healing')),
   );
   await Promise.all([succeed('heal', id), isAnnounced]);
   const entry = await report();
-  const [backup] = lab.monitor.store.saved.filter(({ topology }) => topology.id === id);
+  const [backup] = lab.monitor.store.backups.filter(({ topology }) => topology.id === id);
   onTestFinished(() => succeed('remove-backup', backup?.name ?? '').then(() => {}));
   expect(render(entry.what)).toContain(`the backup "${backup?.name}" has its data`);
   expect(entry.loss).toBe('new');
@@ -256,7 +258,7 @@ test('a window knows the backups of another’s operation by the time that it se
   const topology = otherWindow.get(id);
   onTestFinished(() => deleteBackupsOf(otherWindow.app, topology));
   const isRunning = (): boolean =>
-    lab.get(id).activities?.some(({ doing, endedAt }) => doing.key === 'Saving' && !endedAt) === true;
+    lab.get(id).runningOperations?.some(({ doing, endedAt }) => doing.key === 'Saving' && !endedAt) === true;
   const known = Promise.withResolvers<string[]>();
   await runOperation(
     otherWindow.app,
@@ -268,7 +270,7 @@ test('a window knows the backups of another’s operation by the time that it se
       await createBackup(otherWindow.monitor, id, topology.name, own);
       onTestFinished(
         lab.monitor.store.subscribe(() => {
-          if (!isRunning()) known.resolve(lab.monitor.store.saved.map(({ name }) => name));
+          if (!isRunning()) known.resolve(lab.monitor.store.backups.map(({ name }) => name));
         }),
       );
     },

@@ -2,13 +2,13 @@ import { afterAll, expect, test } from 'vitest';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'shop', '1.1.0');
+const app = createEngineApplication(fixture.monitor, 'shop', '1.1.0');
 afterAll(() => fixture.dispose());
 
 test('what happened to one topology is not in the timeline of another that was started with it', {
@@ -24,9 +24,9 @@ test('what happened to one topology is not in the timeline of another that was s
     { node: old, topology: split },
     { node: replica, topology: sound },
   ];
-  expect(await actOnNodes(app, 'start', chosen, work())).toHaveLength(1);
+  expect(await runNodeAction(app, 'start', chosen, work())).toHaveLength(1);
   const told = ({ id }: TopologySnapshot) =>
-    app.timeline.latest(id, 20).flatMap(({ what, severity }) => {
+    app.activity.latest(id, 20).flatMap(({ what, severity }) => {
       const entry = render(what);
       return entry.startsWith('Started') ? [[severity, entry]] : [];
     });

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { failOver } from '../../../../src/topologies/failover/failover';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
 import { node, work } from '../../../fixtures/fixture';
@@ -13,21 +13,26 @@ import { describeRows, forRelease } from '../../../fixtures/variants';
 const lab = new AppFixture();
 const { app } = lab;
 
-const stepsOf = ({ steps = [] }: TimelineEntry): string[] => steps.map(({ what }) => render(what));
+const stepsOf = ({ steps = [] }: ActivityEntry): string[] => steps.map(({ what }) => render(what));
 
 describeRows<[Shape]>([['sentinel'], forRelease(['replication']), forRelease(['cluster'])])('%s', (shape) => {
   test('a planned failover is one entry, from its request on and with each step once, wherever it was asked for', async () => {
     const { id } = await lab.create(await lab.spec(shape, 'redis:8.0'));
     const replica = () => node(lab.get(id), (one) => observedRole(one) === 'replica');
-    const entries = (): readonly TimelineEntry[] => app.timeline.latest(id, 200);
+    const entries = (): readonly ActivityEntry[] => app.activity.latest(id, 200);
     await lab.expectHealthy(id);
-    lab.monitor.attention('test', id);
+    lab.monitor.setViewing('test', id);
 
     // An earlier trouble of the same shard, which is over.
     const { id: troubled } = replica();
     for (const name of ['stop', 'start'] as const) {
       const topology = lab.get(id);
-      await actOnNodes(app, name, [{ node: node(topology, (one) => one.id === troubled), topology }], work());
+      await runNodeAction(
+        app,
+        name,
+        [{ node: node(topology, (one) => one.id === troubled), topology }],
+        work(),
+      );
     }
     await lab.expectHealthy(id);
     await lab.run(replica(), 'CONFIG', 'SET', 'masterauth', 'wrong');

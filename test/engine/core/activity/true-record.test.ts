@@ -4,10 +4,10 @@ import { parseLog } from '../../../../src/core/logs/parse-log';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { failOver, proposeFailover } from '../../../../src/topologies/failover/failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
 import { node, quickFailover, work } from '../../../fixtures/fixture';
@@ -62,7 +62,12 @@ async function act(
   const topology = lab.get(id);
   if (place === 'command line') await succeed(name, id, victim.name);
   else
-    await actOnNodes(app, name, [{ node: node(topology, (one) => one.id === victim.id), topology }], work());
+    await runNodeAction(
+      app,
+      name,
+      [{ node: node(topology, (one) => one.id === victim.id), topology }],
+      work(),
+    );
 }
 
 async function promote(id: string, replica: NodeSnapshot, place: Place): Promise<void> {
@@ -99,7 +104,7 @@ async function play(id: string, { action, role, place }: Move, choose: ReturnTyp
 async function logsOf({ nodes }: TopologySnapshot): Promise<Fact[]> {
   const facts: Fact[] = [];
   for (const one of nodes) {
-    const lines = (await readLogTail(await lab.engine(), containerOf(one).id, 10_000)).split('\n');
+    const lines = (await readLogTail(await lab.engine(), requireContainer(one).id, 10_000)).split('\n');
     for (const { at = 0, message } of lines.flatMap((line) => parseLog(line)))
       facts.push({ node: one.name, at, message });
   }
@@ -144,7 +149,7 @@ testRows<[Shape, number, number]>([
       await settled();
     }
 
-    const entries = () => app.timeline.latest(id, 2000).filter(({ at }) => at >= since);
+    const entries = () => app.activity.latest(id, 2000).filter(({ at }) => at >= since);
     const faults = async (): Promise<string[]> => {
       await app.sessions.main.flush();
       const facts = [...events, ...(await logsOf(lab.get(id)))].filter(({ at }) => at >= since);

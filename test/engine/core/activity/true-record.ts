@@ -1,4 +1,4 @@
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import { render } from '../../../../src/core/model/text';
 
 /** A line of a server's log, or an event of the engine such as `kill`. */
@@ -14,10 +14,10 @@ interface Line {
   readonly said: string;
 }
 
-const stepsOf = ({ at, steps = [] }: TimelineEntry): Line[] =>
+const stepsOf = ({ at, steps = [] }: ActivityEntry): Line[] =>
   steps.map(({ offsetMs, what }) => ({ at: at + offsetMs, said: render(what) }));
 
-const linesOf = (entries: readonly TimelineEntry[]): Line[] =>
+const linesOf = (entries: readonly ActivityEntry[]): Line[] =>
   entries
     .flatMap((entry) => [{ at: entry.at, said: render(entry.what) }, ...stepsOf(entry)])
     .sort((a, b) => a.at - b.at);
@@ -60,7 +60,7 @@ const stateOf = (node: string | undefined, at: number, facts: readonly Fact[]): 
   );
 
 /** Where the times or the order of the activity contradict the logs. */
-export function misplaced(entries: readonly TimelineEntry[], facts: readonly Fact[]): string[] {
+export function misplaced(entries: readonly ActivityEntry[], facts: readonly Fact[]): string[] {
   const mistimed = linesOf(entries).filter(({ at, said }) => {
     const [, logged] = LOGGED.find(([pattern]) => pattern.test(said)) ?? [];
     return logged && !facts.some((fact) => logged.test(fact.message) && Math.abs(fact.at - at) <= CLOSE_MS);
@@ -96,7 +96,7 @@ const TROUBLES: readonly (readonly [opens: RegExp, closes: (node: string) => str
 ];
 
 /** What the activity has opened, and not closed. */
-export function leftOpen(entries: readonly TimelineEntry[]): string[] {
+export function leftOpen(entries: readonly ActivityEntry[]): string[] {
   const lines = linesOf(entries);
   return lines.flatMap(({ at, said }) =>
     TROUBLES.flatMap(([opens, closes]) => {
@@ -108,7 +108,7 @@ export function leftOpen(entries: readonly TimelineEntry[]): string[] {
 }
 
 /** Failovers that are missing or doubled, or whose stated duration is not that of the outage. */
-export function misreported(entries: readonly TimelineEntry[], facts: readonly Fact[]): string[] {
+export function misreported(entries: readonly ActivityEntry[], facts: readonly Fact[]): string[] {
   const promotions = facts.filter(({ message }) => PROMOTED.test(message));
   const failovers = entries.filter(({ kind, severity }) => kind === 'failover' && severity !== 'error');
   const told = failovers.map(({ what }) => /(?:→ |^)(\S+?)(?:: | is now master)/.exec(render(what))?.[1]);
@@ -128,7 +128,7 @@ export function misreported(entries: readonly TimelineEntry[], facts: readonly F
 }
 
 /** The activity as a failure shows it. */
-export const printed = (entries: readonly TimelineEntry[]): string =>
+export const printed = (entries: readonly ActivityEntry[]): string =>
   entries
     .flatMap((entry) => [
       `${entry.at} ${render(entry.what)}`,

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { createVolume, listActivityVolumes } from '../../../../src/core/docker/volumes/volumes';
@@ -8,12 +8,12 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, type Text, text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { runDrill } from '../../../../src/drills/drill/drill';
-import { drillOutcome } from '../../../../src/drills/drill/drill-result';
+import { describeDrillOutcome } from '../../../../src/drills/drill/drill-result';
 import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { Fixture, node, quickFailover, work } from '../../../fixtures/fixture';
 
@@ -27,15 +27,15 @@ afterAll(() => fixture.dispose());
 
 /** Another window that shows a topology. */
 async function openWindow(topologyId: string, monitor = new Fixture().monitor): Promise<ClosableApplication> {
-  const app = applicationOn(monitor, 'another window', '1.1.0');
+  const app = createEngineApplication(monitor, 'another window', '1.1.0');
   windows.add(app);
-  app.monitor.attention('dashboard', topologyId);
+  app.monitor.setViewing('dashboard', topologyId);
   await app.monitor.refresh();
   return app;
 }
 
-const entriesIn = (app: ClosableApplication, { id }: TopologySnapshot): readonly TimelineEntry[] =>
-  app.timeline.latest(id, 200);
+const entriesIn = (app: ClosableApplication, { id }: TopologySnapshot): readonly ActivityEntry[] =>
+  app.activity.latest(id, 200);
 const toldIn = (app: ClosableApplication, topology: TopologySnapshot): string[] =>
   entriesIn(app, topology).map(({ what }) => render(what));
 
@@ -50,7 +50,7 @@ const volumesOf = async ({ id }: TopologySnapshot): Promise<string[]> =>
   (await listActivityVolumes(await fixture.engine(), id)).map(({ name }) => name).sort();
 
 const say = (app: ClosableApplication | undefined, { id }: TopologySnapshot, what: Text): void =>
-  app?.timeline.note(id, { severity: 'info', what, nodes: [] });
+  app?.activity.addEvent(id, { severity: 'info', what, nodes: [] });
 
 test('what windows write at the same time is kept, in one volume after the next change', {
   tags: ['prefer-docker'],
@@ -117,8 +117,8 @@ test('a drill and an operation are in other windows too, once, also after their 
   const [first, second] = [await openWindow(topology.id), await openWindow(topology.id)];
   const plan = await planPossibleDrill(first.monitor, topology, replica, 'kill');
   const report = await runDrill(first, topology, plan, { ...work(), report: () => {} });
-  await actOnNodes(first, 'stop', [{ node: replica, topology }], work());
-  const drilled = await see(second, topology, render(drillOutcome(report)));
+  await runNodeAction(first, 'stop', [{ node: replica, topology }], work());
+  const drilled = await see(second, topology, render(describeDrillOutcome(report)));
   expect(drilled?.drill).toEqual(JSON.parse(JSON.stringify(report)));
   const stopped = await see(second, topology, `Stopped ${replica.name}`);
   expect(stopped?.steps?.map(({ what }) => render(what))).toEqual([`${replica.name} stopped`]);
@@ -144,7 +144,7 @@ test('while nothing happens, windows that poll and read each other’s entries w
   const second = await openWindow(topology.id);
   await see(second, topology, 'the only entry');
   for (const app of [second, first, second, first]) {
-    await app.monitor.askAll(topology.id);
+    await app.monitor.queryNodes(topology.id);
     // Writes at once whatever the window would write within the next seconds.
     await app.sessions.main.flush();
   }

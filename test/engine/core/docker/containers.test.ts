@@ -17,15 +17,15 @@ import {
 } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
-import { startServer } from '../../../../src/core/docker/containers/start-server';
-import { stopServer } from '../../../../src/core/docker/containers/stop-server';
+import { startServerContainer } from '../../../../src/core/docker/containers/start-server';
+import { stopServerContainer } from '../../../../src/core/docker/containers/stop-server';
 import { isConflict, isNotFound } from '../../../../src/core/docker/engine-errors';
-import { exec } from '../../../../src/core/docker/exec/exec';
-import { putFiles, readFile } from '../../../../src/core/docker/files/files';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
+import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import { hasImage, inspectImage, listLocalImages } from '../../../../src/core/docker/images/images';
 import { pullImage } from '../../../../src/core/docker/images/pull-image';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { isHostPortFree, takenPorts } from '../../../../src/core/docker/networks/ports';
+import { isHostPortFree, listTakenPorts } from '../../../../src/core/docker/networks/ports';
 import { createVolume, listTopologyVolumes, removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { isBuiltIn } from '../../../lab/built-in-engine';
@@ -116,11 +116,11 @@ test('a container that is removed is killed, not asked to stop and waited for', 
   const script = 'trap "touch /data/asked; exit" TERM; touch /data/ready; while :; do sleep 0.1; done';
   const id = await lab.container('removed', [script], { volume, capabilities: ['DAC_OVERRIDE'] });
   await startContainer(engine, id);
-  await expect.poll(() => readFile(engine, id, '/data/ready')).toBeDefined();
+  await expect.poll(() => readContainerFile(engine, id, '/data/ready')).toBeDefined();
   await removeContainer(engine, id);
   const reader = await lab.container('reader', undefined, { volume: { name: volume.name, target: '/data' } });
-  expect(await readFile(engine, reader, '/data/ready')).toBeDefined();
-  expect(await readFile(engine, reader, '/data/asked')).toBeUndefined();
+  expect(await readContainerFile(engine, reader, '/data/ready')).toBeDefined();
+  expect(await readContainerFile(engine, reader, '/data/asked')).toBeUndefined();
 });
 
 test('a paused container can be stopped, and is given the time to exit', { tags: ['docker'] }, async () => {
@@ -128,7 +128,7 @@ test('a paused container can be stopped, and is given the time to exit', { tags:
   const script = 'trap "exit 3" TERM; echo >/tmp/ready; while :; do sleep 0.1; done';
   const id = await lab.container('paused', [script]);
   await startContainer(engine, id);
-  await expect.poll(() => readFile(engine, id, '/tmp/ready')).toBeDefined();
+  await expect.poll(() => readContainerFile(engine, id, '/tmp/ready')).toBeDefined();
   await pauseContainer(engine, id);
   await stopContainer(engine, id, { timeoutSeconds: 30 });
   expect((await inspectContainer(engine, id)).State.ExitCode).toBe(3);
@@ -183,14 +183,14 @@ test('files go into a container that never ran, also into its volume, and come b
     [{ ...secret, path: 'lab/nodes.conf', content: Buffer.alloc(300_000, 65) }],
     { folders },
   );
-  expect((await readFile(engine, id, '/data/redis.conf'))?.toString()).toBe('requirepass x\n');
-  expect((await readFile(engine, id, '/etc/lab/nodes.conf'))?.length).toBe(300_000);
-  expect(await readFile(engine, id, '/data/missing')).toBeUndefined();
-  await expect(readFile(engine, id, '/data')).rejects.toThrow();
+  expect((await readContainerFile(engine, id, '/data/redis.conf'))?.toString()).toBe('requirepass x\n');
+  expect((await readContainerFile(engine, id, '/etc/lab/nodes.conf'))?.length).toBe(300_000);
+  expect(await readContainerFile(engine, id, '/data/missing')).toBeUndefined();
+  await expect(readContainerFile(engine, id, '/data')).rejects.toThrow();
   expect((await rowOf(id)).facts.volumeName).toBe(lab.name('volume'));
 
   await startContainer(engine, id);
-  const said = await exec(engine, id, [
+  const said = await execInContainer(engine, id, [
     'sh',
     '-c',
     'stat -c "%n %a %u %g" /data/redis.conf /etc/lab /etc/lab/nodes.conf',
@@ -244,7 +244,7 @@ test('a server is stopped although its entry point did not hear that it should e
   const script = 'sleep 1; trap "exit 3" TERM; while :; do sleep 0.1; done';
   const id = await lab.container('deaf', [script]);
   await startContainer(lab.engine, id);
-  await stopServer(lab.engine, id);
+  await stopServerContainer(lab.engine, id);
   expect((await inspectContainer(lab.engine, id)).State.ExitCode).toBe(3);
 });
 
@@ -266,9 +266,9 @@ test('reading a stopped container does not take its volume from another one that
   const old = await lab.container('old', ['sleep 600'], { volume });
   const next = await lab.container('next', ['sleep 600'], { volume });
   await putFiles(engine, old, '/data', [{ path: 'file', content: 'kept', mode: 0o644, uid: 0, gid: 0 }]);
-  await Promise.allSettled([startContainer(engine, next), readFile(engine, old, '/etc/passwd')]);
-  expect((await exec(engine, next, ['cat', '/data/file'])).stdout).toBe('kept');
-  expect(String(await readFile(engine, old, '/data/file'))).toBe('kept');
+  await Promise.allSettled([startContainer(engine, next), readContainerFile(engine, old, '/etc/passwd')]);
+  expect((await execInContainer(engine, next, ['cat', '/data/file'])).stdout).toBe('kept');
+  expect(String(await readContainerFile(engine, old, '/data/file'))).toBe('kept');
 });
 
 test('an abort while the engine makes a container leaves no volume either', async () => {
@@ -293,9 +293,9 @@ test('published ports are taken, also by a container that is stopped', async () 
   const port = 23_971;
   expect(await isHostPortFree(port)).toBe(true);
   const id = await lab.container('port', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
-  expect(await takenPorts(lab.engine)).toContain(port);
+  expect(await listTakenPorts(lab.engine)).toContain(port);
   await startContainer(lab.engine, id);
-  expect(await takenPorts(lab.engine)).toContain(port);
+  expect(await listTakenPorts(lab.engine)).toContain(port);
   expect(await isHostPortFree(port)).toBe(false);
   const inUse = lab.onPodman ? 'address already in use' : 'port is already allocated';
   const second = await lab.container('port2', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
@@ -307,12 +307,12 @@ test('published ports are taken, also by a container that is stopped', async () 
   // The ports of a server that exists cannot be changed.
   const server = await lab.container('port3', ['sleep 600'], { publish: [{ port, hostIp: '127.0.0.1' }] });
   for (const attempt of ['first', 'second'])
-    await expect(startServer(lab.engine, server), attempt).rejects.toMatchObject({
+    await expect(startServerContainer(lab.engine, server), attempt).rejects.toMatchObject({
       why: expect.stringContaining(inUse),
       remedies: ['retry'],
     });
   await removeContainer(lab.engine, id);
-  await startServer(lab.engine, server);
+  await startServerContainer(lab.engine, server);
   expect(await isHostPortFree(port)).toBe(false);
 });
 

@@ -7,10 +7,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
-import { engineTrouble } from '../../../../src/core/docker/engine-errors';
+import { connectionProblemOf } from '../../../../src/core/docker/engine-errors';
 import { type EngineEvent, watchEvents } from '../../../../src/core/docker/events';
-import { exec, openExec } from '../../../../src/core/docker/exec/exec';
-import { RESTORE_VOLUME } from '../../../../src/core/docker/records/restore-records';
+import { execInContainer, openExec } from '../../../../src/core/docker/exec/exec';
+import { RESTORE_VOLUME_PREFIX } from '../../../../src/core/docker/records/restore-records';
 import { Wire } from '../../../lab/engines/wire';
 import { type Lab, openLab } from './lab';
 
@@ -46,10 +46,10 @@ test('events come, are missed by nobody while the connection is broken, and end 
       onConnected: () => {
         connected++;
       },
-      onTrouble: (error) => troubles.push(error),
+      onError: (error) => troubles.push(error),
     },
     // The connection for pings belongs to the engine, and would outlast the watch.
-    { pings: { everyMs: 600_000, withinMs: 20_000 } },
+    { pings: { intervalMs: 600_000, timeoutMs: 20_000 } },
   );
   await until(() => connected > 0);
   const id = await lab.container('events', ['sleep 600']);
@@ -58,7 +58,7 @@ test('events come, are missed by nobody while the connection is broken, and end 
   await until(() => mine().includes('start'));
   // A restore's record also asks for a new list, and other tests create those at any time.
   const lists = connected;
-  const Name = lab.name(`${RESTORE_VOLUME}x`);
+  const Name = lab.name(`${RESTORE_VOLUME_PREFIX}x`);
   await lab.engine.docker.createVolume({ Name });
   await lab.engine.docker.getVolume(Name).remove();
   await until(() => connected > lists);
@@ -67,7 +67,7 @@ test('events come, are missed by nobody while the connection is broken, and end 
   wire.cut();
   await refused;
   await until(() => troubles.length >= 2);
-  expect(troubles.map(engineTrouble)).toContain('notRunning');
+  expect(troubles.map(connectionProblemOf)).toContain('notRunning');
   await stopContainer(lab.engine, id, { timeoutSeconds: 0 });
   connected = 0;
   await wire.accept();
@@ -96,7 +96,7 @@ test('events come, are missed by nobody while the connection is broken, and end 
 test('disposing while it connects is safe', async () => {
   const { wire, engine } = await proxy();
   const failures: unknown[] = [];
-  const handlers = { onEvent: () => {}, onConnected: () => {}, onTrouble: (e: unknown) => failures.push(e) };
+  const handlers = { onEvent: () => {}, onConnected: () => {}, onError: (e: unknown) => failures.push(e) };
   for (let wait = 0; wait < 10; wait++) {
     const watch = watchEvents(engine, handlers);
     await sleep(wait);
@@ -118,12 +118,12 @@ test('an engine that falls silent is given up, with what waits for it, and is fo
     onConnected: () => {
       connected++;
     },
-    onTrouble: (error: unknown) => {
+    onError: (error: unknown) => {
       connected = 0;
       troubles.push(error);
     },
   };
-  const watch = watchEvents(engine, handlers, { pings: { everyMs: 100, withinMs: 1000 } });
+  const watch = watchEvents(engine, handlers, { pings: { intervalMs: 100, timeoutMs: 1000 } });
   await until(() => connected > 0);
   const id = await lab.container('silence');
   await startContainer(lab.engine, id);
@@ -137,8 +137,8 @@ test('an engine that falls silent is given up, with what waits for it, and is fo
   await failed;
   await until(() => troubles.length > 0 && connected > 0);
   expect(troubles).toMatchObject([{ why: 'no reply within 1 s' }]);
-  expect(engineTrouble(troubles[0])).toBe('unreachable');
-  expect((await exec(engine, id, ['echo', 'there'])).stdout).toBe('there\n');
+  expect(connectionProblemOf(troubles[0])).toBe('unreachable');
+  expect((await execInContainer(engine, id, ['echo', 'there'])).stdout).toBe('there\n');
   watch.dispose();
   engine.dispose();
   // A silenced socket does not notice that its other end was closed.

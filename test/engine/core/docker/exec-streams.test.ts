@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
 import { execWithStreams } from '../../../../src/core/docker/exec/exec-streams';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { openLab } from './lab';
 
 test('output after the end of the input arrives over a connection without half-close, such as a named pipe', async () => {
@@ -34,7 +34,7 @@ test('output after the end of the input arrives over a connection without half-c
   const output = new PassThrough({ encoding: 'utf8' });
   const stdin = Readable.from([Buffer.alloc(3_000_000)]);
   const command = ['sh', '-c', 'read -r first; echo "$first"; wc -c; exit 3'];
-  const streams = { stdin, stdout: output, stderr: output, signal: NEVER };
+  const streams = { stdin, stdout: output, stderr: output, signal: NEVER_ABORTED };
   expect(await execWithStreams(engine, id, command, streams, 'login\n')).toBe(3);
   expect(output.read()).toBe('login\n3000000\n');
 });

@@ -6,9 +6,9 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startContainer } from '../../../../src/core/docker/containers/containers';
-import { exec, openExec, openTunnel } from '../../../../src/core/docker/exec/exec';
+import { execInContainer, openExec, openTunnel } from '../../../../src/core/docker/exec/exec';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
-import { dial } from '../../../../src/core/redis/dial';
+import { dialServer } from '../../../../src/core/redis/dial';
 import { type Lab, openLab } from './lab';
 
 let lab: Lab;
@@ -20,7 +20,7 @@ beforeAll(async () => {
     'nc -ll -p 7777 -e cat & redis-server --port 6379 --save "" & sleep 600',
   ]);
   await startContainer(lab.engine, id);
-  const ping = async () => (await exec(lab.engine, id, ['redis-cli', 'PING'])).stdout;
+  const ping = async () => (await execInContainer(lab.engine, id, ['redis-cli', 'PING'])).stdout;
   await vi.waitFor(async () => expect(await ping()).toBe('PONG\n'), { timeout: 30_000 });
 });
 afterAll(() => lab.cleanUp());
@@ -37,28 +37,28 @@ async function read(stream: Duplex, bytes: number): Promise<Buffer> {
 }
 
 test('exit code and both outputs come back', async () => {
-  const said = await exec(lab.engine, id, ['sh', '-c', 'echo out; echo err >&2; exit 7']);
+  const said = await execInContainer(lab.engine, id, ['sh', '-c', 'echo out; echo err >&2; exit 7']);
   expect(said).toEqual({ exitCode: 7, stdout: 'out\n', stderr: 'err\n' });
-  const user = await exec(lab.engine, id, ['id', '-u'], { user: '999' });
+  const user = await execInContainer(lab.engine, id, ['id', '-u'], { user: '999' });
   expect(user.stdout.trim()).toBe('999');
-  const much = await exec(lab.engine, id, ['sh', '-c', 'head -c 5000000 /dev/zero | tr "\\0" x']);
+  const much = await execInContainer(lab.engine, id, ['sh', '-c', 'head -c 5000000 /dev/zero | tr "\\0" x']);
   expect(much.stdout.length).toBe(5_000_000);
 });
 
 test('a program that is missing is a result with the words of the engine', async () => {
-  const said = await exec(lab.engine, id, ['no-such-program']);
+  const said = await execInContainer(lab.engine, id, ['no-such-program']);
   expect([126, 127]).toContain(said.exitCode);
   expect(said.stderr).toContain('executable file not found');
 });
 
 test('a program that does not end is given up; an abort is Cancelled', async () => {
-  const failure: unknown = await exec(lab.engine, id, ['sleep', '5'], { timeoutMs: 300 }).catch(
+  const failure: unknown = await execInContainer(lab.engine, id, ['sleep', '5'], { timeoutMs: 300 }).catch(
     (e: unknown) => e,
   );
   expect(failure).toBeInstanceOf(Failure);
   expect((failure as Failure).why).toContain('no reply within 0.3 s');
   const signal = AbortSignal.timeout(100);
-  await expect(exec(lab.engine, id, ['sleep', '5'], { signal })).rejects.toBeInstanceOf(Cancelled);
+  await expect(execInContainer(lab.engine, id, ['sleep', '5'], { signal })).rejects.toBeInstanceOf(Cancelled);
 });
 
 test('a tunnel carries a megabyte of any bytes there and back', async () => {
@@ -105,7 +105,7 @@ test('a tunnel by bash, where there is no nc, notices the end of either side', a
   });
   await startContainer(lab.engine, bash);
   await sleep(500);
-  const hasNc = await exec(lab.engine, bash, ['sh', '-c', 'command -v nc']);
+  const hasNc = await execInContainer(lab.engine, bash, ['sh', '-c', 'command -v nc']);
   expect(hasNc.stdout).toBe('');
   const tunnel = await openTunnel(lab.engine, bash, 7778);
   const value = randomBytes(1024 * 1024);
@@ -127,8 +127,9 @@ test('a tunnel by bash, where there is no nc, notices the end of either side', a
   expect(String(error)).toMatch(/refused/i);
   // The monitors of other tests discover this server, and their connections have a name.
   const clients = async () =>
-    (await exec(lab.engine, bash, ['redis-cli', '-p', '7778', 'CLIENT', 'LIST'])).stdout.match(/ name= /g)
-      ?.length;
+    (await execInContainer(lab.engine, bash, ['redis-cli', '-p', '7778', 'CLIENT', 'LIST'])).stdout.match(
+      / name= /g,
+    )?.length;
   await expect.poll(clients, { timeout: 10_000 }).toBe(1);
 });
 
@@ -161,7 +162,7 @@ test('a tunnel into a container that does not run is a failure', async () => {
 test('a server in a stopped container is reported as that, without the details of the tunnel', async () => {
   const stopped = await lab.container('unreachable');
   const tunnel = () => openTunnel(lab.engine, stopped, 6379);
-  await expect(dial({ key: stopped, name: 'a', tunnel })).rejects.toMatchObject({
+  await expect(dialServer({ key: stopped, name: 'a', tunnel })).rejects.toMatchObject({
     message: `container ${stopped.slice(0, 12)} is not running`,
   });
 });

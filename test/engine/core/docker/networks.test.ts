@@ -9,10 +9,10 @@ import { LABEL } from '../../../../src/core/docker/labels';
 import {
   createTopologyNetwork,
   listTopologyNetworks,
-  networkAddresses,
+  readNetworkAddresses,
   removeNetwork,
 } from '../../../../src/core/docker/networks/networks';
-import { hostAddresses } from '../../../../src/core/model/addresses/addresses';
+import { subnetAddresses } from '../../../../src/core/model/addresses/addresses';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { IMAGE, type Lab, openLab } from './lab';
 
@@ -34,7 +34,7 @@ const create = (what: string, signal?: AbortSignal) =>
 test('networks made at once get subnets of their own', async () => {
   const networks = await Promise.all(['a', 'b', 'c'].map((what) => create(what)));
   expect(new Set(networks.map(({ subnet }) => subnet)).size).toBe(3);
-  for (const { subnet, gateway } of networks) expect(hostAddresses(subnet, gateway)(0)).not.toBe(gateway);
+  for (const { subnet, gateway } of networks) expect(subnetAddresses(subnet, gateway)(0)).not.toBe(gateway);
   await expect(create('a')).rejects.toMatchObject({
     name: 'Failure',
     why: expect.stringContaining('already exists'),
@@ -47,7 +47,7 @@ test('networks made at once get subnets of their own', async () => {
 test('a fixed address stays through a restart, and is known while the container is stopped', async () => {
   const { engine } = lab;
   const network = await create('fixed');
-  const ip = hostAddresses(network.subnet, network.gateway)(4);
+  const ip = subnetAddresses(network.subnet, network.gateway)(4);
   const id = await lab.container('fixed', ['sleep 600'], {
     network: { name: network.name, ip, aliases: ['alias-of-it'] },
   });
@@ -66,7 +66,7 @@ test('a fixed address stays through a restart, and is known while the container 
 test('a container that replaces another has its fixed address', { tags: ['docker'] }, async () => {
   const { engine } = lab;
   const network = await create('replaced');
-  const ip = hostAddresses(network.subnet, network.gateway)(7);
+  const ip = subnetAddresses(network.subnet, network.gateway)(7);
   const old = await lab.container('replaced', undefined, {
     network: { name: network.name, ip, aliases: [] },
   });
@@ -80,7 +80,7 @@ test('a container with a fixed address keeps its MAC address, on Podman as on Do
   tags: ['docker'],
 }, async () => {
   const network = await create('mac');
-  const ip = hostAddresses(network.subnet, network.gateway)(7);
+  const ip = subnetAddresses(network.subnet, network.gateway)(7);
   const id = await lab.container('mac', undefined, { network: { name: network.name, ip, aliases: [] } });
   const macs = new Set<string | undefined>();
   for (const _ of [1, 2]) {
@@ -97,20 +97,20 @@ test('Docker allows no fixed address in its default network, and before 29.1 onl
   const { engine } = lab;
   const network = await create('chosen');
   await engine.docker.createNetwork({ Name: lab.name('given'), Labels: lab.labels });
-  const given = await networkAddresses(engine, lab.name('given'));
+  const given = await readNetworkAddresses(engine, lab.name('given'));
   const allowed = (name: string, address: string) => allowsFixedAddress(engine, IMAGE, { name, address });
-  expect(await allowed(network.name, hostAddresses(network.subnet, network.gateway)(4))).toBe(true);
+  expect(await allowed(network.name, subnetAddresses(network.subnet, network.gateway)(4))).toBe(true);
   const isCurrent = Number.parseFloat((await engine.docker.version()).Version) >= 29.1;
-  expect(await allowed(lab.name('given'), hostAddresses(given.subnet, given.gateway)(4))).toBe(
+  expect(await allowed(lab.name('given'), subnetAddresses(given.subnet, given.gateway)(4))).toBe(
     isCurrent || lab.onPodman,
   );
-  const usual = lab.onPodman ? await networkAddresses(engine, 'bridge') : undefined;
-  const ip = usual ? hostAddresses(usual.subnet, usual.gateway)(200) : '172.17.0.9';
+  const usual = lab.onPodman ? await readNetworkAddresses(engine, 'bridge') : undefined;
+  const ip = usual ? subnetAddresses(usual.subnet, usual.gateway)(200) : '172.17.0.9';
   expect(await allowed('bridge', ip)).toBe(lab.onPodman);
   if (usual) {
     const id = await lab.container('usual', undefined, { network: { name: 'podman', ip, aliases: [] } });
     await startContainer(engine, id);
-    expect((await networkAddresses(engine, 'bridge')).held).toContain(ip);
+    expect((await readNetworkAddresses(engine, 'bridge')).addressesInUse).toContain(ip);
   }
   for (const name of [network.name, lab.name('given')]) await removeNetwork(engine, name);
 });

@@ -1,6 +1,6 @@
 // @module-tag prefer-docker
 import { expect, onTestFinished, test } from 'vitest';
-import { runOnce } from '../../../../src/core/docker/containers/helper-container';
+import { runInTemporaryContainer } from '../../../../src/core/docker/containers/helper-container';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { IMAGE } from './lab';
 
@@ -14,6 +14,9 @@ test('the exit of a short program is not missed if the engine gets our wait late
   });
   relay.intercept(/\/wait\b/, { delayMs: 2000 });
   const program = { entrypoint: ['sh', '-c', 'echo done; exit 3'], labels: {} };
-  expect(await runOnce(await monitor.connect(), IMAGE, program)).toEqual({ exitCode: 3, output: 'done\n' });
+  expect(await runInTemporaryContainer(await monitor.connect(), IMAGE, program)).toEqual({
+    exitCode: 3,
+    output: 'done\n',
+  });
   expect(relay.intercepted).toBe(1);
 });

@@ -7,7 +7,10 @@ import {
   stopContainer,
 } from '../../../../src/core/docker/containers/containers';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { assertHolder, stopIdleHolder } from '../../../../src/core/docker/networks/shared-network';
+import {
+  requireNetworkHolder,
+  stopIdleNetworkHolder,
+} from '../../../../src/core/docker/networks/shared-network';
 import { type Lab, openLab } from './lab';
 
 let lab: Lab;
@@ -26,7 +29,9 @@ beforeEach(async () => {
 afterEach(() => lab.cleanUp());
 
 const demand = () =>
-  assertHolder(lab.engine, { topology: lab.topology, name: lab.topology }).then(({ facts }) => facts.id);
+  requireNetworkHolder(lab.engine, { topology: lab.topology, name: lab.topology }).then(
+    ({ facts }) => facts.id,
+  );
 
 const stop = (id: string): Promise<void> => stopContainer(lab.engine, id, { timeoutSeconds: 0 });
 
@@ -42,7 +47,7 @@ test('a network is not taken for lost or unused because a list is out of date', 
   await listAsExited(holder);
   expect(await demand()).toBe(holder);
   await listAsExited(node);
-  await stopIdleHolder(lab.engine, lab.topology);
+  await stopIdleNetworkHolder(lab.engine, lab.topology);
   expect((await inspectContainer(lab.engine, holder)).State.Running).toBe(true);
 
   await stop(holder);

@@ -6,9 +6,9 @@ import { connectEngine, pingEngine } from '../../../../src/core/docker/connectio
 import { startContainer } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { engineTrouble } from '../../../../src/core/docker/engine-errors';
-import { exec, openTunnel } from '../../../../src/core/docker/exec/exec';
-import { putFiles, readFile } from '../../../../src/core/docker/files/files';
+import { connectionProblemOf } from '../../../../src/core/docker/engine-errors';
+import { execInContainer, openTunnel } from '../../../../src/core/docker/exec/exec';
+import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import { observedRole } from '../../../../src/core/model/topology';
 import { createMonitor } from '../../../../src/features';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
@@ -64,8 +64,8 @@ test('everything goes over one login', async () => {
   expect(engine).toMatchObject({ portHost: SSH_ALIAS, local: false });
   await pingEngine(engine);
   await putFiles(engine, id, '/data', [{ path: 'a', content: 'b', mode: 0o600, uid: 0, gid: 0 }]);
-  expect((await readFile(engine, id, '/data/a'))?.toString()).toBe('b');
-  expect((await exec(engine, id, ['cat', '/data/a'])).stdout).toBe('b');
+  expect((await readContainerFile(engine, id, '/data/a'))?.toString()).toBe('b');
+  expect((await execInContainer(engine, id, ['cat', '/data/a'])).stdout).toBe('b');
   expect((await listTopologyContainers(engine)).map(({ facts }) => facts.id)).toContain(id);
   const tunnels = await openTunnels(engine);
   expect(sshd.logins).toBe(1);
@@ -125,7 +125,7 @@ test('a login that the user shares already is used: there may be no other way in
   const isShared = () => spawnSync('ssh', ['-O', 'check', SSH_ALIAS]).status === 0;
   await expect.poll(isShared, { timeout: 10_000 }).toBe(true);
   const engine = connectEngine(endpointOver(sshd.port));
-  expect((await exec(engine, id, ['echo', 'in'])).stdout).toBe('in\n');
+  expect((await execInContainer(engine, id, ['echo', 'in'])).stdout).toBe('in\n');
   expect(sshd.logins).toBe(before + 1);
   engine.dispose();
   theirs.kill();
@@ -138,7 +138,7 @@ test('what ssh says is the reason', async () => {
     name: 'Failure',
     why: expect.stringMatching(/^ssh: Could not resolve hostname nowhere.invalid/),
   });
-  expect(engineTrouble(failure)).toBe('unreachable');
+  expect(connectionProblemOf(failure)).toBe('unreachable');
   nowhere.dispose();
 });
 

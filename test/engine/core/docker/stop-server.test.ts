@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, onTestFinished, test } from 'vitest';
-import { stopServer } from '../../../../src/core/docker/containers/stop-server';
+import { stopServerContainer } from '../../../../src/core/docker/containers/stop-server';
 import { ByHand } from '../../../fixtures/by-hand';
 
 interface Event {
@@ -15,7 +15,7 @@ test('a server that saves behind an init process and a shell is checked with pau
   await hand.run('a', '--init', 'redis:8.0', 'sh', '-c', 'redis-server --rdb-key-save-delay 3000000; true');
   await expect.poll(() => hand.cli('a', 'SET', 'k', 'slow')).toBe('OK');
   const since = Date.now() / 1000;
-  await stopServer(await hand.monitor.connect(), hand.name('a'));
+  await stopServerContainer(await hand.monitor.connect(), hand.name('a'));
   const until = Date.now() / 1000;
   const events = await hand.docker(
     ...['events', '--since', `${since}`, '--until', `${until}`, '--format', '{{json .}}'],

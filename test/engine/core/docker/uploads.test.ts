@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { putFiles, readFile } from '../../../../src/core/docker/files/files';
+import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import { type Lab, openLab } from './lab';
 
 /** Larger than a socket's buffer, so that the request takes several writes. */
@@ -44,6 +44,6 @@ afterAll(async () => {
 test('an upload succeeds if the engine responds before the request has ended', async () => {
   const container = await lab.container('upload');
   await putFiles(stalling, container, '/data', [FILE]);
-  const content = await readFile(lab.engine, container, '/data/dump.rdb');
+  const content = await readContainerFile(lab.engine, container, '/data/dump.rdb');
   expect(content?.equals(FILE.content)).toBe(true);
 });

@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
 import { errorMessage } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { applicationOn, createMonitor } from '../../../../src/features';
+import { createEngineApplication, createMonitor } from '../../../../src/features';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { testLog } from '../../../lab/test-log';
 
@@ -11,9 +11,9 @@ async function main([id = '', replica = '', atStep = '']: readonly string[]): Pr
   const endpoint = () => resolveEndpoint({ env: process.env, home: homedir() });
   const monitor = createMonitor({ endpoint, log: testLog });
   await monitor.refresh();
-  const topology = await monitor.askAll(id);
+  const topology = await monitor.queryNodes(id);
   if (!topology) throw new Error('no such topology');
-  await failOver(applicationOn(monitor, 'the first window', '1.0.0'), topology, replica, {
+  await failOver(createEngineApplication(monitor, 'the first window', '1.0.0'), topology, replica, {
     signal: new AbortController().signal,
     step(what) {
       const step = render(what);

@@ -5,18 +5,18 @@ import { listLeaseVolumes } from '../../../../src/core/docker/volumes/volumes';
 import { Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { tearDownTopology } from '../../../../src/topologies/create/create';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { runOperation } from '../../../../src/topologies/run-operation';
-import { actOnNodes, type NodeActionName } from '../../../../src/topologies/start-stop/node-actions';
+import { type NodeActionName, runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 /** Two windows, each with its own engine connection. */
 const [fixture, otherFixture] = [new Fixture(), new Fixture()];
 const [here, there] = [
-  applicationOn(fixture.monitor, 'shop (a)', '1.0.0'),
-  applicationOn(otherFixture.monitor, 'shop (b)', '1.0.0'),
+  createEngineApplication(fixture.monitor, 'shop (a)', '1.0.0'),
+  createEngineApplication(otherFixture.monitor, 'shop (b)', '1.0.0'),
 ];
 const children: ChildProcess[] = [];
 afterEach(() => {
@@ -77,7 +77,7 @@ test('who comes while an operation runs is told which, since when and where; fau
     expect.stringMatching(/^That operation was started [\d.]+ m?s ago in shop \(a\)\. /),
   ]);
   const act = (name: NodeActionName) =>
-    actOnNodes(there, name, [{ node: replica, topology: otherFixture.get(t.id) }], work());
+    runNodeAction(there, name, [{ node: replica, topology: otherFixture.get(t.id) }], work());
   expect(told(await failureOf(act('stop')))[0]).toBe(busy);
   for (const fault of ['pause', 'unpause', 'kill', 'start'] as const) await act(fault);
   expect(told(await failureOf(tearDownTopology(there, t, work())))[0]).toBe(busy);
@@ -116,7 +116,7 @@ test('who stood still in the middle of a failover while another took over does n
   await new Promise((resolve) => setTimeout(resolve, stillFor));
   first.child.kill('SIGCONT');
   expect(await first.over).toContain('another operation may have taken over');
-  const now = await fixture.monitor.askAll(t.id);
+  const now = await fixture.monitor.queryNodes(t.id);
   expect(now?.nodes.filter((n) => observedRole(n) === 'master').map((n) => n.id)).toEqual([b?.id]);
   await tearDownTopology(here, t, work());
 });

@@ -7,7 +7,7 @@ import { beginRestore } from '../../../../src/core/docker/records/restore-record
 import { listAllLeaseVolumes } from '../../../../src/core/docker/volumes/volumes';
 import { takeLease } from '../../../../src/core/locks/lease';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { ofName } from '../../../../src/core/monitor/known-topologies';
+import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';
 import { savedVolumes } from '../../../fixtures/backup-remains';
 import { cli, type Started, start, succeed } from '../../../fixtures/command-line';
 import { Fixture } from '../../../fixtures/fixture';
@@ -42,7 +42,7 @@ test('up finishes a creation that stands still, and the creator deletes nothing 
   const up = ['up', name, '--image', 'redis:8.0', '--replicas', '1', '--port', String(firstPort)];
   const creator = await interrupted('SIGSTOP', 'Connecting', ...up);
   await fixture.monitor.relist();
-  fixture.adopt(ofName(fixture.monitor, name)?.id ?? '');
+  fixture.adopt(findCreatedTopology(fixture.monitor, name)?.id ?? '');
   await succeed(...up);
   await succeed('cli', name, 'SET', 'order', '1');
 

@@ -61,7 +61,7 @@ test('a topology stays locked after its containers were replaced, and its neighb
   await repairing(async (operation) => {
     await replace(operation);
     expect(containerId()).not.toBe(before);
-    expect(locks.doing(hand.of('a'))).toEqual(REPAIRING(hand.of('a')));
+    expect(locks.currentOperation(hand.of('a'))).toEqual(REPAIRING(hand.of('a')));
     await expect(repairing(async () => {})).rejects.toThrow('is busy: Repairing');
     await expect(inNewWindow('a')).rejects.toThrow('is busy: Repairing');
     expect(await inNewWindow('b')).toBe('admitted');

@@ -1,18 +1,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { markdownText } from '../../../../src/core/document';
-import { environmentOf } from '../../../../src/core/model/client-environment';
+import { renderMarkdown } from '../../../../src/core/document';
+import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
 import { connectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { nodeDocument, readNode } from '../../../../src/diagnosis/reports/node-report';
-import { verifyDocument } from '../../../../src/diagnosis/reports/verify-report';
-import { CLIENTS } from '../../../../src/topologies/connection-code/clients';
+import { nodeDocument, readNodeDetails } from '../../../../src/diagnosis/reports/node-report';
+import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
+import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { composeFiles } from '../../../../src/topologies/export/compose';
-import { specToRepeat } from '../../../../src/topologies/export/current-spec';
-import { blueprintNow } from '../../../../src/topologies/export/export';
+import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
+import { readBlueprint } from '../../../../src/topologies/export/export';
 import { shellScript } from '../../../../src/topologies/export/shell-script';
-import { topologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { type Fixture, work } from '../../../fixtures/fixture';
 
@@ -54,7 +54,7 @@ export function processes(): string[] {
 /** Everything that a user can copy, export or save of a topology without asking for secrets. */
 export async function givenAway(fixture: Fixture, topology: TopologySnapshot): Promise<string[]> {
   const login = await fixture.monitor.credentials.loginOf(topology.id, 'app');
-  const blueprint = await blueprintNow(fixture.monitor, topology.id, new AbortController().signal);
+  const blueprint = await readBlueprint(fixture.monitor, topology.id, new AbortController().signal);
   const files = composeFiles(blueprint, undefined, () => '0'.repeat(40), undefined);
   const ways = (['host', 'containers'] as const).map((place) =>
     connectionInfo(topology, place, login !== undefined),
@@ -63,10 +63,10 @@ export async function givenAway(fixture: Fixture, topology: TopologySnapshot): P
     ...files.map((file) => file.content),
     shellScript(blueprint, render),
     ...ways.flatMap((info) => [
-      ...CLIENTS.map((client) => client.code(info)),
-      JSON.stringify(environmentOf(info)),
+      ...CODE_GENERATORS.map((client) => client.code(info)),
+      JSON.stringify(clientEnvironmentOf(info)),
     ]),
-    topologyFile(specToRepeat(topology)),
+    formatTopologyFile(currentSpecOf(topology)),
     JSON.stringify(topology),
   ];
 }
@@ -74,11 +74,15 @@ export async function givenAway(fixture: Fixture, topology: TopologySnapshot): P
 /** Every node's documents, and the Verify report. */
 export async function documents(fixture: Fixture, topology: TopologySnapshot): Promise<string[]> {
   const nodes = topology.nodes.map(async (node) =>
-    markdownText(nodeDocument(node, topology, await readNode(fixture.monitor, node)), (text) => render(text)),
+    renderMarkdown(nodeDocument(node, topology, await readNodeDetails(fixture.monitor, node)), (text) =>
+      render(text),
+    ),
   );
   const checks = await verifyTopology(fixture.monitor, topology.id, work());
   return [
     ...(await Promise.all(nodes)),
-    markdownText(verifyDocument(topology.name, checks, fixture.monitor.now()), (text) => render(text)),
+    renderMarkdown(verificationDocument(topology.name, checks, fixture.monitor.now()), (text) =>
+      render(text),
+    ),
   ];
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { DATA_DIR, TLS_FOLDER } from '../../../../src/core/model/config/node-paths';
-import type { Secrets } from '../../../../src/core/model/secrets';
+import type { TopologySecrets } from '../../../../src/core/model/secrets';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { CA_KEY } from '../../../../src/topologies/create/tls';
 import type { Fixture } from '../../../fixtures/fixture';
@@ -11,7 +11,7 @@ import type { Fixture } from '../../../fixtures/fixture';
  * split into lines so that they are found both as base64 without line breaks and as text with escaped ones.
  */
 export async function secretsOf(fixture: Fixture, topology: TopologySnapshot): Promise<string[]> {
-  const { password, users }: Secrets = await fixture.monitor.credentials.secretsOf(topology.id);
+  const { password, users }: TopologySecrets = await fixture.monitor.credentials.secretsOf(topology.id);
   const words = [...(password === undefined ? [] : [password]), ...Object.values(users ?? {})];
   const hashes = words.map((word) => createHash('sha256').update(word).digest('hex'));
   return [...words, ...hashes, ...(await keyLines(fixture, topology))];
@@ -22,7 +22,7 @@ async function keyLines(fixture: Fixture, topology: TopologySnapshot): Promise<s
   const engine = await fixture.engine();
   const files = topology.nodes.flatMap(({ container }) =>
     [CA_KEY, `${TLS_FOLDER}/node.key`].map((path) =>
-      readFile(engine, container?.id ?? '', `${DATA_DIR}/${path}`),
+      readContainerFile(engine, container?.id ?? '', `${DATA_DIR}/${path}`),
     ),
   );
   const keys = (await Promise.all(files)).flatMap((file) => (file ? [file.toString('utf8')] : []));

@@ -3,14 +3,14 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { afterAll, expect, test, vi } from 'vitest';
-import { listTool, readTool } from '../../../../src/api/diagnosis/reading-tools';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { listTool, readTopologyTool } from '../../../../src/api/diagnosis/reading-tools';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import type { Application } from '../../../../src/core/application';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { LABEL } from '../../../../src/core/docker/labels';
 import type { Log } from '../../../../src/core/model/log';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { EngineSession, EngineSessions } from '../../../../src/core/monitor/engine-sessions';
 import { FEATURES } from '../../../../src/features';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
@@ -33,21 +33,21 @@ const logged: string[] = [];
 const keep = (message: string) => logged.push(message);
 const log: Log = { trace: keep, debug: keep, info: keep, warn: keep, error: keep };
 const fixture = new Fixture(log);
-const migrations = new Migrations();
-const isMoving = (id: string) => migrations.of(id) !== undefined;
+const migrations = new MigrationRegistry();
+const isMoving = (id: string) => migrations.progressOf(id) !== undefined;
 const session = new EngineSession(
   {
-    asked: undefined,
+    requestedEngine: undefined,
     monitor: fixture.monitor,
     intervalMs: () => 1000,
     isMoving,
   },
   FEATURES,
 );
-const { history, timeline, diagnostics } = session;
+const { history, activity, diagnostics } = session;
 const context: Application = {
   features: FEATURES,
-  at: () => context,
+  forId: () => context,
   monitor: fixture.monitor,
   diagnostics,
   sessions: new EngineSessions(() => session),
@@ -57,22 +57,22 @@ afterAll(() => fixture.dispose());
 
 /** What a page is sent from now on, and what is kept of it on the engine. */
 function watched(id: string) {
-  const feed = new PageFeed(() => ({}), { history, timeline, migrations, findings: diagnostics });
+  const feed = new PageFeed(() => ({}), { history, activity, migrations, findings: diagnostics });
   const messages: string[] = [];
   const tell = () => {
     const { engine, listed } = fixture.monitor.store;
     const seen = { topology: fixture.monitor.store.get(id), listed, engine, now: Date.now() };
-    messages.push(...feed.next(seen).map((message) => JSON.stringify(message)));
+    messages.push(...feed.nextMessages(seen).map((message) => JSON.stringify(message)));
   };
-  fixture.monitor.attention('page', id);
+  fixture.monitor.setViewing('page', id);
   tell();
-  const ends = [fixture.monitor.store.subscribe(tell), migrations.onChange(tell), timeline.onChange(tell)];
+  const ends = [fixture.monitor.store.subscribe(tell), migrations.onChange(tell), activity.onChange(tell)];
   return {
     messages,
     end(): string[] {
       for (const end of ends) end();
-      fixture.monitor.attention('page', undefined);
-      return timeline.kept(id).map((entry) => JSON.stringify(entry));
+      fixture.monitor.setViewing('page', undefined);
+      return activity.sharedEntries(id).map((entry) => JSON.stringify(entry));
     },
   };
 }
@@ -101,9 +101,9 @@ async function live(id: string, shape: Shape, steps: ReturnType<typeof work>): P
   if (other) {
     await fixture.run(other, 'CONFIG', 'SET', 'masterauth', 'wrong-word-9');
     await fixture.run(other, 'CLIENT', 'KILL', 'TYPE', 'MASTER');
-    const container = (await fixture.engine()).docker.getContainer(containerOf(other).id);
+    const container = (await fixture.engine()).docker.getContainer(requireContainer(other).id);
     await expect.poll(async () => String(await container.logs({ stdout: true }))).toContain('WRONGPASS');
-    await fixture.monitor.askAll(id);
+    await fixture.monitor.queryNodes(id);
   }
   if (one) await startNodes(fixture.monitor, [one.id], steps);
 }
@@ -126,7 +126,7 @@ async function expectNoSecretEmitted(
   const page = watched(id);
   const running = processes();
   await live(id, shape, steps);
-  const topology = (await fixture.monitor.askAll(id)) ?? fixture.get(id);
+  const topology = (await fixture.monitor.queryNodes(id)) ?? fixture.get(id);
   const secrets = await secretsOf(fixture, topology);
   const { signal } = new AbortController();
   const leave = async () => 'leave' as const;
@@ -135,8 +135,8 @@ async function expectNoSecretEmitted(
     processes: [...running, ...processes()],
     documents: await documents(fixture, topology),
     tools: [
-      await listTool.act(context, {}, { operation: { signal, step() {} }, decide: leave }),
-      await readTool.act(
+      await listTool.invoke(context, {}, { operation: { signal, step() {} }, decide: leave }),
+      await readTopologyTool.invoke(
         context,
         { topology: spec.name },
         { operation: { signal, step() {} }, decide: leave },
@@ -179,7 +179,7 @@ test.each<[Shape, string]>([
 async function assertOwnFiles(id: string): Promise<void> {
   for (const { name, container } of fixture.get(id).nodes) {
     const list = 'stat -c "%U %a" /data/*.conf /data/.topology-users /data/tls/*.key 2>/dev/null; :';
-    const { stdout } = await exec(await fixture.engine(), container?.id ?? '', ['sh', '-c', list]);
+    const { stdout } = await execInContainer(await fixture.engine(), container?.id ?? '', ['sh', '-c', list]);
     expect(stdout, name).toMatch(/^((redis|valkey) 600\n)+$/);
   }
 }
@@ -195,7 +195,11 @@ async function assertDetectsLeak(
   const engine = await fixture.engine();
   const holder = fixture.get(id).nodes[0]?.container;
   if (!holder) throw new Error('no node');
-  const there = await exec(engine, holder.id, ['sh', '-c', 'cat /data/redis.conf /data/.topology-users; :']);
+  const there = await execInContainer(engine, holder.id, [
+    'sh',
+    '-c',
+    'cat /data/redis.conf /data/.topology-users; :',
+  ]);
   expect(found([there.stdout])).toHaveLength(1);
   const planted = await engine.docker.createContainer({
     Image: holder.image,

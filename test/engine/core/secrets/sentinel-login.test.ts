@@ -3,7 +3,7 @@
 import { Redis } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
 import { Fixture, node, pollTopology, quickFailover } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -21,7 +21,7 @@ const sentinelsOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
 /** A client that does not log in. */
 function guestOn(sentinel: NodeSnapshot): Redis {
   const options = { enableReadyCheck: false, retryStrategy: () => null, protocol: 2 } as const;
-  const guest = new Redis(containerOf(sentinel).publishedPort ?? 0, '127.0.0.1', options);
+  const guest = new Redis(requireContainer(sentinel).publishedPort ?? 0, '127.0.0.1', options);
   onTestFinished(() => guest.disconnect());
   return guest;
 }
@@ -59,7 +59,7 @@ async function expectClosed(
 async function expectElection(id: string): Promise<void> {
   await pollTopology(fixture.monitor, id);
   const old = node(fixture.get(id), (one) => observedRole(one) === 'master');
-  await docker('kill', containerOf(old).id);
+  await docker('kill', requireContainer(old).id);
   await fixture.see(id, 'a new master', 45_000, ({ nodes }) =>
     nodes.some((one) => one.id !== old.id && observedRole(one) === 'master'),
   );
@@ -105,13 +105,13 @@ test('the sentinels of an earlier release are closed at the next start, and vote
   expect(await guestOn(running).call('SENTINEL', 'FLUSHCONFIG')).toBe('OK');
   await succeed('status', name);
 
-  await docker('pause', containerOf(paused).id);
-  await docker('kill', containerOf(stopped).id);
+  await docker('pause', requireContainer(paused).id);
+  await docker('kill', requireContainer(stopped).id);
   const replica = node(fixture.get(id), (one) => observedRole(one) === 'replica');
-  await docker('kill', containerOf(replica).id);
+  await docker('kill', requireContainer(replica).id);
   await succeed('start', name, replica.name);
-  await docker('unpause', containerOf(paused).id);
-  await docker('start', containerOf(stopped).id);
+  await docker('unpause', requireContainer(paused).id);
+  await docker('start', requireContainer(stopped).id);
   await expect
     .poll(() => fixture.run(stopped, 'ACL', 'WHOAMI').catch(String), { timeout: 20_000 })
     .toBe('admin');

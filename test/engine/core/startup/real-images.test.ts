@@ -5,14 +5,14 @@
 import { chmod } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { directivesIn, usualName } from '../../../../src/core/model/config/directives';
-import { assignmentIn } from '../../../../src/core/startup/container';
-import { fileContent } from '../../../../src/core/startup/content';
-import { imageNamed, imageOf, inStockImage } from '../../../../src/core/startup/images';
+import { canonicalDirectiveName, parseDirectives } from '../../../../src/core/model/config/directives';
+import { parseAssignment } from '../../../../src/core/startup/container';
+import { cachedFileContent } from '../../../../src/core/startup/content';
+import { findKnownImage, imageNamed, stockImageEntryKind } from '../../../../src/core/startup/images';
 import { readStart } from '../../../../src/core/startup/read-start';
 import { optionLines } from '../../../../src/core/startup/server-command';
 import { plainWord } from '../../../../src/core/startup/traced';
-import { isKnown } from '../../../../src/core/startup/unknown-text';
+import { isKnownWord } from '../../../../src/core/startup/unknown-text';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Unavailable } from '../../../lab/unavailable';
 
@@ -208,7 +208,7 @@ function settingsOf(directives: readonly (readonly string[])[]): Map<string, str
     directives.map(([name = '', ...values]) =>
       name.toLowerCase() === 'sentinel'
         ? [`sentinel ${values[0]}`, values.slice(1).join(' ')]
-        : [usualName(name), values.join(' ')],
+        : [canonicalDirectiveName(name), values.join(' ')],
     ),
   );
 }
@@ -219,7 +219,7 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
   test('is known by its name, and by its configuration alone', async () => {
     const config = await configOf(reference);
     const image = imageNamed(name);
-    expect(imageOf('', config)).toBe(image);
+    expect(findKnownImage('', config)).toBe(image);
     expect([config.entrypoint.at(-1), config.cmd]).toEqual([
       image?.defaults.entrypoint[0],
       image?.defaults.cmd,
@@ -228,22 +228,22 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
 
   test.each(rows)('starts its server as we read it with %j', async ({ env = {}, command, files = {} }) => {
     const config = await configOf(reference);
-    const image = imageOf('', config);
+    const image = findKnownImage('', config);
     if (!image) throw new Error('the table does not know the image');
     const variables = Object.entries(env).map(([key, value]) => `${key}=${value}`);
     const read = readStart({
       command: [...config.entrypoint, ...(command ?? config.cmd)].map(plainWord),
-      environment: new Map([...config.env, ...variables].map(assignmentIn)),
+      environment: new Map([...config.env, ...variables].map(parseAssignment)),
       folder: config.workingDir,
       image,
       isRestart: false,
       file: (path) => {
         const text = files[path];
         return text === undefined
-          ? { kind: inStockImage(image, path) }
-          : { kind: 'text', content: fileContent(path, text) };
+          ? { kind: stockImageEntryKind(image, path) }
+          : { kind: 'text', content: cachedFileContent(path, text) };
       },
-      kindOf: (path) => (path in files ? 'text' : inStockImage(image, path)),
+      kindOf: (path) => (path in files ? 'text' : stockImageEntryKind(image, path)),
       mountAt: (path) => (path in files ? { target: path, isReadOnly: false } : undefined),
       isReplaced: (path) => path in files,
     });
@@ -285,9 +285,9 @@ describe.each(Object.entries(IMAGES))('%s', (name, rows) => {
     const [before = '', started = '', file = '', included = ''] = printed.split(/^==/m);
     const [parent = '', ...args] = started.split('\n').slice(0, -1);
     const lines = optionLines(args.map(plainWord)).replace(/^include .*$/m, () => included);
-    const real = settingsOf(directivesIn(`${file}\n${lines}`));
+    const real = settingsOf(parseDirectives(`${file}\n${lines}`));
     const ours = settingsOf(
-      read.directives.map(({ words }) => words.map((word) => (isKnown(word) ? word.value : '?'))),
+      read.directives.map(({ words }) => words.map((word) => (isKnownWord(word) ? word.value : '?'))),
     );
 
     const expected = [...ours].filter(([, value]) => value !== '?');

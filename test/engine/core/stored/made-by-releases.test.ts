@@ -6,17 +6,17 @@ import { assertChecks } from '../../../../src/core/model/checks';
 import type { Spec } from '../../../../src/core/model/spec';
 import { observedRole } from '../../../../src/core/model/topology';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { deleteBackups, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
 import { restoreBackup as restoreFrom } from '../../../../src/topologies/backup/restore/restore-backup';
 import { tearDownTopology } from '../../../../src/topologies/create/create';
-import { specToRepeat } from '../../../../src/topologies/export/current-spec';
+import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { readTopology } from '../../../../src/topologies/find-topologies';
-import { topologyFile } from '../../../../src/topologies/topology-file/topology-file';
-import { TimelineStorage } from '../../../../src/ui/core/panel/timeline-storage';
+import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { ActivityStorage } from '../../../../src/ui/core/panel/timeline-storage';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { pathOf } from '../../../fixtures/restore-path';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -39,7 +39,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
   'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
   async (version, changes) => {
     const fixture = new Fixture();
-    const app = applicationOn(fixture.monitor, 'an updated window', 'next');
+    const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
     const specs = [
       await fixture.spec('replication', 'redis:8.0', { replicas: 1, auth: 'users', tls: true }),
       await fixture.spec('sentinel', 'redis:8.0', { replicas: 1, auth: 'password' }),
@@ -57,7 +57,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
 
     const { topologies, stored } = await makeWith(version, { specs, changes });
     const memento = { keys: () => [], get: (key: string) => stored[key], update: async () => {} } as Memento;
-    const storage = new TimelineStorage(memento, app.timeline, fixture.monitor.store, app.log);
+    const storage = new ActivityStorage(memento, app.activity, fixture.monitor.store, app.log);
     onTestFinished(() => storage.dispose());
     expect(topologies).toHaveLength(3);
     for (const [i, { id, name, nodes, activity }] of topologies.entries()) {
@@ -75,10 +75,10 @@ testRows<[Release, Partial<Spec> | undefined]>([
       expect(topology.nodes.map((node) => node.id)).toEqual(nodes);
       assertChecks((await verifyAndDiagnose(app, topology, true, work())).checks);
 
-      fixture.monitor.attention('dashboard', id);
+      fixture.monitor.setViewing('dashboard', id);
       expect(activity).not.toEqual([]);
       await expect
-        .poll(() => app.timeline.latest(id, 200), { timeout: 20_000 })
+        .poll(() => app.activity.latest(id, 200), { timeout: 20_000 })
         .toEqual(expect.arrayContaining(withoutEventIds(activity)));
 
       const masters = topology.nodes.filter((node) => observedRole(node) === 'master');
@@ -95,7 +95,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
       await restoreFrom(fixture.monitor, selectBackup(await backups(), name), id, loading, 0);
       expect([pathOf(loading), await onKeys('GET')]).toEqual(['snapshots', values]);
 
-      const saved = JSON.parse(topologyFile(specToRepeat(topology)));
+      const saved = JSON.parse(formatTopologyFile(currentSpecOf(topology)));
       const edited = { fields: { ...saved, maxmemoryMb: 80 }, omitted: 'default' } as const;
       const { differences } = await (await proposeApply(app, topology, edited, work())).run(work());
       expect(differences).toMatchObject([{ field: 'maxmemoryMb' }]);
@@ -107,7 +107,7 @@ testRows<[Release, Partial<Spec> | undefined]>([
 
 test('an exercise that 1.2.0 began goes on at the same step', { tags: ['release'] }, async () => {
   const fixture = new Fixture();
-  const app = applicationOn(fixture.monitor, 'an updated window', 'next');
+  const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
   const exerciseSpec = await fixture.spec('replication', 'redis:8.0');
   const read = () => readTopology(app, exerciseSpec.name);
   onTestFinished(async () => {

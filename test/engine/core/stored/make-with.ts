@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { TopologyOptions } from '../../../../src/cli/library-types';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
 import type { Spec } from '../../../../src/core/model/spec';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
@@ -31,7 +31,7 @@ interface Made {
     readonly id: string;
     readonly name: string;
     readonly nodes: readonly string[];
-    readonly activity: readonly TimelineEntry[];
+    readonly activity: readonly ActivityEntry[];
   }[];
   /** The workspace's storage, where 1.0.0 kept the activity. */
   readonly stored: Readonly<Record<string, unknown>>;
@@ -42,7 +42,7 @@ interface Made {
   /** The name of the topology whose run has died. */
   readonly abandoned?: string;
   /** The activity after the act `splitBrain`. */
-  readonly activity?: readonly TimelineEntry[];
+  readonly activity?: readonly ActivityEntry[];
 }
 
 export interface Wanted {

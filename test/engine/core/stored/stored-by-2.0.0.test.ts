@@ -2,14 +2,14 @@
 // What 2.0.0 was the first release to store: exercises with questions, partitions, losses, and the backup of one shard.
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import type { Backup } from '../../../../src/core/model/backup';
 import { notesOf } from '../../../../src/core/model/exercise-progress';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
-import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { deleteBackups } from '../../../../src/topologies/backup/backup';
 import { readTopology } from '../../../../src/topologies/find-topologies';
 import { cli, succeed } from '../../../fixtures/command-line';
@@ -21,7 +21,7 @@ import { makeWith, withoutEventIds } from './make-with';
 vi.setConfig({ testTimeout: 180_000 });
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'an updated window', 'next');
+const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
 afterAll(() => app.close());
 
 const backupsOf = async (name: string): Promise<Backup[]> =>
@@ -61,8 +61,8 @@ test('an exercise with questions goes on at the same step, and its answers and h
 
   await doExerciseStep(app, topology, work());
   expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
-  const own = (await exercisesOn(app)).filter((one) => one.topology.id === topology.id);
-  const report = markdownText(await reportExercises(app, own, work()), (words) => render(words));
+  const own = (await listExerciseAttempts(app)).filter((one) => one.topology.id === topology.id);
+  const report = renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
   expect(report).toContain('The master refuses it, since no replica is connected');
   expect(report).toContain('SET order:2');
 });
@@ -97,9 +97,9 @@ test('after a split brain in a cluster, the loss is in the activity once, and th
   const losses = activity.filter(({ loss }) => loss);
   expect(losses.map(({ what }) => render(what))).toEqual([expect.stringContaining(`${backup?.name}`)]);
   await cli('status', name);
-  fixture.monitor.attention('dashboard', id);
+  fixture.monitor.setViewing('dashboard', id);
   await expect
-    .poll(() => app.timeline.latest(id, 200).filter(({ loss }) => loss), { timeout: 20_000 })
+    .poll(() => app.activity.latest(id, 200).filter(({ loss }) => loss), { timeout: 20_000 })
     .toMatchObject(withoutEventIds(losses));
 
   // Whether or not it may be restored, the keys of the other shards must stay.

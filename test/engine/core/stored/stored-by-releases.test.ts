@@ -2,18 +2,18 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { markdownText } from '../../../../src/core/document';
-import { sentinelViews } from '../../../../src/core/model/health/node-health';
+import { renderMarkdown } from '../../../../src/core/document';
+import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, sentinelsMaster } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { masterChosenBySentinels, requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
-import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { readTopology } from '../../../../src/topologies/find-topologies';
 import { ByHand } from '../../../fixtures/by-hand';
@@ -27,7 +27,7 @@ import { makeWith, type Release, type Wanted } from './make-with';
 vi.setConfig({ testTimeout: 180_000 });
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'an updated window', 'next');
+const app = createEngineApplication(fixture.monitor, 'an updated window', 'next');
 afterAll(() => app.close());
 
 /** Removes a topology and its backups after the test. */
@@ -79,11 +79,11 @@ describeRows<[Release]>([
     expect(transcript).not.toEqual([]);
     await doExerciseStep(app, topology, work());
     expect((await readTopology(app, topology.name)).exercise?.done).toBe(2);
-    const entries = await transcriptOf(fixture.monitor, topology.id).ofExercise();
+    const entries = await transcriptOf(fixture.monitor, topology.id).readExerciseEntries();
     expect(entries).toEqual(expect.arrayContaining([...transcript]));
     expect(entries.length).toBeGreaterThan(transcript.length);
-    const own = (await exercisesOn(app)).filter((one) => one.topology.id === topology.id);
-    const report = markdownText(await reportExercises(app, own, work()), (words) => render(words));
+    const own = (await listExerciseAttempts(app)).filter((one) => one.topology.id === topology.id);
+    const report = renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
     for (const { node, line } of transcript) expect(report).toContain(`${node}> ${line}`);
     // Only since 1.7.0 does the first step store its evidence.
     if (['1.3.0', '1.4.0', '1.5.0', '1.6.0'].includes(release))
@@ -97,7 +97,7 @@ describeRows<[Release]>([
     const [offered = ''] = (await make({ specs: [], offers: [{ options, agoMs }] })).offered;
     removeLater(offered);
     expect(partsOf(offered)).not.toEqual([]);
-    const redis = await startTopology({ ...options, reuse: true });
+    const redis = await startTopologyInProcess({ ...options, reuse: true });
     removeLater(redis.name);
     await redis.remove();
     return { offered, taken: redis.name };
@@ -124,7 +124,7 @@ describeRows<[Release]>([
     removeLater(abandoned);
     expect(abandoned).not.toBe('');
     const afterRun = async (): Promise<string[]> => {
-      await (await startTopology(options)).remove();
+      await (await startTopologyInProcess(options)).remove();
       return partsOf(abandoned);
     };
     // Its lease has to lapse first.
@@ -152,7 +152,7 @@ describeRows<[Release]>([
     await make({ specs: [spec] });
     const { id, nodes } = await readTopology(app, spec.name);
     await succeed('stop', spec.name);
-    execFileSync('docker', ['rm', ...nodes.map((node) => containerOf(node).id)]);
+    execFileSync('docker', ['rm', ...nodes.map((node) => requireContainer(node).id)]);
     await succeed('start', spec.name, '--wait');
     expect(await readTopology(app, spec.name)).toMatchObject({ id, state: 'complete', spec });
     expect(await succeed('cli', spec.name, 'GET', 'b')).toContain('value of b');
@@ -164,9 +164,9 @@ describeRows<[Release]>([
     const reports = activity.flatMap(({ drill }) => drill ?? []);
     expect(reports).toMatchObject([{ programs: [{ name: 'worker', outcome: 'back', lostWrites: 0 }] }]);
     await fixture.monitor.relist();
-    fixture.monitor.attention('dashboard', id);
+    fixture.monitor.setViewing('dashboard', id);
     await expect
-      .poll(() => app.timeline.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
+      .poll(() => app.activity.latest(id, 200).flatMap(({ drill }) => drill ?? []), { timeout: 20_000 })
       .toEqual(reports);
   });
 });
@@ -246,7 +246,7 @@ describeRows<[Release]>([
   }, async () => {
     const { name, master } = await withReplica('sentinel');
     const timeouts = async () =>
-      sentinelViews(await readTopology(app, name)).map(({ view }) => view.downAfterMs);
+      allSentinelViews(await readTopology(app, name)).map(({ view }) => view.downAfterMs);
     const before = await timeouts();
     await act('dieInRestart', name, master.id);
     expect(await timeouts()).toEqual([120_001, 120_001, 120_001]);
@@ -371,7 +371,7 @@ describeRows<[Release]>([forRelease(['1.7.0']), forRelease(['1.8.0']), ['2.0.0']
         await act(how, name, master.id);
         expect(volumesOf(name)).toContain('redis-topology-lab-position-');
         await expect
-          .poll(async () => sentinelsMaster(await readTopology(app, name))?.id, { timeout: 60_000 })
+          .poll(async () => masterChosenBySentinels(await readTopology(app, name))?.id, { timeout: 60_000 })
           .toBe(replica.id);
         // Their keys no longer show that the new master has all writes of the old one.
         await fixture.run(replica, 'SET', 'b', 'newer');
@@ -392,11 +392,11 @@ describeRows<[Release]>([forRelease(['1.7.0']), forRelease(['1.8.0']), ['2.0.0']
       await fixture.run(replica, 'REPLICAOF', 'NO', 'ONE');
       await fixture.run(replica, 'SET', 'b', 'newer');
       await act('dieInPause', name, replica.id);
-      execFileSync('docker', ['start', containerOf(master).id]);
+      execFileSync('docker', ['start', requireContainer(master).id]);
       expect((await cli('status', name)).stdout).toContain('Topology Lab has paused');
 
       await succeed('start', name, '--wait');
-      expect(sentinelsMaster(await readTopology(app, name))?.id).toBe(replica.id);
+      expect(masterChosenBySentinels(await readTopology(app, name))?.id).toBe(replica.id);
       expect(await succeed('cli', name, '--node', master.name, 'GET', 'b')).toBe('newer\n');
       expect(volumesOf(name)).not.toContain('redis-topology-lab-pause-');
     });

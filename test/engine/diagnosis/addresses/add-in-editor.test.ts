@@ -29,7 +29,7 @@ async function add(login: string, earlier: string[] = []) {
   for (const typed of [...earlier, `redis://${login}@${address}`]) showInputBox.mockResolvedValueOnce(typed);
   // Chooses to log in as another user.
   Object.assign(window, { showInputBox, showQuickPick: async (items: unknown[]) => items[1] });
-  const context = { sessions: { addresses: { monitor } }, log: testLog, openDashboard() {} };
+  const context = { sessions: { addressSession: { monitor } }, log: testLog, openDashboard() {} };
   const error = await Promise.resolve(addServers(context as unknown as CommandContext, [])).catch(
     (thrown: unknown) => thrown,
   );

@@ -13,7 +13,7 @@ export async function diagnoseAt(address: string, password?: string): Promise<Di
   const operation = { signal: new AbortController().signal, step() {} };
   try {
     const survey = await findByAddress(monitor, { entry, logins: password ? [{ password }] : [] }, operation);
-    monitor.show(survey);
+    monitor.watch(survey);
     return await diagnoseTopology({ diagnostics }, survey.id);
   } finally {
     diagnostics.dispose();

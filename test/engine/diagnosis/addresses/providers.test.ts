@@ -121,8 +121,8 @@ test('when the named master dies, the advice begins with starting it, and the ne
   const [first, next] = [new SavedAddresses(storage, testLog), new SavedAddresses(storage, testLog)];
   for (const window of [first, next]) onTestFinished(() => window.dispose());
   const entry = { seeds: [{ host: '127.0.0.1', port: master.port }], tls: false, allowed: 'all' as const };
-  const survey = await first.survey({ entry, logins: [{ password: 's3cret' }] });
-  await survey.ask();
+  const survey = await first.createAddressSurvey({ entry, logins: [{ password: 's3cret' }] });
+  await survey.poll();
   await first.add(survey);
 
   master.process.kill('SIGKILL');
@@ -140,7 +140,7 @@ test('when the named master dies, the advice begins with starting it, and the ne
   const { findings } = await diagnoseAt(`${master.address},${replica.address}`, 's3cret');
   expect(findings.map(({ rule }) => rule)).toContain('server-down');
   await next.relist();
-  const { nodes = [] } = (await next.askAll(survey.id)) ?? {};
+  const { nodes = [] } = (await next.queryNodes(survey.id)) ?? {};
   expect(Object.fromEntries(nodes.map(({ name, answer }) => [name, answer.kind]))).toEqual({
     [master.address]: 'unreachable',
     [replica.address]: 'data',

@@ -2,7 +2,7 @@
 // @module-tag linux
 // Our answer is compared with the fate of a real client, which has no route to the containers.
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import type { NodeCure } from '../../../../src/core/model/observed/client-access';
+import type { NodeAccessFix } from '../../../../src/core/model/observed/client-access';
 import { copyImage } from '../../../lab/engines/docker-at';
 import { NetworkNamespace } from '../../../lab/engines/network-namespace';
 import { LAN_ADDRESS, startDesktopMachine } from '../../../lab/machines/desktop';
@@ -121,7 +121,7 @@ async function start(servers: Server[]) {
 }
 
 /** The same servers after their owner has done what a cure says. */
-const cured = (servers: Server[], { nodes }: { nodes: NodeCure[] }) =>
+const cured = (servers: Server[], { nodes }: { nodes: NodeAccessFix[] }) =>
   servers.map(({ name, publish = [], lines = [], ...rest }) => {
     const cure = nodes.find((one) => one.name === name);
     const settings = cure?.settings.map((line) => line.replace('HOST_IP', LAN_ADDRESS)) ?? [];
@@ -187,7 +187,9 @@ test('a cluster whose nodes publish 6379 under other numbers needs its bus ports
     `${LAN_ADDRESS}:7000`,
     ...Array(2).fill(`${LAN_ADDRESS}:PUBLISHED_PORT`),
   ]);
-  expect(byAddress.cure.nodes.map(({ settings }: NodeCure) => settings.slice(0, 2).join()).sort()).toEqual([
+  expect(
+    byAddress.cure.nodes.map(({ settings }: NodeAccessFix) => settings.slice(0, 2).join()).sort(),
+  ).toEqual([
     `cluster-announce-ip ${LAN_ADDRESS},cluster-announce-port 7000`,
     ...Array(2).fill(`cluster-announce-ip ${LAN_ADDRESS},cluster-announce-port PUBLISHED_PORT`),
   ]);
@@ -228,7 +230,7 @@ test('a cluster with a password and the same ports outside is cured while it run
   expect(await works(client)).toBe(false);
   const { answer, cure } = (await status('node0')).clientAccess;
   expect(answer).toBe('no');
-  expect(cure.nodes.flatMap(({ publish }: NodeCure) => publish)).toEqual([]);
+  expect(cure.nodes.flatMap(({ publish }: NodeAccessFix) => publish)).toEqual([]);
   for (const { name, settings } of cure.nodes)
     for (const line of settings) await set(Number(name.at(-1)), ...line.split(' '));
   await eventually(() => works(client)).toBe(true);
@@ -271,7 +273,7 @@ test('sentinels send a client to the master’s container, until all nodes annou
   ]);
   const byAddress = (await status('redis://127.0.0.1:7240')).clientAccess;
   expect(byAddress.answer).toBe('no');
-  const lines: string[] = byAddress.cure.nodes.flatMap(({ settings }: NodeCure) => settings);
+  const lines: string[] = byAddress.cure.nodes.flatMap(({ settings }: NodeAccessFix) => settings);
   expect(lines.filter((line) => line === 'sentinel monitor shop HOST_IP MASTER_PORT 2')).toHaveLength(3);
 
   await removeContainers();
@@ -386,7 +388,7 @@ test('nodes that announce 127.0.0.1 are not said to work for other containers', 
 /** Does what the cure for a place says, on servers that keep running. @returns its notes */
 async function follow(name: string, place: string, cliOf: (node: string) => [string, ...string[]]) {
   const { cure } = (await status(name)).clientAccess.places[place];
-  expect(cure.nodes.flatMap(({ publish }: NodeCure) => publish)).toEqual([]);
+  expect(cure.nodes.flatMap(({ publish }: NodeAccessFix) => publish)).toEqual([]);
   for (const node of cure.nodes)
     for (const line of node.settings)
       expect(

@@ -12,9 +12,9 @@ test('a replica that has once been given its master’s answer is asked again, a
   await hand.discover();
   const { monitor } = hand;
 
-  monitor.discovery.took(hand.node('replica'), hand.node('master').answer);
+  monitor.discovery.onAnswer(hand.node('replica'), hand.node('master').answer);
   await monitor.refresh();
-  await monitor.askAll(hand.of('master').id);
+  await monitor.queryNodes(hand.of('master').id);
 
   const runIds = hand.of('master').nodes.map(({ answer }) => 'server' in answer && answer.server.runId);
   expect(new Set(runIds.filter(Boolean)).size).toBe(2);

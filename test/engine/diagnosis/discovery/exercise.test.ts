@@ -25,10 +25,10 @@ async function whole(monitor: EngineMonitor): Promise<void> {
     const { nodes } = hand.of(name, monitor);
     return nodes.length === 6 && nodes.every(({ answer }) => ['data', 'sentinel'].includes(answer.kind));
   };
-  monitor.attention('whole', 'all');
+  monitor.setViewing('whole', 'all');
   await monitor.refresh();
   await hand.until('all are found', async () => answers('master') && answers('7000'), 60_000);
-  monitor.attention('whole', undefined);
+  monitor.setViewing('whole', undefined);
 }
 
 async function threeByAddress(): Promise<void> {
@@ -207,7 +207,7 @@ async function ownSockets(ip: string, port: number): Promise<number> {
 }
 
 test('a master that stops stays in its topology, which knows its new master', async () => {
-  hand.monitor.attention('test', 'all');
+  hand.monitor.setViewing('test', 'all');
   const before = hand.of('master');
   await hand.docker('stop', hand.name('7002'));
   await hand.until('it shows as stopped', async () => hand.node('7002').container?.state === 'exited');
@@ -236,5 +236,5 @@ test('a master that stops stays in its topology, which knows its new master', as
   await hand.docker('start', hand.name('master'));
   await hand.until('it responds again', async () => hand.node('master').answer.kind === 'data');
   expect(hand.of('master').id).toBe(before.id);
-  hand.monitor.attention('test', undefined);
+  hand.monitor.setViewing('test', undefined);
 }, 60_000);

@@ -207,32 +207,32 @@ test('several servers in one container are nodes of their own', async () => {
   expect(all().map((n) => n.answer.kind)).toEqual(['data', 'data', 'data']);
   const ids = new Map(all().map((n) => [n.name, n.id]));
   await hand.cli('many', '-p', '7001', 'REPLICAOF', '127.0.0.1', '7000');
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   await hand.until('two are one topology', async () =>
     hand
       .topologies()
       .some((t) => t.nodes.length === 2 && t.nodes.every((n) => n.container?.name === hand.name('many'))),
   );
-  monitor.attention('test', undefined);
+  monitor.setViewing('test', undefined);
   const other = hand.newLab();
   await hand.discover(other);
   // A refresh waits only briefly for containers to be examined.
-  other.attention('test', 'all');
+  other.setViewing('test', 'all');
   const third = ids.get(`${hand.name('many')}:7002`) ?? '';
   await expect.poll(() => other.store.findNode(third)?.node.port, { timeout: 30_000 }).toBe(7002);
-  other.attention('test', undefined);
+  other.setViewing('test', undefined);
 });
 
 test('a second server in a container is found when the first speaks of it', async () => {
   const before = hand.node('open').id;
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   const second = ['redis-server', '--port', '6380', '--replicaof', '127.0.0.1', '6379'];
   await hand.docker('exec', '-d', hand.name('open'), ...second);
   await hand.until('both are one topology', async () => {
     const found = hand.inShort(hand.of('open'));
     return found.join() === 'open:6379 master,open:6380 replica';
   });
-  monitor.attention('test', undefined);
+  monitor.setViewing('test', undefined);
   expect(hand.of('open').nodes[0]?.id).toBe(before);
 });
 
@@ -240,9 +240,9 @@ test('what does not run is shown where it says whom it follows, and nowhere else
   expect(hand.node('web-late-1').answer.kind).toBe('notRunning');
   expect(() => hand.of('stranger')).toThrow();
   await hand.docker('start', hand.name('web-late-1'));
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   await hand.until('it responds', async () => hand.node('web-late-1').answer.kind === 'data');
-  monitor.attention('test', undefined);
+  monitor.setViewing('test', undefined);
   expect(hand.of('web-late-1').id).toBe(hand.of('web-cache-1').id);
 });
 
@@ -287,7 +287,7 @@ test('an ignored container is not shown', async () => {
 });
 
 test('a new one is seen by itself, and one that goes is gone', { tags: ['prefer-docker'] }, async () => {
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   await hand.run('late', 'valkey/valkey:9.1');
   await hand.until('it is seen', async () => hand.inShort(hand.of('late'))[0] === 'late master', 5000);
   await hand.cli('late', 'REPLICAOF', await hand.ip('web-cache-1').catch(() => ''), '6379');
@@ -297,7 +297,7 @@ test('a new one is seen by itself, and one that goes is gone', { tags: ['prefer-
     async () => hand.topologies().every((t) => !t.nodes.some((n) => n.name === hand.name('late'))),
     5000,
   );
-  monitor.attention('test', undefined);
+  monitor.setViewing('test', undefined);
 });
 
 test('what others made is not removed here', async () => {

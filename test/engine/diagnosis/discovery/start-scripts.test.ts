@@ -42,7 +42,10 @@ test.each<[string, Partial<Startup>]>([
   ],
   ['cp /in/s.conf /tmp/s.conf && exec redis-sentinel /tmp/s.conf', { getsIdAtStart: true }],
   ['exec redis-sentinel /in/s.conf', { getsIdAtStart: false }],
-  ['exec sh /in/start.sh --port 7000', { port: 7000, follows: MASTER, persistence: 'aof', several: false }],
+  [
+    'exec sh /in/start.sh --port 7000',
+    { port: 7000, follows: MASTER, persistence: 'aof', mayStartSeveral: false },
+  ],
   [
     'prepare; exec redis-server /in/r.conf --port 7000 --requirepass "$PW"',
     {
@@ -51,7 +54,7 @@ test.each<[string, Partial<Startup>]>([
       port: 7000,
       login: { password: 'x' },
       configFile: '/in/r.conf',
-      mayFollow: MASTER,
+      likelyReplicaOf: MASTER,
     },
   ],
   [

@@ -1,7 +1,7 @@
 // @module-tag release
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { refreshAll } from '../../../../src/core/monitor/lookup';
+import { relistAllEngines } from '../../../../src/core/monitor/lookup';
 import { ByHand } from '../../../fixtures/by-hand';
 
 const hand = new ByHand();
@@ -17,7 +17,7 @@ test('a command that looks once finds every stopped node, however many stopped c
   }
   await hand.until('the master answers', async () => (await hand.cli('master', 'PING')) === 'PONG');
 
-  await refreshAll({ all: [{ monitor: hand.monitor }] } as never);
+  await relistAllEngines({ all: [{ monitor: hand.monitor }] } as never);
 
   const stopped = hand.inShort(hand.of('master')).filter((node) => node.endsWith(' created'));
   expect(stopped.sort()).toEqual(replicas.map((name) => `${name} created`).sort());

@@ -2,13 +2,13 @@
 
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { foundCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { discoveredCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { newAuthority } from '../../../../src/topologies/tls/authority';
+import { createAuthority } from '../../../../src/topologies/tls/authority';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
@@ -16,8 +16,8 @@ import { work } from '../../../fixtures/fixture';
 const IMAGE = 'redis:8.0';
 const hand = new ByHand();
 const { monitor } = hand;
-const authority = newAuthority({ id: '12345678', name: 'theirs' }, Date.now());
-const another = newAuthority({ id: '87654321', name: 'other' }, Date.now());
+const authority = createAuthority({ id: '12345678', name: 'theirs' }, Date.now());
+const another = createAuthority({ id: '87654321', name: 'other' }, Date.now());
 const PASSWORD = 'never in sight';
 
 /** The options of a server that is open with TLS alone, and wants certificates of its clients. */
@@ -118,7 +118,10 @@ test('its own redis-cli comes in with the files of its container', async () => {
   const node = hand.node('r');
   const entrance = { login: undefined, tls: monitor.discovery.tlsFilesOf(node) };
   const engine = await monitor.connect();
-  const said = await exec(engine, containerOf(node).id, [...foundCliCommand(node, false, entrance), 'PING']);
+  const said = await execInContainer(engine, requireContainer(node).id, [
+    ...discoveredCliCommand(node, false, entrance),
+    'PING',
+  ]);
   expect(said.stdout).toContain('NOAUTH');
 });
 
@@ -150,13 +153,13 @@ test('one of whose TLS nothing tells is found by its greeting', () => {
 test('a key that can be read again lets us in', async () => {
   await hand.docker('exec', hand.name('keyless'), 'rm', '/dev/shm/gone.key');
   await hand.docker('exec', hand.name('keyless'), 'cp', '/tls/server.key', '/dev/shm/gone.key');
-  monitor.attention('test', hand.of('keyless').id);
+  monitor.setViewing('test', hand.of('keyless').id);
   await hand.until(
     'it responds',
     async () => hand.inShort(hand.of('keyless'))[0] === 'keyless master',
     20_000,
   );
-  monitor.attention('test', undefined);
+  monitor.setViewing('test', undefined);
 });
 
 test('keys and passwords stay in memory', () => {

@@ -6,7 +6,7 @@ import { observedRole } from '../../../../src/core/model/topology';
 import { timeLimits } from '../../../../src/core/time-limits';
 import { startExercise } from '../../../../src/learn/exercises/exercise';
 import { setUpTopology } from '../../../../src/topologies/create/create';
-import { actOnNodes, type NodeActionName } from '../../../../src/topologies/start-stop/node-actions';
+import { type NodeActionName, runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { clientFor } from '../../../bench/failover/clients';
 import { Writer } from '../../../bench/failover/writer';
 import { AppFixture } from '../../../fixtures/app-fixture';
@@ -37,7 +37,7 @@ async function prepare(shape: Shape, busyLoops: number) {
 }
 
 const act = (name: NodeActionName, id: string, nodes: readonly NodeSnapshot[] = lab.get(id).nodes) =>
-  actOnNodes(
+  runNodeAction(
     app,
     name,
     nodes.map((one) => ({ node: one, topology: lab.get(id) })),
@@ -46,7 +46,7 @@ const act = (name: NodeActionName, id: string, nodes: readonly NodeSnapshot[] = 
 
 /** Until the servers have settled, each view has named the operation, and none has raised an alarm. */
 async function expectCalm(views: Recording, id: string, doing: string): Promise<string[]> {
-  await lab.see(id, `settled after "${doing}"`, 60_000, ({ activities }) => !activities);
+  await lab.see(id, `settled after "${doing}"`, 60_000, ({ runningOperations }) => !runningOperations);
   const shown = views.take();
   expect
     .soft(
@@ -119,13 +119,13 @@ test('an operation of another process explains no node that is killed, and nothi
   onTestFinished(() => void restart.child.kill('SIGKILL'));
   const isHeld = Promise.withResolvers<void>();
   const hold = lab.monitor.store.subscribe(() => {
-    if (!lab.get(id).activities) return;
+    if (!lab.get(id).runningOperations) return;
     restart.child.kill('SIGSTOP');
     isHeld.resolve();
   });
   await Promise.race([isHeld.promise, restart.ended]);
   hold();
-  expect(lab.get(id).activities).toMatchObject([{ effects: { stops: [victim.id] } }]);
+  expect(lab.get(id).runningOperations).toMatchObject([{ effects: { stops: [victim.id] } }]);
   await act('kill', id, [victim]);
   await lab.see(id, 'the exit', 30_000, ({ nodes }) =>
     nodes.some(({ answer }) => answer.kind === 'notRunning'),
@@ -135,7 +135,12 @@ test('an operation of another process explains no node that is killed, and nothi
   restart.child.kill('SIGKILL');
   await restart.ended;
   // Its lease has to lapse first. After a success, the explanation would last 20 seconds longer.
-  await lab.see(id, 'the end of the explanation', timeLimits.lease + 4000, ({ activities }) => !activities);
+  await lab.see(
+    id,
+    'the end of the explanation',
+    timeLimits.lease + 4000,
+    ({ runningOperations }) => !runningOperations,
+  );
 });
 
 describeRows<[Shape, number]>([
@@ -156,7 +161,7 @@ describeRows<[Shape, number]>([
       isHeld.resolve();
       return goOn.promise;
     };
-    const restart = actOnNodes(app, 'restart', [{ node: victim, topology: lab.get(id) }], {
+    const restart = runNodeAction(app, 'restart', [{ node: victim, topology: lab.get(id) }], {
       ...work(),
       proveLock,
     });
@@ -166,7 +171,7 @@ describeRows<[Shape, number]>([
       nodes.some(({ answer }) => answer.kind === 'notRunning'),
     );
     const alarms = alarmsAbout(views, victim);
-    const during = lab.get(id).activities;
+    const during = lab.get(id).runningOperations;
     goOn.resolve();
     await restart;
     expect(during).toMatchObject([{ effects: { stops: [victim.id] } }]);

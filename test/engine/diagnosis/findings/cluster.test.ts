@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { gatherEvidence } from '../../../../src/diagnosis/evidence/collect-evidence';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { docker } from '../../../fixtures/docker-command';
@@ -95,10 +95,10 @@ test('clients need not reach the container’s address if redirections name anot
     records: [],
     pauses: [],
     doubtfulSlots: [],
-    certified: false,
+    hasOurCertificates: false,
     isRoutine: false,
   };
-  const hidden = { ...at(0), container: { ...containerOf(at(0)), ip: '127.254.254.254' } };
+  const hidden = { ...at(0), container: { ...requireContainer(at(0)), ip: '127.254.254.254' } };
   expect((await gatherEvidence(hidden, undefined, round)).addressReachable).toBe(true);
 });
 
@@ -186,7 +186,7 @@ test('a node that is cut off from its network', {
   tags: ['docker', 'release'],
   timeout: 120_000,
 }, async () => {
-  const { networkName = '', name, ip = '' } = containerOf(at(1));
+  const { networkName = '', name, ip = '' } = requireContainer(at(1));
   await docker('network', 'disconnect', networkName, name);
   // That its master has no replica now is a consequence, and ends with the same repair.
   const [found] = await watch.expect(id, ['cut-off'], 30_000);
@@ -197,7 +197,7 @@ test('a node that is cut off from its network', {
 });
 
 test('a master and its replica are away', { tags: ['release'], timeout: 120_000 }, async () => {
-  await docker('stop', '-t', '1', containerOf(at(1)).name, containerOf(at(0)).name);
+  await docker('stop', '-t', '1', requireContainer(at(1)).name, requireContainer(at(0)).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const found = await watch.expect(id, ['owner-away', 'refuses-all'], 30_000);
   const away = found.find((f) => f.rule === 'owner-away');
@@ -221,23 +221,23 @@ test('a master and its replica are away', { tags: ['release'], timeout: 120_000 
     `${at(0).container?.ip}:${at(0).port} with 5461 slots: master,fail`,
     `not asked: ${at(0).name}, ${at(1).name}`,
   ]);
-  await docker('start', containerOf(at(0)).name, containerOf(at(1)).name);
+  await docker('start', requireContainer(at(0)).name, requireContainer(at(1)).name);
   await fixture.see(id, 'started', 8000, (t) => t.nodes[1]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a master that was killed is what its successor lacks as a replica', async () => {
   const dead = fixture.get(id).nodes.find((n) => observedRole(n) === 'master') as NodeSnapshot;
-  await docker('kill', containerOf(dead).name);
+  await docker('kill', requireContainer(dead).name);
   const [found] = await watch.expect(id, ['bare-master'], 30_000);
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'startNodes', nodes: [dead.id] } });
-  await docker('start', containerOf(dead).name);
+  await docker('start', requireContainer(dead).name);
   await wellAgain();
 }, 120_000);
 
 test('the majority of the masters is lost', { tags: ['release'], timeout: 120_000 }, async () => {
   const masters = fixture.get(id).nodes.filter((n) => observedRole(n) === 'master');
-  const names = masters.slice(0, 2).map((n) => containerOf(n).name);
+  const names = masters.slice(0, 2).map((n) => requireContainer(n).name);
   await docker('kill', ...names);
   await fixture.see(
     id,

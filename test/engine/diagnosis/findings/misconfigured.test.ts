@@ -1,6 +1,6 @@
 // @module-tag docker
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { causesIn } from '../../../../src/core/model/rules/rule';
+import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import { ByHand } from '../../../fixtures/by-hand';
 import { sentences, Watch } from '../../../fixtures/findings-watch';
 
@@ -43,7 +43,7 @@ const linked = (name: string): Promise<void> =>
 async function expectCause(rule: string, sentence: string): Promise<void> {
   await hand.until(`${rule}: ${sentence}`, async () => {
     await hand.monitor.refresh();
-    const found = sentences(causesIn(await watch.look(hand.of('master').id)));
+    const found = sentences(rootCausesIn(await watch.look(hand.of('master').id)));
     const said = found.map((one) => one.replaceAll(`${hand.prefix}-`, ''));
     return said.some((one) => one.startsWith(`${rule}: `) && one.includes(sentence)) || said.join('; ');
   });

@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { observedRole } from '../../../../src/core/model/topology';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
@@ -9,12 +9,12 @@ import { backUpTopology, restoreTopology } from '../../../../src/topologies/back
 import { discardBackup } from '../../../../src/topologies/backup/create-backup';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import {
-  type NamedAddition,
+  type AdditionInput,
   proposeAddition,
   proposeNodeRemovals,
 } from '../../../../src/topologies/scaling/scaling';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import type { TopologyFields } from '../../../../src/topologies/topology-file/topology-fields';
 import type { AppFixture } from '../../../fixtures/app-fixture';
 import { succeed } from '../../../fixtures/command-line';
@@ -22,7 +22,7 @@ import { node, work } from '../../../fixtures/fixture';
 
 /** What users do to a healthy topology. Nodes and backups are given by name. */
 export interface Operator {
-  add(wanted: NamedAddition): Promise<unknown>;
+  add(wanted: AdditionInput): Promise<unknown>;
   remove(node: string, way: 'leave' | 'together'): Promise<unknown>;
   failOver(replica: string): Promise<unknown>;
   act(action: 'stop' | 'start' | 'restart', nodes: readonly string[]): Promise<unknown>;
@@ -35,7 +35,7 @@ export interface Operator {
 
 const backupOf = async ({ monitor }: AppFixture, name: string) => {
   await monitor.relist();
-  return existing(monitor.store.saved.find((backup) => backup.name === name));
+  return requireExisting(monitor.store.backups.find((backup) => backup.name === name));
 };
 
 export function thisWindow(lab: AppFixture, id: string): Operator {
@@ -43,12 +43,13 @@ export function thisWindow(lab: AppFixture, id: string): Operator {
   const now = () => lab.monitor.query(id);
   return {
     add: async (wanted) => (await proposeAddition(app, await now(), wanted)).run(work()),
-    remove: async (name, way) => existing(proposeNodeRemovals(app, await now(), name, way)[0]).run(work()),
+    remove: async (name, way) =>
+      requireExisting(proposeNodeRemovals(app, await now(), name, way)[0]).run(work()),
     failOver: async (name) => failOver(app, await now(), `${id}/${name}`, work()),
     async act(action, names) {
       const topology = await now();
       const chosen = names.map((name) => ({ node: node(topology, (one) => one.name === name), topology }));
-      return actOnNodes(app, action, chosen, work());
+      return runNodeAction(app, action, chosen, work());
     },
     move: async (slots, to) => proposeReshard(app, await now(), { how: 'move', slots, to }).run(work()),
     rebalance: async () => proposeReshard(app, await now(), { how: 'rebalance' }).run(work()),

@@ -1,10 +1,10 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
 import { describeNode } from '../../../../src/core/model/health/describe';
-import { failoverCourses } from '../../../../src/core/model/health/failover-progress';
+import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, mastersOf, viewsOf } from '../../../../src/core/model/topology';
+import { mastersOf, requireContainer, sentinelViewsOf } from '../../../../src/core/model/topology';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Fixture, node, quickFailover } from '../../../fixtures/fixture';
@@ -27,8 +27,8 @@ test('a partitioned cluster master is one finding, and its suspicions are no fai
   await succeed('partition', name, old.name);
   const replaced = new Set<string>();
   await fixture.see(id, 'a fourth master, and the end of the failover', 40_000, (now) => {
-    const courses = failoverCourses(now);
-    for (const { of } of courses) replaced.add(of);
+    const courses = failoversInProgress(now);
+    for (const { masterName } of courses) replaced.add(masterName);
     return mastersOf(now).length === 4 && courses.length === 0;
   });
   expect(replaced.difference(new Set([old.name]))).toEqual(new Set());
@@ -49,19 +49,22 @@ test('a partition that somebody else made promises no failover and no demotion',
   const topology = await fixture.create(await fixture.spec('sentinel', 'redis:8.0', quickFailover(3000)));
   const { id, name, nodes } = topology;
   const isolate = (one: NodeSnapshot): Promise<void> =>
-    cut(containerOf(one).name, ...nodes.filter((n) => n !== one).map((n) => containerOf(n).ip ?? ''));
+    cut(
+      requireContainer(one).name,
+      ...nodes.filter((n) => n !== one).map((n) => requireContainer(n).ip ?? ''),
+    );
   const sentinel = node(topology, (n) => n.intended === 'sentinel');
   await fixture.run(sentinel, 'SENTINEL', 'SET', name, 'quorum', '1');
   await isolate(sentinel);
   const voting = await fixture.see(id, 'an election', 20_000, (now) =>
-    now.nodes.flatMap(viewsOf).some(({ failoverState }) => failoverState) ? now : undefined,
+    now.nodes.flatMap(sentinelViewsOf).some(({ failoverState }) => failoverState) ? now : undefined,
   );
-  expect(failoverCourses(voting)).toEqual([]);
+  expect(failoversInProgress(voting)).toEqual([]);
 
   const old = masterOf(topology);
   await isolate(old);
   const split = await fixture.see(id, 'two sentinels that have given up the old master', 60_000, (now) => {
-    const listed = now.nodes.flatMap(viewsOf).flatMap(({ replicas }) => replicas);
+    const listed = now.nodes.flatMap(sentinelViewsOf).flatMap(({ replicas }) => replicas);
     const givenUp = listed.filter(({ port, flags }) => port === old.port && flags.includes('s_down'));
     return givenUp.length === 2 && now;
   });

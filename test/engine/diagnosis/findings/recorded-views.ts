@@ -5,11 +5,11 @@ import { render } from '../../../../src/core/model/text';
 import { PageFeed } from '../../../../src/ui/core/panel/page-feed';
 import { showStatusBar } from '../../../../src/ui/core/status-bar';
 import { topRows } from '../../../../src/ui/core/tree/top-rows';
-import type { Row } from '../../../../src/ui/core/tree/topology-rows';
+import type { TreeRow } from '../../../../src/ui/core/tree/topology-rows';
 import type { Child } from '../../../../webview-ui/rendering/elements';
-import { makeScene, type PageActions } from '../../../../webview-ui/state/scene';
-import { LOADING, receive } from '../../../../webview-ui/state/state';
-import { readView } from '../../../../webview-ui/state/view-state';
+import { createScene, type PageActions } from '../../../../webview-ui/state/scene';
+import { applyMessage, LOADING_STATE } from '../../../../webview-ui/state/state';
+import { readViewState } from '../../../../webview-ui/state/view-state';
 import { statusBarItems } from '../../../fixtures/offline/fake-vscode';
 
 export interface Shown {
@@ -28,7 +28,7 @@ export interface Recording {
 const wordsOf = (child: Child): string =>
   typeof child === 'object' ? child.children.map(wordsOf).join(' ') : child || '';
 
-const rowsIn = ({ view, children }: Row): Shown[] => [
+const rowsIn = ({ view, children }: TreeRow): Shown[] => [
   { view: 'tree', isAlarm: isAlarm(view.level ?? 'ok'), words: view.spoken },
   ...children.flatMap(rowsIn),
 ];
@@ -37,11 +37,11 @@ const rowsIn = ({ view, children }: Row): Shown[] => [
 export async function recordViews(app: Application, name: string): Promise<Recording> {
   // The page reads its language when it is loaded. It describes its elements as data, so it needs no more of a browser.
   vi.stubGlobal('document', { documentElement: { lang: 'en' } });
-  const { header } = await import('../../../../webview-ui/header/header');
-  const { stretches } = await import('../../../../webview-ui/slots/owners');
+  const { stateHeader } = await import('../../../../webview-ui/header/header');
+  const { slotRunsOf } = await import('../../../../webview-ui/slots/owners');
   const { ConsoleModel } = await import('../../../../webview-ui/console/model');
   vi.unstubAllGlobals();
-  const { sessions, locks, monitor, diagnostics, timeline, migrations } = app;
+  const { sessions, locks, monitor, diagnostics, activity, migrations } = app;
   const { store } = monitor;
   const own = () => store.topologies.filter((topology) => topology.name === name);
   // Other tests break their topologies on the same engine.
@@ -50,31 +50,37 @@ export async function recordViews(app: Application, name: string): Promise<Recor
   const item = statusBarItems.at(-1);
   const feed = new PageFeed(() => ({}), {
     history: sessions.main.history,
-    timeline,
+    activity,
     migrations,
     findings: diagnostics,
   });
   const model = new ConsoleModel(vi.fn(), vi.fn(), vi.fn());
-  let page = LOADING;
+  let page = LOADING_STATE;
   // A creation is listed promptly only while something is being viewed.
-  monitor.attention('views', name);
+  monitor.setViewing('views', name);
 
   function now(): Shown[] {
     const [topology] = own();
     if (!topology) return [];
-    if (!monitor.isLookedAt(topology.id)) monitor.attention('views', topology.id);
-    const notChecked = diagnostics.notChecked(topology.id);
-    for (const message of feed.next({
+    if (!monitor.isViewed(topology.id)) monitor.setViewing('views', topology.id);
+    const notChecked = diagnostics.describeUnchecked(topology.id);
+    for (const message of feed.nextMessages({
       topology,
       listed: true,
       engine: store.engine,
       now: Date.now(),
       notChecked,
     }))
-      page = receive(page, structuredClone(message)) ?? LOADING;
+      page = applyMessage(page, structuredClone(message)) ?? LOADING_STATE;
     if (page.kind !== 'shown') throw new Error('the page has lost its data');
-    const scene = makeScene(page, readView(undefined, false), model, () => undefined, {} as PageActions);
-    const top = header(scene);
+    const scene = createScene(
+      page,
+      readViewState(undefined, false),
+      model,
+      () => undefined,
+      {} as PageActions,
+    );
+    const top = stateHeader(scene);
     const part = (isAlarm: boolean, words: string): Shown => ({ view: 'dashboard', isAlarm, words });
     return [
       ...topRows(sessions).flatMap(rowsIn),
@@ -101,7 +107,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
             ...scene.structure.shards.map((shard) =>
               part(scene.isBroken(shard), `shard of ${shard.replicas.length + (shard.master ? 1 : 0)}`),
             ),
-            ...stretches(scene).map(({ state }) =>
+            ...slotRunsOf(scene).map(({ state }) =>
               part(state === 'unserved' || state === 'disputed', `slots ${state}`),
             ),
           ]
@@ -130,7 +136,7 @@ export async function recordViews(app: Application, name: string): Promise<Recor
       for (const end of ends) end();
       bar.dispose();
       onlyOwn.mockRestore();
-      monitor.attention('views', undefined);
+      monitor.setViewing('views', undefined);
     },
   };
 }

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { describeNode } from '../../../../src/core/model/health/describe';
-import { causesIn, repairableFindings } from '../../../../src/core/model/rules/rule';
+import { repairableFindings, rootCausesIn } from '../../../../src/core/model/rules/rule';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
 import { type Diagnosis, diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
@@ -29,9 +29,9 @@ async function status(): Promise<Diagnosis & { causes: string[] }> {
   const diagnostics = new Diagnostics(fixture.monitor);
   try {
     await fixture.monitor.relist();
-    await fixture.monitor.askAll(id);
+    await fixture.monitor.queryNodes(id);
     const diagnosis = await diagnoseTopology({ diagnostics }, id);
-    const serious = causesIn(diagnosis.findings).filter(({ severity }) => severity !== 'info');
+    const serious = rootCausesIn(diagnosis.findings).filter(({ severity }) => severity !== 'info');
     return { ...diagnosis, causes: serious.map(({ rule }) => rule) };
   } finally {
     diagnostics.dispose();
@@ -41,7 +41,7 @@ async function status(): Promise<Diagnosis & { causes: string[] }> {
 const WAIT = { timeout: 20_000 };
 const set = (node: NodeSnapshot, ...pairs: string[]) => fixture.run(node, 'CONFIG', 'SET', ...pairs);
 const shell = (node: NodeSnapshot, script: string) =>
-  docker('exec', containerOf(node).name, 'sh', '-c', script);
+  docker('exec', requireContainer(node).name, 'sh', '-c', script);
 const write = () => fixture.run(master, 'SET', 'key', 'value').catch(String);
 const healthyAgain = () => expect.poll(async () => (await status()).health.level, WAIT).toBe('ok');
 
@@ -171,10 +171,10 @@ test('a server that is loading is left to finish', async () => {
 
 test('a node that exits at its start is quoted without its secrets, even if nothing else runs', async () => {
   await shell(master, 'echo requirepas s3cret >> /data/redis.conf');
-  await docker('restart', containerOf(master).name);
-  await docker('wait', containerOf(master).name);
+  await docker('restart', requireContainer(master).name);
+  await docker('wait', requireContainer(master).name);
   await expect.poll(async () => (await status()).causes, WAIT).toEqual(['exited']);
-  await docker('stop', containerOf(replica).name);
+  await docker('stop', requireContainer(replica).name);
   const diagnosis = await status();
   expect(render(diagnosis.health.sentence)).toContain(
     `${master.name} exited: it does not recognize a setting`,

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { docker } from '../../../fixtures/docker-command';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Fixture } from '../../../fixtures/fixture';
@@ -32,16 +32,16 @@ const follow = (node: NodeSnapshot, host: string | undefined, port: number) =>
   fixture.run(node, 'REPLICAOF', host ?? '', String(port));
 /** Commands that a server takes only from its own container. */
 const local = (node: NodeSnapshot, ...args: string[]) =>
-  docker('exec', containerOf(node).name, 'redis-cli', '-p', String(node.port), ...args);
+  docker('exec', requireContainer(node).name, 'redis-cli', '-p', String(node.port), ...args);
 const cutReplicas = () => fixture.run(master, 'CLIENT', 'KILL', 'TYPE', 'replica');
 const wellAgain = () => watch.expect(id, [], 30_000);
 
 test('a paused replica', async () => {
-  await docker('pause', containerOf(two).name);
+  await docker('pause', requireContainer(two).name);
   await fixture.see(id, 'paused', 5000, (t) => t.nodes[2]?.container?.state === 'paused');
   const [found] = await watch.expect(id, ['paused']);
   expect(found?.remedy).toEqual({ kind: 'action', repair: { kind: 'unpauseNodes', nodes: [two.id] } });
-  await docker('unpause', containerOf(two).name);
+  await docker('unpause', requireContainer(two).name);
   await fixture.see(id, 'running', 5000, (t) => t.nodes[2]?.container?.state === 'running');
   await wellAgain();
 });
@@ -57,8 +57,8 @@ test('a server that computes without end', { tags: ['release'] }, async () => {
     expect(found?.severity).toBe('error');
     expect(String(found?.evidence[1]?.words)).toMatch(/^\(CPU: \d+ % of a core\)$/);
   } finally {
-    await docker('kill', containerOf(two).name);
-    await docker('start', containerOf(two).name);
+    await docker('kill', requireContainer(two).name);
+    await docker('start', requireContainer(two).name);
   }
   await wellAgain();
 });
@@ -72,7 +72,7 @@ test('a replica that takes writes', { tags: ['release'] }, async () => {
 test('the watch tells of it by itself, and that it is over', { tags: ['release'] }, async () => {
   const heard: string[] = [];
   const end = watch.diagnostics.onChange((changed) => heard.push(changed));
-  fixture.monitor.attention('test', id);
+  fixture.monitor.setViewing('test', id);
   await set(one, 'replica-read-only', 'no');
   await fixture.see(
     id,
@@ -191,11 +191,11 @@ test('a master that would load an outdated append-only file', { tags: ['release'
 });
 
 test('a master that forgets and restarts by itself', { tags: ['docker', 'release'] }, async () => {
-  await docker('update', '--restart', 'always', containerOf(master).name);
+  await docker('update', '--restart', 'always', requireContainer(master).name);
   await set(master, 'appendonly', 'no');
   await fixture.run(master, 'CONFIG', 'REWRITE');
   await watch.expect(id, ['no-persistence']);
-  await docker('update', '--restart', 'no', containerOf(master).name);
+  await docker('update', '--restart', 'no', requireContainer(master).name);
   await set(master, 'appendonly', 'yes');
   await fixture.run(master, 'CONFIG', 'REWRITE');
   await wellAgain();
@@ -226,7 +226,7 @@ test('a large server without a limit, on a machine that others use too', { tags:
 });
 
 test('a port that another container has taken', { tags: ['release'] }, async () => {
-  await docker('stop', '-t', '1', containerOf(two).name);
+  await docker('stop', '-t', '1', requireContainer(two).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[2]?.container?.state === 'exited');
   const intruder = `t-intruder-${id.slice(0, 8)}`;
   const port = String(two.container?.publishedPort);
@@ -247,43 +247,49 @@ test('a port that another container has taken', { tags: ['release'] }, async () 
   } finally {
     await docker('rm', '-fv', intruder);
   }
-  await docker('start', containerOf(two).name);
+  await docker('start', requireContainer(two).name);
   await fixture.see(id, 'running', 8000, (t) => t.nodes[2]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a master that is stopped', async () => {
-  await docker('stop', '-t', '1', containerOf(master).name);
+  await docker('stop', '-t', '1', requireContainer(master).name);
   await fixture.see(id, 'stopped', 8000, (t) => t.nodes[0]?.container?.state === 'exited');
   const [found] = await watch.expect(id, ['no-master']);
   expect(found?.remedy).toMatchObject({ repair: { kind: 'startNodes', nodes: [master.id] } });
-  await docker('start', containerOf(master).name);
+  await docker('start', requireContainer(master).name);
   await fixture.see(id, 'running', 8000, (t) => t.nodes[0]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a container killed for its memory', { tags: ['docker', 'release'] }, async () => {
-  await docker('update', '--memory', '20m', '--memory-swap', '20m', containerOf(one).name);
+  await docker('update', '--memory', '20m', '--memory-swap', '20m', requireContainer(one).name);
   await fixture.run(one, 'CONFIG', 'SET', 'replica-read-only', 'no');
   // The kernel kills the server in the middle of it.
   await local(one, 'DEBUG', 'POPULATE', '2000000', 'k', '100').catch(() => undefined);
   await fixture.see(id, 'killed', 20_000, (t) => t.nodes[1]?.container?.state === 'exited');
   await watch.expect(id, ['out-of-memory']);
-  await docker('update', '--memory', '0', '--memory-swap', '-1', containerOf(one).name).catch(
+  await docker('update', '--memory', '0', '--memory-swap', '-1', requireContainer(one).name).catch(
     () => undefined,
   );
-  await docker('update', '--memory', '500m', '--memory-swap', '500m', containerOf(one).name);
-  await docker('start', containerOf(one).name);
+  await docker('update', '--memory', '500m', '--memory-swap', '500m', requireContainer(one).name);
+  await docker('start', requireContainer(one).name);
   await fixture.see(id, 'running', 8000, (t) => t.nodes[1]?.container?.state === 'running');
   await wellAgain();
 });
 
 test('a container that keeps restarting', { tags: ['docker', 'release'] }, async () => {
-  await docker('exec', containerOf(two).name, 'sh', '-c', 'echo no-such-directive 1 >> /data/redis.conf');
-  await docker('update', '--restart', 'always', containerOf(two).name);
-  await docker('restart', '-t', '1', containerOf(two).name);
+  await docker(
+    'exec',
+    requireContainer(two).name,
+    'sh',
+    '-c',
+    'echo no-such-directive 1 >> /data/redis.conf',
+  );
+  await docker('update', '--restart', 'always', requireContainer(two).name);
+  await docker('restart', '-t', '1', requireContainer(two).name);
   await fixture.see(id, 'restarting', 30_000, (t) => t.nodes[2]?.container?.state === 'restarting');
   const [found] = await watch.expect(id, ['restarting'], 30_000);
   expect(found?.evidence[0]?.words).toContain('no-such-directive');
-  await docker('update', '--restart', 'no', containerOf(two).name);
+  await docker('update', '--restart', 'no', requireContainer(two).name);
 });

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { docker } from '../../../fixtures/docker-command';
 import { sentences, Watch } from '../../../fixtures/findings-watch';
 import { Fixture } from '../../../fixtures/fixture';
@@ -165,10 +165,10 @@ test('a sentinel that names another master', { tags: ['release'], timeout: 120_0
 });
 
 test('too few sentinels are there', async () => {
-  await docker('stop', '-t', '1', containerOf(at(1)).name, containerOf(at(2)).name);
+  await docker('stop', '-t', '1', requireContainer(at(1)).name, requireContainer(at(2)).name);
   const found = await watch.expect(id, ['no-quorum'], 30_000);
   expect(found[0]?.remedy).toMatchObject({ repair: { kind: 'startNodes', nodes: [at(1).id, at(2).id] } });
-  await docker('start', containerOf(at(1)).name, containerOf(at(2)).name);
+  await docker('start', requireContainer(at(1)).name, requireContainer(at(2)).name);
   await wellAgain();
 }, 120_000);
 
@@ -178,29 +178,29 @@ test('sentinels that cannot reach anybody fail over, again and again, a master t
 }, async () => {
   const addresses = data.map((n) => n.container?.ip ?? '');
   try {
-    for (const s of sentinels) await cut(containerOf(s).name, ...addresses);
+    for (const s of sentinels) await cut(requireContainer(s).name, ...addresses);
     await watch.expect(id, ['ghost-failover'], 40_000);
     // Each comes to its opinion in its own time.
     await expect
       .poll(async () => (await watch.look(id))[0]?.nodes, { timeout: 30_000 })
       .toEqual(sentinels.map((s) => s.id));
   } finally {
-    for (const s of sentinels) await restoreWire(containerOf(s).name, ...addresses);
+    for (const s of sentinels) await restoreWire(requireContainer(s).name, ...addresses);
   }
   await wellAgain();
 });
 
 test('a sentinel that was paused', { tags: ['release'], timeout: 120_000 }, async () => {
-  await docker('pause', containerOf(at(0)).name);
+  await docker('pause', requireContainer(at(0)).name);
   await new Promise((r) => setTimeout(r, 3000));
-  await docker('unpause', containerOf(at(0)).name);
+  await docker('unpause', requireContainer(at(0)).name);
   await fixture.see(id, 'running', 5000, (t) => t.nodes.every((n) => n.container?.state === 'running'));
   await watch.expect(id, ['tilt']);
   await wellAgain();
 });
 
 test('a sentinel and a replica that are gone for good', { tags: ['release'] }, async () => {
-  const gone = [at(2), node(2)].map(containerOf);
+  const gone = [at(2), node(2)].map(requireContainer);
   await docker('rm', '-f', ...gone.map((one) => one.name));
   await docker('volume', 'rm', ...gone.flatMap((one) => one.volumeName ?? []));
   await fixture.monitor.refresh();

@@ -6,13 +6,13 @@ import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { openSlots, slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { keysOf } from '../../../../src/core/model/topology';
-import { awaitSlowNodes } from '../../../../src/core/monitor/await-slow-nodes';
+import { keyCountOf } from '../../../../src/core/model/topology';
+import { waitForSlowNodes } from '../../../../src/core/monitor/await-slow-nodes';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { setUpTopology } from '../../../../src/topologies/create/create';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
-import { rebalanceOnto } from '../../../../src/ui/topologies/migration';
+import { rebalanceAfterAddingShard } from '../../../../src/ui/topologies/migration';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { work } from '../../../fixtures/fixture';
 import { master, masters } from '../../../fixtures/slot-moves';
@@ -33,7 +33,7 @@ async function watchedCluster(changes: Partial<Spec> = {}) {
   onTestFinished(() => views.stop());
   const id = await setUpTopology(app, spec, undefined, work());
   lab.adopt(id);
-  const settled = () => lab.see(id, 'settled', 60_000, ({ activities }) => !activities);
+  const settled = () => lab.see(id, 'settled', 60_000, ({ runningOperations }) => !runningOperations);
   await settled();
   const { owner } = slotOwners(lab.get(id));
   const keys = Array.from({ length: KEYS }, (_, i) => `key:${i}`);
@@ -45,8 +45,8 @@ async function watchedCluster(changes: Partial<Spec> = {}) {
   const told = new Set<string>();
   const from = Date.now();
   onTestFinished(
-    app.timeline.onChange(() => {
-      for (const { at, severity, what } of app.timeline.latest(id, 500))
+    app.activity.onChange(() => {
+      for (const { at, severity, what } of app.activity.latest(id, 500))
         if (at >= from && (severity === 'error' || severity === 'warning')) told.add(render(what));
     }),
   );
@@ -55,10 +55,10 @@ async function watchedCluster(changes: Partial<Spec> = {}) {
 }
 
 async function expectFourEqualShards(id: string): Promise<void> {
-  const now = await awaitSlowNodes(lab.monitor, id);
+  const now = await waitForSlowNodes(lab.monitor, id);
   expect(masters(now)).toHaveLength(4);
   for (const one of masters(now)) expect(countSlots(ownSlots(one))).toBeCloseTo(4096, -2.3);
-  expect(masters(now).reduce((sum, one) => sum + keysOf(one), 0)).toBe(KEYS);
+  expect(masters(now).reduce((sum, one) => sum + keyCountOf(one), 0)).toBe(KEYS);
   expect(openSlots(now)).toEqual([]);
 }
 
@@ -66,7 +66,7 @@ test('adding a shard on Redis 8.0 with 5,300 small keys raises no alarm', async 
   const { id, settled, alarms } = await watchedCluster();
   const user = thisWindow(lab, id);
   await user.add({ kind: 'shard' });
-  await rebalanceOnto(editor(), lab.get(id));
+  await rebalanceAfterAddingShard(editor(), lab.get(id));
   await settled();
   expect(alarms()).toEqual([]);
   await expectFourEqualShards(id);
@@ -95,7 +95,7 @@ test('after a rebalance has broken off, Try Again closes the open slots and fini
     await send();
     throw new NoReply('no reply');
   });
-  const failure = await rebalanceOnto(editor(), lab.get(id)).catch((error) => error);
+  const failure = await rebalanceAfterAddingShard(editor(), lab.get(id)).catch((error) => error);
   expect(openSlots(await lab.monitor.query(id))).not.toEqual([]);
   expect(failure.remedies).toContain('retry');
   await failure.goOn.retry(editor(), []);

@@ -2,7 +2,7 @@
 // @module-tag linux
 import { expect, onTestFinished, test } from 'vitest';
 import type { plainFinding } from '../../../../src/api/core/plain-topology';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { cli, succeed } from '../../../fixtures/command-line';
 
@@ -42,7 +42,7 @@ test('replicas that sentinels take for the master, at the gateway, announce thei
     ({ causedBy, severity }) => !causedBy && severity === 'error',
   );
   expect(causes).toMatchObject([{ kind: 'seen-at-gateway', repairable: true }]);
-  await succeed('repair', hand.prefix, existing(causes[0]).name, '--yes');
+  await succeed('repair', hand.prefix, requireExisting(causes[0]).name, '--yes');
   await says('watch', `${host}:${outside}`, '-p', '26379', 'sentinel', 'replicas', 'shop');
   expect(await hand.cli('main', '-p', inside, 'incr', 'kept')).toBe('2');
   await hand.docker('kill', hand.name('main'));

@@ -80,7 +80,7 @@ test('addresses changed with a restart: the nodes are introduced anew, or each k
   expect(remedy.repair.kind).toBe('fixAddress');
   const planned = await repairer.plan(id(), remedy.repair);
   if (planned.kind !== 'choose') throw new Error(`a choice, not ${planned.kind}`);
-  expect(planned.ways.map((w) => w.plan.steps.map((s) => s.kind))).toEqual([
+  expect(planned.strategies.map((w) => w.plan.steps.map((s) => s.kind))).toEqual([
     ['command', 'command'],
     ['recreate', 'recreate', 'recreate', 'command', 'command'],
   ]);

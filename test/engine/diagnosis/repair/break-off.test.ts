@@ -22,7 +22,7 @@ async function breakOff(plan: RepairPlan, at: RegExp): Promise<string[]> {
 }
 
 const planFor = async (rule: string, way = 0) => {
-  await testbed.fixture.monitor.askAll(testbed.id);
+  await testbed.fixture.monitor.queryNodes(testbed.id);
   const found = await testbed.repairer.wrong(testbed.id);
   return agreed(await testbed.repairer.plan(testbed.id, testbed.repairIn(found, rule)), way);
 };

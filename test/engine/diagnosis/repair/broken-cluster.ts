@@ -3,7 +3,7 @@ import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, topologyStructure } from '../../../../src/core/model/topology';
+import { requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Fixture } from '../../../fixtures/fixture';
 import { agreed, lines, Repairer } from '../../../fixtures/repairer';
@@ -73,7 +73,7 @@ export class BrokenCluster {
   /** Moves some keys of a slot, as an interrupted operation would have done. */
   async carryOver(from: NodeSnapshot, to: NodeSnapshot, slot: number, count: number): Promise<void> {
     const keys = (await this.say(from, 'GETKEYSINSLOT', `${slot}`, `${count}`)) as string[];
-    const { ip = '' } = containerOf(to);
+    const { ip = '' } = requireContainer(to);
     await this.fixture.run(from, 'MIGRATE', ip, `${to.port}`, '', '0', '5000', 'KEYS', ...keys);
   }
 
@@ -119,7 +119,7 @@ export class BrokenCluster {
   }
 
   async allKeysAreThere(): Promise<void> {
-    await this.fixture.monitor.askAll(this.id);
+    await this.fixture.monitor.queryNodes(this.id);
     for (let i = 0; i < KEYS; i++)
       expect(await this.fixture.run(this.ownerOf(keySlot(`k${i}`)), 'GET', `k${i}`), `k${i}`).toBe(`${i}`);
   }

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { putFiles, readFile } from '../../../../src/core/docker/files/files';
+import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { type Failure, failureSentence } from '../../../../src/core/model/failure';
+import { type Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, masterOf, topologyStructure } from '../../../../src/core/model/topology';
-import type { Conflict } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { masterOf, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
+import type { KeyConflict } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
 import { SERVER_GID, SERVER_UID } from '../../../../src/topologies/servers/inspect-image';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -139,14 +139,14 @@ test.each(['owner', 'other'] as const)(
     await stray(other, owner, key, 'two');
     await stray(other, owner, `{${key}}only-there`, 'three');
     await say(other, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', clusterId(owner));
-    await fixture.monitor.askAll(id);
+    await fixture.monitor.queryNodes(id);
     // Left alone, nothing is overwritten and the slot stays open.
-    repairer.decide = async () => 'leave';
+    repairer.resolveConflict = async () => 'leave';
     const repair = await repairOf('open-slots');
     await expect(repairer.repair(id, repair)).rejects.toThrow(/different values on .* and/);
     expect(await say(owner, 'GET', key)).toBe('one');
-    const shown: Conflict[] = [];
-    repairer.decide = async (conflict) => {
+    const shown: KeyConflict[] = [];
+    repairer.resolveConflict = async (conflict) => {
       shown.push(conflict);
       return verdict;
     };
@@ -173,9 +173,9 @@ test('the advice for a key with two values keeps the one that clients see', {
   await say(owner, 'SET', key, 'one');
   await stray(other, owner, key, 'two');
   await say(other, 'CLUSTER', 'SETSLOT', String(keySlot(key)), 'IMPORTING', clusterId(owner));
-  repairer.decide = async () => 'leave';
+  repairer.resolveConflict = async () => 'leave';
   const failure = await repairer.repair(id, await repairOf('open-slots')).catch((error: Failure) => error);
-  expect(failureSentence(failure as Failure)).toContain(
+  expect(formatFailure(failure as Failure)).toContain(
     `To keep it, send ASKING and then DEL for the key to ${other.name}, over one connection.`,
   );
   const connection = await fixture.monitor.connectionTo(other.id);
@@ -196,9 +196,9 @@ test.each(['owner', 'other'] as const)(
     await say(owner, 'SET', key, 'one');
     await stray(other, owner, key, 'two');
     await say(other, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', clusterId(owner));
-    await fixture.monitor.askAll(id);
+    await fixture.monitor.queryNodes(id);
     let isLost = false;
-    repairer.decide = async () => {
+    repairer.resolveConflict = async () => {
       isLost = true;
       return verdict;
     };
@@ -227,7 +227,7 @@ test('two nodes import with keys, which redis-cli gives up on: all keys come hom
   await say(one, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', clusterId(owner));
   await say(two, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', clusterId(owner));
   await say(owner, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', clusterId(one));
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   await repairer.repair(id, await repairOf('open-slots'));
   await well();
   for (const [k, v] of [
@@ -250,7 +250,7 @@ test.each([0, 1])(
     await say(owner, 'SET', key, 'here');
     await say(target, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', clusterId(owner));
     await say(owner, 'CLUSTER', 'SETSLOT', String(slot), 'MIGRATING', clusterId(target));
-    await fixture.monitor.askAll(id);
+    await fixture.monitor.queryNodes(id);
     const repair = await repairOf('open-slots');
     expect((await repairer.plan(id, repair)).kind).toBe('choose');
     await repairer.repair(id, repair, way);
@@ -309,9 +309,9 @@ test('a node that was started with a copy of its master’s nodes.conf gets an i
   await say(one, 'SET', keyOf(one), 'kept');
   await stopNodes(fixture.monitor, [copy.id], work());
   const engine = await fixture.engine();
-  const file = await readFile(engine, containerOf(one).id, '/data/nodes.conf');
+  const file = await readContainerFile(engine, requireContainer(one).id, '/data/nodes.conf');
   const owner = { mode: 0o600, uid: SERVER_UID, gid: SERVER_GID };
-  await putFiles(engine, containerOf(copy).id, '/data', [
+  await putFiles(engine, requireContainer(copy).id, '/data', [
     { path: 'nodes.conf', content: String(file), ...owner },
   ]);
   await startNodes(fixture.monitor, [copy.id], work());
@@ -350,7 +350,7 @@ test('most masters are lost: replicas take over, and slots of a silent owner are
   const plan = await repairer.plan(id, repair);
   if (plan.kind !== 'repair') throw new Error('a plan');
   expect(plan.steps.map((s) => s.kind)).toEqual(['takeOver', 'takeOver']);
-  expect(plan.givesUp.map((t) => render(t)).join()).toContain('TAKEOVER: no vote takes place');
+  expect(plan.costs.map((t) => render(t)).join()).toContain('TAKEOVER: no vote takes place');
   await repairer.repair(id, repair);
   await startNodes(fixture.monitor, [one.id, two.id], work());
   await well();

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
-import { deletedByStopping, restartNodes } from '../../../../src/topologies/start-stop/lifecycle';
+import { describeAutoRemovedContainers, restartNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ByHand } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
 import { Repairer } from '../../../fixtures/repairer';
@@ -28,6 +28,8 @@ test('a container that was started with --rm is neither recreated, restarted nor
   await expect(repairer.repair(topology.id, repair)).rejects.toThrow(deleted);
   await expect(restartNodes(hand.monitor, [node.id], work())).rejects.toThrow(deleted);
   await expect(planPossibleDrill(hand.monitor, topology, node, 'restart')).rejects.toThrow(deleted);
-  expect(await deletedByStopping(hand.monitor, [node])).toMatchObject([{ args: [hand.name('temporary')] }]);
+  expect(await describeAutoRemovedContainers(hand.monitor, [node])).toMatchObject([
+    { args: [hand.name('temporary')] },
+  ]);
   expect(await hand.cli('temporary', 'GET', 'k')).toBe('v');
 });

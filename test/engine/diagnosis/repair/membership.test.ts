@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { cut, restoreWire } from '../findings/wires';
 import { BrokenCluster } from './broken-cluster';
 
@@ -128,8 +128,8 @@ test('two owners of a slot, neither of whom hears the other: the one with the ke
 
 /** If only one of them were cut off, it would still hear the other's new epoch on a connection that is open. */
 async function bothWays(change: typeof cut, a: NodeSnapshot, b: NodeSnapshot): Promise<void> {
-  await change(containerOf(a).name, containerOf(b).ip ?? '');
-  await change(containerOf(b).name, containerOf(a).ip ?? '');
+  await change(requireContainer(a).name, requireContainer(b).ip ?? '');
+  await change(requireContainer(b).name, requireContainer(a).ip ?? '');
 }
 
 /** Both take the next epoch before they hear of the other's. One that has the highest of all would take none. */

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { observedRole } from '../../../../src/core/model/topology';
-import { QuietServer } from '../../../../src/topologies/start-stop/quiet-server';
+import { StoppingServer } from '../../../../src/topologies/start-stop/quiet-server';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { Repairer } from '../../../fixtures/repairer';
 
@@ -138,9 +138,9 @@ test('a write that gets past the pause after the last save is reported as missin
   const ask = (...args: string[]) => hand.cli('a', '-p', String(port), ...args);
   let acknowledged = 0;
   // A client that runs by itself would hit the moment after the save only by chance.
-  const { save } = QuietServer.prototype;
-  const saves = vi.spyOn(QuietServer.prototype, 'save').mockImplementation(async function (
-    this: QuietServer,
+  const { save } = StoppingServer.prototype;
+  const saves = vi.spyOn(StoppingServer.prototype, 'save').mockImplementation(async function (
+    this: StoppingServer,
   ) {
     await save.call(this);
     await ask('CLIENT', 'UNPAUSE');

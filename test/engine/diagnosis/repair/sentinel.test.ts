@@ -48,7 +48,7 @@ async function found(rule: string): Promise<Repair> {
 
 test('a quorum that cannot be had is set to a majority', async () => {
   for (const s of nodes('sentinel')) await fixture.run(s, 'SENTINEL', 'SET', name, 'quorum', '7');
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   await repairer.repair(id, await found('quorum-too-large'));
   expect(nodes('sentinel').map((s) => view(s)?.quorum)).toEqual([2, 2, 2]);
 });
@@ -58,7 +58,7 @@ test('a sentinel that watches something else is told whom to watch, with its pas
   if (!lost) throw new Error('a sentinel');
   await fixture.run(lost, 'SENTINEL', 'REMOVE', name);
   await fixture.run(lost, 'SENTINEL', 'MONITOR', name, lost.container?.ip ?? '', '1', '2');
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   const said = await repairer.repair(id, await found('masters-differ'));
   expect(said.join('\n')).toContain('auth-pass •••');
   expect(said.join('\n')).not.toContain(PASSWORD);
@@ -79,7 +79,7 @@ test('a sentinel that has been told to forget, and no more, is found: the repair
   if (!lost) throw new Error('a sentinel');
   await fixture.run(lost, 'SENTINEL', 'REMOVE', name);
   await fixture.run(lost, 'SENTINEL', 'MONITOR', name, lost.container?.ip ?? '', '1', '2');
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   const plan = agreed(await repairer.plan(id, await found('masters-differ')));
   expect(plan.steps).toHaveLength(2);
   const doing = work((step, cancel) => {
@@ -113,7 +113,7 @@ test('while there are two masters, sentinels are left alone', {
   const replica = one('replica');
   const { container, port } = one('master');
   await fixture.run(replica, 'REPLICAOF', 'NO', 'ONE');
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   for (const kind of ['resetSentinels', 'monitorMaster'] as const)
     expect(await repairer.plan(id, { kind, sentinels: sentinelIds(), masterName: name })).toMatchObject({
       kind: 'cannot',
@@ -137,7 +137,7 @@ test('a replica of a replica, a writable one and one that may never be master ar
   if (!first || !second) throw new Error('two replicas');
   await fixture.run(second, 'REPLICAOF', first.container?.ip ?? '', String(first.port));
   await fixture.run(second, 'CONFIG', 'SET', 'replica-read-only', 'no');
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   const master = one('master').id;
   await repairer.repair(id, { kind: 'repoint', replicas: [second.id], master });
   await repairer.repair(id, { kind: 'makeReadOnly', nodes: [second.id] });
@@ -145,7 +145,7 @@ test('a replica of a replica, a writable one and one that may never be master ar
     replication: { masterPort: one('master').port, link: 'up', readOnly: true },
   });
   for (const r of [first, second]) await fixture.run(r, 'CONFIG', 'SET', 'replica-priority', '0');
-  await fixture.monitor.askAll(id);
+  await fixture.monitor.queryNodes(id);
   await repairer.repair(id, await found('no-candidate'));
   expect(await setting(first, 'replica-priority')).toBe('100');
 }, 60_000);

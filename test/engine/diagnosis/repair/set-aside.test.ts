@@ -80,7 +80,7 @@ async function repairIt() {
 }
 
 test('until the new container has the data, the name of the master starts the old one', async () => {
-  vi.spyOn(files, 'copyFile').mockImplementation(dies);
+  vi.spyOn(files, 'copyBetweenContainers').mockImplementation(dies);
   await interruptedRepair();
   await hand.docker('start', hand.name('a'));
   await bothHaveAll();

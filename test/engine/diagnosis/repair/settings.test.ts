@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { docker } from '../../../fixtures/docker-command';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Fixture } from '../../../fixtures/fixture';
@@ -85,7 +85,7 @@ test('a replica that is in no network of its master joins it, without being rest
   tags: ['docker', 'release'],
   timeout: 120_000,
 }, async () => {
-  const { networkName = '', name } = containerOf(two);
+  const { networkName = '', name } = requireContainer(two);
   const started = await docker('inspect', '-f', '{{.State.StartedAt}}', name);
   await docker('network', 'connect', 'bridge', name);
   await docker('network', 'disconnect', networkName, name);

@@ -4,7 +4,7 @@ import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { masterOf, observedRole } from '../../../../src/core/model/topology';
-import { askStrandedKeys } from '../../../../src/core/redis/queries/query-stranded-keys';
+import { queryStrandedKeys } from '../../../../src/core/redis/queries/query-stranded-keys';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { fillSlot } from '../../../fixtures/fill-slot';
@@ -113,7 +113,7 @@ onEveryServer('redis:8.6', (image) => {
         const kinds = new Set<string>();
         const asking = async ({ id }: NodeSnapshot): Promise<void> => {
           for (; isMoving; await sleep(10))
-            kinds.add((await askStrandedKeys(await fixture.monitor.connectionTo(id))).kind);
+            kinds.add((await queryStrandedKeys(await fixture.monitor.connectionTo(id))).kind);
         };
         await Promise.all([moved, writing(), ...masters(t).map(asking)]);
         expect([...kinds].filter((kind) => kind !== 'moving')).toEqual(['none']);
@@ -141,14 +141,14 @@ onEveryServer('redis:8.6', (image) => {
             'IMPORTING',
             selfPeer(from)?.id ?? '',
           );
-        repairer.decide = async () => {
+        repairer.resolveConflict = async () => {
           await failOver(t, holder);
           return 'leave';
         };
         await expect(repairer.repair(t.id, { kind: 'closeSlots', slots })).rejects.toThrow(
           `${holder.name} no longer responds as a master`,
         );
-        repairer.decide = async () => 'owner';
+        repairer.resolveConflict = async () => 'owner';
         // Valkey passes open slots on to the replica, and Redis only their keys.
         const heir = node(fixture.get(t.id), (n) => n.shard === holder.shard && observedRole(n) === 'master');
         await repairer.repair(
@@ -245,12 +245,12 @@ test(
         );
       const open = (slot: number) =>
         fixture.run(holder, 'CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', selfPeer(owner)?.id ?? '');
-      const found = () => repairer.diagnostics.of(t.id).map(({ rule }) => rule);
+      const found = () => repairer.diagnostics.findingsOf(t.id).map(({ rule }) => rule);
       await fillSlot(fixture, holder, 6000, 50);
       await open(0);
       await repairer.rules(t.id);
       const before = await counts();
-      fixture.monitor.attention(t.id, t.id);
+      fixture.monitor.setViewing(t.id, t.id);
       await open(1);
       // Each round counts the keys of the open slots.
       await expect.poll(counts, { timeout: 20_000 }).toBeGreaterThan(before);
@@ -260,6 +260,6 @@ test(
       await plant(fixture, keySlot(FIRST), owner, holder, `${FIRST}1`, 'one');
       for (const slot of ['0', '1']) await fixture.run(holder, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
       await expect.poll(found, { timeout: 30_000 }).toContain('stranded-keys');
-      fixture.monitor.attention(t.id, undefined);
+      fixture.monitor.setViewing(t.id, undefined);
     }),
 );

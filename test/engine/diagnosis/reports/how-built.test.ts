@@ -1,15 +1,15 @@
 import { marked } from 'marked';
 import { afterAll, expect, test } from 'vitest';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { configWords } from '../../../../src/core/model/quoting';
+import { splitConfigLine } from '../../../../src/core/model/quoting';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { findNodeByName, masterOf } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { explainTopology } from '../../../../src/diagnosis/reports/report';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { failOver } from '../../../../src/topologies/failover/failover';
 import { queryTopology } from '../../../../src/topologies/find-topologies';
@@ -19,7 +19,7 @@ import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'test', '0');
+const app = createEngineApplication(fixture.monitor, 'test', '0');
 afterAll(async () => {
   await fixture.dispose();
   await app.close();
@@ -30,7 +30,7 @@ const IN_HEX = Buffer.from(PASSWORD).toString('hex');
 const PATIENCE = { timeout: 60_000, interval: 200 };
 
 const explain = async (id: string): Promise<string> =>
-  markdownText(await explainTopology(app, id, work()), (words) => render(words));
+  renderMarkdown(await explainTopology(app, id, work()), (words) => render(words));
 
 /** Does what the document says, and nothing else. @param blanks what to type in place of some words */
 async function follow(
@@ -42,7 +42,7 @@ async function follow(
     String(
       await fixture.run(
         findNodeByName(topology, name),
-        ...configWords(line).map((word) => blanks.get(word) ?? word),
+        ...splitConfigLine(line).map((word) => blanks.get(word) ?? word),
       ),
     );
   let names: string[] = [];

@@ -1,12 +1,12 @@
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { TopologyOptions } from '../../../../src/cli/library-types';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { uniqueName } from '../../../lab/run-record';
 
 async function setUp(options: TopologyOptions = {}) {
-  const redis = await startTopology({
+  const redis = await startTopologyInProcess({
     name: uniqueName('check'),
     image: 'redis:8.8',
     replicas: 0,

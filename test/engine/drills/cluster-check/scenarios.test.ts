@@ -7,13 +7,13 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createApplication } from '../../../../src/cli/core/application';
 import { plainClusterCheck } from '../../../../src/cli/drills/plain-cluster-check';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { TestTopology } from '../../../../src/cli/library-types';
 import { silentLog } from '../../../../src/core/model/log';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { startClusterCheck } from '../../../../src/drills/cluster-check/cluster-check';
-import type { Outcome } from '../../../../src/drills/cluster-check/finding';
-import { accessForPrograms } from '../../../../src/topologies/connection-code/program-access';
+import type { ClusterOutcome } from '../../../../src/drills/cluster-check/finding';
+import { prepareProgramAccess } from '../../../../src/topologies/connection-code/program-access';
 import { openTopology } from '../../../../src/topologies/find-topologies';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { projectDir } from '../../../lab/paths';
@@ -23,7 +23,11 @@ import { currentRedisPy } from '../programs/current-redis-py';
 import { debianPython, nodeLibraries } from './libraries';
 
 /** The worst outcome that the check reports, and what a real cluster does. `fixable`: it fails until the fix is applied. */
-type Scenario = readonly [name: string, reported: Outcome | 'nothing', truth: 'works' | 'fixable' | 'fails'];
+type Scenario = readonly [
+  name: string,
+  reported: ClusterOutcome | 'nothing',
+  truth: 'works' | 'fixable' | 'fails',
+];
 
 /** Its concurrent commands sometimes arrive together, and then look like a pipeline. */
 const CONCURRENT = 'rate-limiter-flexible';
@@ -93,15 +97,15 @@ const CURRENT_PYTHON: readonly Scenario[] = [
 ];
 
 const app = createApplication({}, silentLog);
-const operation = { signal: NEVER, step: () => {} };
+const operation = { signal: NEVER_ABORTED, step: () => {} };
 
 let single: TestTopology;
 let cluster: TestTopology;
 
 beforeAll(async () => {
   const both = { image: 'redis:8.6', extraConfig: ['notify-keyspace-events E$'] };
-  single = await startTopology({ ...both, name: uniqueName('single'), replicas: 0 });
-  cluster = await startTopology({
+  single = await startTopologyInProcess({ ...both, name: uniqueName('single'), replicas: 0 });
+  cluster = await startTopologyInProcess({
     ...both,
     name: uniqueName('truth'),
     shape: 'cluster',
@@ -134,7 +138,7 @@ async function compare(
   await Promise.all([empty(single), empty(cluster)]);
   // As `run --check-cluster` does it, but without a new server for each scenario.
   const { id } = await openTopology(app, single.name, operation);
-  const access = await accessForPrograms(app.monitor, id, tmpdir());
+  const access = await prepareProgramAccess(app.monitor, id, tmpdir());
   const recording = await startClusterCheck(app, id, [], operation, { access });
   onTestFinished(recording.close);
   const alone = await runOn(single, recording.variables);

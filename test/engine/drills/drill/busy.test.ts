@@ -3,9 +3,9 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import { OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
-import { drill } from '../../../../src/drills/drill/run-drill';
+import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import { endScript, startScript } from '../../../../src/drills/faults/scripts';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { quickFailover, work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
@@ -27,7 +27,7 @@ test.for([
     await fixture.run(master, 'CONFIG', 'SET', 'lua-time-limit', '100');
     await startScript(fixture.monitor, master, 30_000);
     await sleep(200);
-    const connection = ownConnection(fixture.monitor, master);
+    const connection = openDedicatedConnection(fixture.monitor, master);
     onTestFinished(() => connection.close());
     await expect(connection.run(['DBSIZE'])).rejects.toThrow(/^BUSY/);
     await endScript(fixture.monitor, master.id);
@@ -42,7 +42,7 @@ test.for([5000, 2000])(
   async (downAfterMs) => {
     const { id } = await create('sentinel', 'redis:8.0', quickFailover(downAfterMs));
     const run = (fault: Fault) =>
-      drill(fixture.monitor, id, headOf(fixture.get(id)).id, fault, { ...work(), report() {} });
+      executeDrill(fixture.monitor, id, headOf(fixture.get(id)).id, fault, { ...work(), report() {} });
     const { programs, remarks = [] } = await run('busy');
     expect(programs).toEqual([]);
     // With the shorter time, the drill may be over before the script is killed.

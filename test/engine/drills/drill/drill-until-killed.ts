@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
-import { drill } from '../../../../src/drills/drill/run-drill';
+import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import { createMonitor } from '../../../../src/features';
 import { testLog } from '../../../lab/test-log';
 
@@ -16,7 +16,7 @@ async function main(): Promise<void> {
   await monitor.refresh();
   const tell = (what: Parameters<typeof render>[0]) => process.stdout.write(`${render(what)}\n`);
   const work = { signal: new AbortController().signal, step: tell, report: tell };
-  await drill(monitor, topology, node, fault as Fault, work);
+  await executeDrill(monitor, topology, node, fault as Fault, work);
 }
 
 void main();

@@ -2,27 +2,27 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { processLimit } from '../../../../src/core/docker/containers/containers';
+import { readProcessLimit } from '../../../../src/core/docker/containers/containers';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { TopologyBusy } from '../../../../src/core/locks/topology-locks';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { sentinelViews } from '../../../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
-import type { DrillResult, Fault } from '../../../../src/core/model/observed/drill-report';
+import type { DrillOutcome, Fault } from '../../../../src/core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { ClusterSpec, SentinelSpec, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, topologyStructure } from '../../../../src/core/model/topology';
-import { ClientConnections, removeKeys } from '../../../../src/drills/drill/drill-client';
-import { drillOutcome, longestWait } from '../../../../src/drills/drill/drill-result';
-import { drill } from '../../../../src/drills/drill/run-drill';
+import { requireContainer, topologyStructure } from '../../../../src/core/model/topology';
+import { ClientConnections, removeDrillKeys } from '../../../../src/drills/drill/drill-client';
+import { describeDrillOutcome, longestWaitMs } from '../../../../src/drills/drill/drill-result';
+import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import {
   undoInterruptedDrill,
-  undoInterruptedDrills,
+  undoInterruptedDrillsOf,
 } from '../../../../src/drills/drill/undo-interrupted-drill';
-import { disconnects } from '../../../../src/drills/faults/faults';
-import { applicationOn } from '../../../../src/features';
-import { interruptedDrillNotes } from '../../../../src/topologies/find-topologies';
+import { faultDisconnects } from '../../../../src/drills/faults/faults';
+import { createEngineApplication } from '../../../../src/features';
+import { interruptedDrillRemarks } from '../../../../src/topologies/find-topologies';
 import { Fixture, quickFailover, work } from '../../../fixtures/fixture';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
 import { describeRows, forRelease } from '../../../fixtures/variants';
@@ -37,12 +37,12 @@ function masterOf(t: TopologySnapshot): NodeSnapshot {
   return master;
 }
 
-const run = (t: TopologySnapshot, node: NodeSnapshot, fault: Fault, steps = work()): Promise<DrillResult> =>
-  drill(fixture.monitor, t.id, node.id, fault, { ...steps, report: () => {} });
+const run = (t: TopologySnapshot, node: NodeSnapshot, fault: Fault, steps = work()): Promise<DrillOutcome> =>
+  executeDrill(fixture.monitor, t.id, node.id, fault, { ...steps, report: () => {} });
 
 /** Nothing of the clients is left, and all is as it was. */
 async function expectWell(t: TopologySnapshot): Promise<void> {
-  const now = await fixture.monitor.askAll(t.id);
+  const now = await fixture.monitor.queryNodes(t.id);
   expect(now && topologyHealth(now).level).toBe('ok');
   for (const { master } of topologyStructure(fixture.get(t.id)).shards)
     if (master) expect(await fixture.run(master, 'DBSIZE')).toBe(0);
@@ -50,7 +50,7 @@ async function expectWell(t: TopologySnapshot): Promise<void> {
 
 /** Tags of tests for faults that the built-in engine cannot cause. */
 const onDockerOnly = (fault: Fault): string[] =>
-  disconnects(fault) || fault === 'cannotSave' ? ['docker'] : [];
+  faultDisconnects(fault) || fault === 'cannotSave' ? ['docker'] : [];
 
 describeRows<[Spec['shape'], string, Fault]>([
   ['sentinel', 'redis:8.0', 'kill'],
@@ -67,7 +67,7 @@ describeRows<[Spec['shape'], string, Fault]>([
     expect(result.masterAfter).not.toBe(master.name);
     expect(result.trouble).toBeUndefined();
     // They wait for as long as the others take a silent master for alive, at least.
-    expect(longestWait(result.felt)).toBeGreaterThan(900);
+    expect(longestWaitMs(result.felt)).toBeGreaterThan(900);
     expect(result.felt[0]?.lost).toBeDefined();
     await expectWell(t);
   });
@@ -85,7 +85,7 @@ describe('a replication group', () => {
   }, async () => {
     const result = await run(t, masterOf(t), 'kill');
     expect(result.masterAfter).toBe(masterOf(t).name);
-    expect(longestWait(result.felt)).toBeGreaterThan(4500);
+    expect(longestWaitMs(result.felt)).toBeGreaterThan(4500);
     // A second before the fault everything was acknowledged, and two seconds after it nothing.
     const { acknowledged = [], failed = [] } = result.felt[0]?.writes ?? {};
     const sum = (counts: readonly number[]) => counts.reduce((total, count) => total + count, 0);
@@ -101,7 +101,7 @@ describe('a replication group', () => {
     const [replica] = topologyStructure(fixture.get(t.id)).shards[0]?.replicas ?? [];
     if (!replica) throw new Error('no replica');
     const result = await run(t, replica, 'kill');
-    expect(longestWait(result.felt)).toBeLessThan(1000);
+    expect(longestWaitMs(result.felt)).toBeLessThan(1000);
     expect(result.felt[0]?.lost).toBe(0);
     await expectWell(t);
   }, 120_000);
@@ -112,7 +112,7 @@ describe('a replication group', () => {
     if (!detached) throw new Error('no replica');
     await fixture.run(detached, 'REPLICAOF', 'NO', 'ONE');
     const { felt, masterAfter } = await run(t, master, 'freeze');
-    expect(felt.map((client) => [client.master, client.lost, longestWait([client]) > 4500])).toEqual([
+    expect(felt.map((client) => [client.master, client.lost, longestWaitMs([client]) > 4500])).toEqual([
       [master.name, 0, true],
       [detached.name, 0, false],
     ]);
@@ -141,7 +141,7 @@ describe('a replication group', () => {
     });
     const result = await run(t, masterOf(fixture.get(t.id)), 'kill', cancelled);
     expect(cancelled.signal.aborted).toBe(true);
-    expect(longestWait(result.felt)).toBeGreaterThan(4500);
+    expect(longestWaitMs(result.felt)).toBeGreaterThan(4500);
     await fixture.see(t.id, 'it is well', 20_000, (s) => topologyHealth(s).level === 'ok');
   });
 
@@ -168,7 +168,7 @@ test('beside a master that the sentinels do not know, only theirs is written to'
   await expect.poll(replication).toContain('connected_slaves:1');
   for (const sentinel of sentinels) await fixture.run(sentinel, 'SENTINEL', 'RESET', '*');
   const known = async () =>
-    sentinelViews(await fixture.monitor.query(t.id)).map(({ view }) => [
+    allSentinelViews(await fixture.monitor.query(t.id)).map(({ view }) => [
       view.replicas.length,
       view.otherSentinels.length,
     ]);
@@ -209,7 +209,7 @@ test('a master that is slow keeps clients waiting, and is not replaced', {
   const t = await create('replication', 'redis:8.0');
   const master = masterOf(t);
   const result = await run(t, master, 'slow');
-  expect(longestWait(result.felt)).toBeGreaterThan(400);
+  expect(longestWaitMs(result.felt)).toBeGreaterThan(400);
   expect(result.felt[0]?.lost).toBe(0);
   expect(result.masterAfter).toBe(master.name);
   await expectWell(t);
@@ -224,7 +224,7 @@ test('a master that cannot save refuses writes, is replaced, and can save afterw
   const engine = await fixture.engine();
   const settings = async () => [
     await fixture.run(master, 'CONFIG', 'GET', 'save'),
-    await processLimit(engine, containerOf(master).id),
+    await readProcessLimit(engine, requireContainer(master).id),
   ];
   const before = await settings();
   const result = await run(t, master, 'cannotSave');
@@ -247,8 +247,8 @@ test('a node that shares its network is paused instead of disconnected, and the 
   expect(cutOff.masterAfter).toBe(
     t.nodes.find(({ id, intended }) => id !== master.id && intended !== 'sentinel')?.name,
   );
-  expect(render(drillOutcome(flaky))).toContain('was frozen again and again:');
-  expect(render(drillOutcome(cutOff))).toContain(`${master.name} was frozen:`);
+  expect(render(describeDrillOutcome(flaky))).toContain('was frozen again and again:');
+  expect(render(describeDrillOutcome(cutOff))).toContain(`${master.name} was frozen:`);
   for (const { remarks = [] } of [flaky, cutOff])
     expect(remarks.map((remark) => render(remark))).toEqual([
       expect.stringContaining('paused instead of disconnected'),
@@ -263,7 +263,7 @@ test('a write that is still under way cannot arrive after the keys of a drill we
   const cleaner = new ClientConnections(fixture.monitor, true);
   const id = String(await writer.run(master, ['CLIENT', 'ID'], 5000));
   await writer.run(master, ['PSETEX', 'drill:0', '60000', '0'], 5000);
-  await removeKeys(t, 'drill', cleaner);
+  await removeDrillKeys(t, 'drill', cleaner);
   expect(await fixture.run(master, 'CLIENT', 'LIST', 'ID', id)).toBe('');
   writer.close();
   cleaner.close();
@@ -278,7 +278,7 @@ test('the keys of a dead client are deleted on whichever of two masters it wrote
   for (const node of t.nodes) await fixture.run(node, 'SET', 'drill:0', '0');
   const cleaner = new ClientConnections(fixture.monitor, true);
   onTestFinished(() => cleaner.close());
-  await removeKeys(await fixture.monitor.query(t.id), 'drill', cleaner);
+  await removeDrillKeys(await fixture.monitor.query(t.id), 'drill', cleaner);
   expect(await Promise.all(t.nodes.map((node) => fixture.run(node, 'DBSIZE')))).toEqual([0, 0]);
 });
 
@@ -301,16 +301,16 @@ test('an interrupted drill that cannot be undone is reported, and undone by a la
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   const master = masterOf(t);
   await killDuringDrill(t, master, 'full');
-  const app = applicationOn(new Fixture().monitor, 'a command', '1.1.0');
+  const app = createEngineApplication(new Fixture().monitor, 'a command', '1.1.0');
   onTestFinished(() => app.close());
   const notes = async (): Promise<unknown[]> => {
     await app.monitor.relist();
-    return interruptedDrillNotes(app, t.id);
+    return interruptedDrillRemarks(app, t.id);
   };
   const undoWith = async (rule: string): Promise<string> => {
     await fixture.run(master, 'ACL', 'SETUSER', 'default', rule);
     await expect.poll(notes, { timeout: 10_000 }).toHaveLength(1);
-    return (await undoInterruptedDrills(app, t.id, work())).map((note) => render(note)).join();
+    return (await undoInterruptedDrillsOf(app, t.id, work())).map((note) => render(note)).join();
   };
   expect(await undoWith('-config|set')).toMatch(/could not be restored.*NOPERM/);
   expect(await undoWith('+config|set')).toContain('Its fault was undone, and its keys were deleted');
@@ -341,7 +341,7 @@ describeRows<[Fault]>([
     await expect.poll(interrupted, { timeout: 10_000 }).toMatchObject([{ fault }]);
     const [found] = await interrupted();
     if (!found) throw new Error('no drill');
-    const windows = [0, 1].map(() => applicationOn(new Fixture().monitor, 'a window', '1.1.0'));
+    const windows = [0, 1].map(() => createEngineApplication(new Fixture().monitor, 'a window', '1.1.0'));
     await Promise.all(windows.map(({ monitor }) => monitor.refresh()));
     const outcomes = await Promise.allSettled(windows.map((app) => undoInterruptedDrill(app, found, work())));
     expect(outcomes.filter((one) => one.status === 'fulfilled' && one.value)).toHaveLength(1);

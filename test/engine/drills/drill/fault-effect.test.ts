@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import { FAULTS, type Fault } from '../../../../src/core/model/observed/drill-report';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { longestWait } from '../../../../src/drills/drill/drill-result';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { longestWaitMs } from '../../../../src/drills/drill/drill-result';
 import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
-import { drill } from '../../../../src/drills/drill/run-drill';
-import { FaultWitness } from '../../../../src/drills/faults/fault-witness';
+import { executeDrill } from '../../../../src/drills/drill/run-drill';
+import { FaultVerifier } from '../../../../src/drills/faults/fault-witness';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { Fixture, pollTopology, quickFailover, work } from '../../../fixtures/fixture';
 import { headOf } from '../../../fixtures/shards';
@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => fixture.dispose(), 60_000);
 
 const run = (fault: Fault, topology = t, monitor = fixture.monitor): Promise<DrillReport> =>
-  drill(monitor, topology.id, headOf(topology).id, fault, { ...work(), report() {} });
+  executeDrill(monitor, topology.id, headOf(topology).id, fault, { ...work(), report() {} });
 
 async function runThrough(relay: EngineRelay, fault: Fault, topology = t): Promise<DrillReport> {
   await relay.listen();
@@ -47,7 +47,7 @@ test('a drill waits for the failover when the engine takes 2.5 s to pause the ma
   const { felt, masterAfter, settings } = await runThrough(relay, 'freeze', watched);
   expect(relay.intercepted).toBe(1);
   expect(masterAfter).toBe(watched.nodes[1]?.name);
-  expect(longestWait(felt)).toBeGreaterThan(1900);
+  expect(longestWaitMs(felt)).toBeGreaterThan(1900);
   expect(felt[0]?.refusals[0]?.words).toMatch(/^ETIMEDOUT /);
   expect(settings).toMatchObject({
     version: expect.stringMatching(/^redis 8\.0/),
@@ -71,9 +71,11 @@ test.for(FAULTS.filter((fault) => fault !== 'slow'))(
   { tags: ['release'] },
   async (fault) => {
     const plan = await planPossibleDrill(fixture.monitor, t, headOf(t), 'freeze');
-    const witness = new FaultWitness(fixture.monitor, t, { ...plan, fault });
+    const witness = new FaultVerifier(fixture.monitor, t, { ...plan, fault });
     await witness.open();
-    await expect(witness.confirm(NEVER).finally(() => witness.close())).rejects.toThrow('had no effect');
+    await expect(witness.confirm(NEVER_ABORTED).finally(() => witness.close())).rejects.toThrow(
+      'had no effect',
+    );
   },
 );
 
@@ -88,18 +90,18 @@ test.each(['slow', 'busy'] as const)(
 );
 
 test('"slow" takes effect on Redis 7.0', { tags: ['release'] }, async () => {
-  expect(longestWait((await run('slow')).felt)).toBeGreaterThan(400);
+  expect(longestWaitMs((await run('slow')).felt)).toBeGreaterThan(400);
 });
 
 test('a drill fails when somebody else ends its fault', async () => {
   let isUnpaused = false;
   const report = (): void => {
-    if (!isUnpaused) execFileSync('docker', ['unpause', containerOf(headOf(t)).id]);
+    if (!isUnpaused) execFileSync('docker', ['unpause', requireContainer(headOf(t)).id]);
     isUnpaused = true;
   };
-  await expect(drill(fixture.monitor, t.id, headOf(t).id, 'freeze', { ...work(), report })).rejects.toThrow(
-    'came back before the drill ended the fault',
-  );
+  await expect(
+    executeDrill(fixture.monitor, t.id, headOf(t).id, 'freeze', { ...work(), report }),
+  ).rejects.toThrow('came back before the drill ended the fault');
 });
 
 test.each(['kill', 'restart'] as const)(

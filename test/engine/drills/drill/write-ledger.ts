@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
-import { DRILL_KEY } from '../../../../src/core/model/observed/interrupted-drill';
+import { DRILL_KEY_MARKER } from '../../../../src/core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 
 /** Collects the keys of a drill that a server writes with a command. */
@@ -9,7 +9,7 @@ async function keysWrittenOn({ container }: NodeSnapshot, written: RegExp): Prom
   const client = new Redis(Number(container?.publishedPort), { lazyConnect: true, retryStrategy: null });
   const monitor = await client.monitor();
   monitor.on('monitor', (_, [command = '', key = '']: string[]) => {
-    if (written.test(command) && key.includes(DRILL_KEY)) keys.add(key);
+    if (written.test(command) && key.includes(DRILL_KEY_MARKER)) keys.add(key);
   });
   onTestFinished(() => monitor.disconnect());
   return keys;

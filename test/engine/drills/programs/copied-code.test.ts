@@ -3,15 +3,15 @@
 import { execFile, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { DrillResult } from '../../../../src/cli/library-types';
 import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
 import {
   type ConnectionInfo,
   connectionInfo,
-  throughEndpoint,
+  connectionThroughEndpoint,
 } from '../../../../src/core/model/connection-info';
-import { CLIENTS } from '../../../../src/topologies/connection-code/clients';
+import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
 import { buildGoProgram } from '../../../fixtures/go-programs';
@@ -157,12 +157,16 @@ test.each(['sentinel', 'cluster'] as const)(
 
 function endpointCode(library: Library, port: string | undefined): string {
   const direct = connectionInfo(topology('sentinel', []), 'host', false);
-  const info: ConnectionInfo = throughEndpoint(direct, { host: '127.0.0.1', port: Number(port) });
-  return CLIENTS.find(({ name }) => name.startsWith(library))?.code(info) ?? '';
+  const info: ConnectionInfo = connectionThroughEndpoint(direct, { host: '127.0.0.1', port: Number(port) });
+  return CODE_GENERATORS.find(({ name }) => name.startsWith(library))?.code(info) ?? '';
 }
 
 async function drillThroughEndpoint(wanted: readonly Program[]): Promise<void> {
-  await using redis = await startTopology({ image: 'redis:8.6', ...quickFailover(2000), endpoint: true });
+  await using redis = await startTopologyInProcess({
+    image: 'redis:8.6',
+    ...quickFailover(2000),
+    endpoint: true,
+  });
   const working = await startPrograms(wanted, async (library) => endpointCode(library, redis.env.REDIS_PORT));
   for (const fault of FAULTS) {
     await working();
@@ -211,6 +215,10 @@ test('the watchdog of node-redis disturbs no ordinary use of an endpoint', {
   ...LONG,
   tags: ['release'],
 }, async () => {
-  await using redis = await startTopology({ image: 'redis:8.6', shape: 'replication', endpoint: true });
+  await using redis = await startTopologyInProcess({
+    image: 'redis:8.6',
+    shape: 'replication',
+    endpoint: true,
+  });
   await expectUndisturbed(endpointCode('node-redis', redis.env.REDIS_PORT), 1);
 });

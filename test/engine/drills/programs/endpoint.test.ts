@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
 import { cli } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
@@ -118,7 +118,7 @@ test.each([
   'after a $fault with $oldConnections, a plain client has $plain',
   { tags: ['release'] },
   async ({ plain, ...request }) => {
-    await using redis = await startTopology({ ...SMALL, ...quickFailover(1000), endpoint: true });
+    await using redis = await startTopologyInProcess({ ...SMALL, ...quickFailover(1000), endpoint: true });
     const clients = [
       connect(redis.url, { connectionName: 'plain' }),
       connect(redis.url, { connectionName: 'cured', ...optionsOf(timeout) }),
@@ -139,7 +139,7 @@ test('an endpoint with TLS and a password follows a failover, and closes with it
   tags: ['release'],
 }, async () => {
   const port = nextPorts().firstPort;
-  await using redis = await startTopology({
+  await using redis = await startTopologyInProcess({
     ...SMALL,
     tls: true,
     password: 'open sesame',
@@ -158,7 +158,7 @@ test('an endpoint with TLS and a password follows a failover, and closes with it
 test('after a plain FAILOVER, a kept connection gets READONLY, unless it follows the advice', {
   tags: ['release'],
 }, async () => {
-  await using redis = await startTopology({ ...SMALL, shape: 'replication', endpoint: true });
+  await using redis = await startTopologyInProcess({ ...SMALL, shape: 'replication', endpoint: true });
   const [plain, cured] = [connect(redis.url), connect(redis.url, optionsOf(readOnly))];
   await Promise.all([plain.incr('visits'), cured.incr('visits')]);
   await plain.call('FAILOVER');
@@ -199,7 +199,9 @@ test('a redis-py worker hangs on a silent connection, unless it follows the advi
 });
 
 test('a cluster gets no endpoint', async () => {
-  await expect(startTopology({ shape: 'cluster', endpoint: true })).rejects.toThrow('a cluster has several');
+  await expect(startTopologyInProcess({ shape: 'cluster', endpoint: true })).rejects.toThrow(
+    'a cluster has several',
+  );
 });
 
 test.each(['--endpoint', '--check-cluster'])(

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Cluster } from 'ioredis';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { Scratch } from '../../../fixtures/client-programs';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { commandOf, type Recipe, startLogging } from './own-log';
@@ -57,7 +57,7 @@ test('run --drill proves nothing about a program that has ended', async () => {
 test('after a failover, --watch-clients names the program whose script is missing, and no other', {
   tags: ['release'],
 }, async () => {
-  await using redis = await startTopology({ shape: 'sentinel', image: 'redis:8.0', replicas: 1 });
+  await using redis = await startTopologyInProcess({ shape: 'sentinel', image: 'redis:8.0', replicas: 1 });
   const recipes = [
     { ...shop, work: 'script' },
     { name: 'jobs', library: 'ioredis', work: 'queue' },
@@ -102,7 +102,7 @@ test('the limits of a drill are refused without one', async () => {
 test('the library tells about a client of the test itself, also with users', {
   tags: ['release'],
 }, async () => {
-  await using redis = await startTopology({
+  await using redis = await startTopologyInProcess({
     shape: 'cluster',
     image: 'valkey/valkey:9.1',
     nodeTimeoutMs: 1000,

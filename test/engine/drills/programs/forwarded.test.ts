@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import type { Address, TestTopology } from '../../../../src/cli/library-types';
 import { COMMAND, cli } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
@@ -49,7 +49,7 @@ test.each<'host' | 'containers'>(['host', 'containers'])(
       password: 'open sesame',
       forward: true,
     };
-    await using redis = await startTopology({ shape: 'cluster', ...options });
+    await using redis = await startTopologyInProcess({ shape: 'cluster', ...options });
     const redisOptions = { tls: tlsOf(redis), password: redis.password };
     const cluster = closing(new Cluster(redis.nodes, { redisOptions }));
     const value = `127.0.0.1:${(await ownAddresses(redis, 'master'))[0]?.port}`;
@@ -69,7 +69,7 @@ test.each<'host' | 'containers'>(['host', 'containers'])(
   'a program can pass the address from a reply to a server, with clients: %s',
   { tags: ['release'] },
   async (clients) => {
-    await using redis = await startTopology({ ...SENTINEL, clients });
+    await using redis = await startTopologyInProcess({ ...SENTINEL, clients });
     const client = closing(new Redis(redis.url));
     const [, , [[host = '', port = ''] = []]] = (await client.role()) as [string, number, string[][]];
     expect(portsOf(redis.nodes)).toContain(Number(port));
@@ -83,7 +83,7 @@ test.each<'host' | 'containers'>(['host', 'containers'])(
   'sentinels for clients: %s, with TLS and users, lead to the forwarder of the next master',
   { tags: ['release'] },
   async (clients) => {
-    await using redis = await startTopology({ ...SENTINEL, clients, tls: true, auth: 'users' });
+    await using redis = await startTopologyInProcess({ ...SENTINEL, clients, tls: true, auth: 'users' });
     const [tls, { password }] = [tlsOf(redis), redis];
     const login = { username: 'app', password, sentinelUsername: 'app', sentinelPassword: password };
     const secured = { tls, sentinelTLS: tls, enableTLSForSentinelMode: true };
@@ -98,7 +98,7 @@ test.each<'host' | 'containers'>(['host', 'containers'])(
 );
 
 test('a frozen node is silent, a killed one refuses connections, and an added one gets a forwarder', async () => {
-  await using redis = await startTopology({ image, replicas: 0, forward: true });
+  await using redis = await startTopologyInProcess({ image, replicas: 0, forward: true });
   const [{ name = '' } = {}] = await redis.status();
   const { port = 0 } = redis.nodes[0] ?? {};
   await redis.pause(name);
@@ -128,7 +128,12 @@ test('a frozen node is silent, a killed one refuses connections, and an added on
 test('a disconnected master is silent, also behind a published port', {
   tags: ['docker', 'release'],
 }, async () => {
-  await using redis = await startTopology({ image, shape: 'cluster', nodeTimeoutMs: 1000, forward: true });
+  await using redis = await startTopologyInProcess({
+    image,
+    shape: 'cluster',
+    nodeTimeoutMs: 1000,
+    forward: true,
+  });
   const client = (connectionName: string, more = {}) =>
     closing(new Cluster(redis.nodes, { redisOptions: { connectionName }, ...more }));
   await Promise.all([client('plain'), client('cured', { slotsRefreshInterval: 500 })].map(keepReading));
@@ -142,7 +147,7 @@ test('a disconnected master is silent, also behind a published port', {
 test('a client that dials the nodes is sampled beside one that is forwarded', {
   tags: ['release'],
 }, async () => {
-  await using redis = await startTopology({ ...SENTINEL, clients: 'host' });
+  await using redis = await startTopologyInProcess({ ...SENTINEL, clients: 'host' });
   const client = (connectionName: string, sentinels: Address[]) =>
     closing(new Redis({ sentinels, name: redis.masterName, connectionName }));
   await keepReading(client('forwarded', redis.sentinels));
@@ -161,7 +166,7 @@ test.each([
   '%s: the verdicts on BullMQ, node-redis and a subscriber agree with their logs',
   { tags: ['release'] },
   async (_, options) => {
-    await using redis = await startTopology(options);
+    await using redis = await startTopologyInProcess(options);
     const recipes = [
       { name: 'bullmq', library: 'ioredis', work: 'queue' },
       { name: 'node-redis', library: 'node-redis' },

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { Timelines } from '../../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import type { Application } from '../../../../src/core/application';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { Spec } from '../../../../src/core/model/spec';
 import { topologyStructure } from '../../../../src/core/model/topology';
-import { drill } from '../../../../src/drills/drill/run-drill';
-import { connectedPrograms, ProgramList } from '../../../../src/drills/programs/connected-programs';
+import { executeDrill } from '../../../../src/drills/drill/run-drill';
+import { listConnectedPrograms, ProgramList } from '../../../../src/drills/programs/connected-programs';
 import { ProgramObserver } from '../../../../src/drills/programs/observe-programs';
 import { watchPrograms } from '../../../../src/drills/programs/programs';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
@@ -35,7 +35,7 @@ test('after a failover, whoever asks the sentinels is served; a fixed address le
   const programs = await startPrograms(t, 'ioredis', 'ioredis-fixed');
   expect(
     (
-      await connectedPrograms(
+      await listConnectedPrograms(
         fixture.monitor,
         t.nodes.filter(({ answer }) => answer.kind === 'data'),
       )
@@ -49,9 +49,9 @@ test('after a failover, whoever asks the sentinels is served; a fixed address le
     const at = Date.now();
     await runFailover(fixture.monitor, t.id, plan.to.id, work());
     // On a busy machine, programs pause by themselves, so it takes longer until a break is unusual.
-    const isGone = () => named(observer.since(at), 'ioredis-fixed')?.outcome === 'gone';
+    const isGone = () => named(observer.impactsSince(at), 'ioredis-fixed')?.outcome === 'gone';
     await expect.poll(isGone, { timeout: 30_000 }).toBe(true);
-    const impacts = observer.since(at);
+    const impacts = observer.impactsSince(at);
     expect(impacts.map(({ name }) => name)).toEqual(['ioredis-fixed', 'ioredis']);
     expect(named(impacts, 'ioredis')?.outcome).not.toBe('gone');
     expect(named(impacts, 'ioredis')?.node).toBe(plan.to.name);
@@ -70,9 +70,9 @@ test(
     const t = await create('sentinel', 'valkey/valkey:9.1', quickFailover(2000));
     const [program] = await startPrograms(t, 'ioredis');
     const { monitor } = fixture;
-    const timeline = new Timelines(monitor);
+    const timeline = new ActivityLogs(monitor);
     try {
-      const app = { monitor, timeline, log: monitor.log } as Application;
+      const app = { monitor, activity: timeline, log: monitor.log } as Application;
       const watching = watchPrograms(app, t, new AbortController().signal);
       // The failure comes well after the watch has begun, which looks back from when it notices one.
       await sleep(3000);
@@ -98,7 +98,7 @@ test('the list of programs shows who follows a failover, and who does not come b
   await startPrograms(t, 'ioredis', 'ioredis-fixed');
   const list = new ProgramList(fixture.monitor, () => {});
   const listed = async () => {
-    list.update((await fixture.monitor.askAll(t.id)) ?? t);
+    list.update((await fixture.monitor.queryNodes(t.id)) ?? t);
     return list.current.map(({ name, connections, goneAt }) => [
       name,
       goneAt ? 'gone' : Object.keys(connections).join(),
@@ -158,7 +158,7 @@ describe.each<[Spec['shape'], string, Fault, typeof JAVASCRIPT]>([
     const good = await startPrograms(t, ...kinds.good);
     const bad = await startPrograms(t, ...kinds.bad);
     const master = topologyStructure(t).shards[0]?.master?.id ?? '';
-    const { at, programs } = await drill(fixture.monitor, t.id, master, fault, {
+    const { at, programs } = await executeDrill(fixture.monitor, t.id, master, fault, {
       ...work(),
       report: () => {},
     });

@@ -2,7 +2,7 @@
 // @module-tag release
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { quickFailover } from '../../../fixtures/fixture';
 import { drill } from './catalog/run-logged';
 import { sentinels } from './catalog/test-entry';
@@ -35,7 +35,11 @@ test.for([
 );
 
 test('with slowJobsMs, the library judges a job whose connection stays on the old master', async () => {
-  await using redis = await startTopology({ image: 'redis:8.6', endpoint: true, ...quickFailover(2000) });
+  await using redis = await startTopologyInProcess({
+    image: 'redis:8.6',
+    endpoint: true,
+    ...quickFailover(2000),
+  });
   const repeat = (everyMs: number, options: object): void => {
     const client = new Redis(redis.url, { connectionName: 'shop', ...options }).on('error', () => {});
     const work = () => client.incr(`every:${everyMs}`).catch(() => {});

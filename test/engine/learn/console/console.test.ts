@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { findCommand } from '../../../../src/learn/console/command-list';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -18,7 +18,7 @@ const SERVERS: (readonly [image: string, tls: boolean])[] = [
 
 describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
   const fixture = new Fixture();
-  const app = applicationOn(fixture.monitor, 'test', '0');
+  const app = createEngineApplication(fixture.monitor, 'test', '0');
   let me: Typist;
   let shared: string;
   const onMaster = (line: string): Promise<unknown> => fixture.run(me.node(0), ...line.split(' '));
@@ -75,12 +75,14 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
       ...(tls ? ['--tls', '--insecure'] : []),
     ];
     const input = [`AUTH ${PASSWORD}`, ...lines, ''].join('\n');
-    const theirs = execFileSync('docker', ['exec', '-i', containerOf(me.node(0)).name, ...cli], { input });
+    const theirs = execFileSync('docker', ['exec', '-i', requireContainer(me.node(0)).name, ...cli], {
+      input,
+    });
     expect(['OK', ...ours]).toEqual(String(theirs).trimEnd().split(/\r?\n/));
   });
 
   test('has the server’s commands, and explains errors with what works instead', async () => {
-    const list = await me.session.commands(me.node(0).id);
+    const list = await me.session.listCommands(me.node(0).id);
     expect(findCommand(list, ['mset'])?.syntax).toBe('key value [key value ...]');
     await me.followAdvice(1, 'SET a 1', 'only its master accepts writes');
     await me.followAdvice(0, 'hgetal h', 'The most similar command is HGETALL');
@@ -173,7 +175,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
   test('MONITOR shows commands without our polling or the password, and ends at its limit', async () => {
     await me.type(0, 'PING');
     const { id } = await me.type(0, 'MONITOR');
-    await fixture.monitor.askAll(me.id);
+    await fixture.monitor.queryNodes(me.id);
     await me.type(0, `SET a ${PASSWORD}`);
     await expect.poll(() => me.entry(id).reply.join('\n'), PATIENCE).toContain('"SET" "a" "•••"');
     expect(me.entry(id).reply.join('\n')).not.toMatch(/"info"/i);
@@ -198,16 +200,16 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
       'redis-cli -a shell-s3cret ping',
     ])
       await me.type(0, line);
-    me.session.keepUnsent(`GET a\nn1> auth kept-s3cret\nredis-cli -a ${PASSWORD} ping`);
+    me.session.saveUnsentInput(`GET a\nn1> auth kept-s3cret\nredis-cli -a ${PASSWORD} ping`);
     expect(await me.session.replay()).toBe('GET a\nn1> auth •••\nredis-cli -a ••• ping');
     expect(JSON.stringify(me.seen).match(/.{0,40}(s3cret|[\da-f]{64})/g)).toBeNull();
     expect(await onMaster('ACL USERS')).toContain('u');
   });
 
   test('a page that loads gets the earlier input, not what was typed while it waited', async () => {
-    me.session.keepUnsent('GET earlier');
+    me.session.saveUnsentInput('GET earlier');
     const loading = me.session.replay();
-    me.session.keepUnsent('INCR meanwhile');
+    me.session.saveUnsentInput('INCR meanwhile');
     expect(await loading).toBe('GET earlier');
   });
 
@@ -264,7 +266,7 @@ describeRows(SERVERS)('the console on %s, TLS: %s', (image, tls) => {
 
 test('redirections are followed after AUTH as that user, and past a blocked node, or say why not', async () => {
   const fixture = new Fixture();
-  const app = applicationOn(fixture.monitor, 'test', '0');
+  const app = createEngineApplication(fixture.monitor, 'test', '0');
   try {
     const spec = await fixture.spec('cluster', 'redis:8.0', { replicasPerMaster: 0, auth: 'password' });
     const me = new Typist(app, (await fixture.create(spec, { password: PASSWORD })).id);
@@ -293,7 +295,7 @@ test('a server that was created elsewhere: the first write asks, and NOAUTH is e
   tags: ['core'],
 }, async () => {
   const hand = new ByHand();
-  const app = applicationOn(hand.monitor, 'test', '0');
+  const app = createEngineApplication(hand.monitor, 'test', '0');
   try {
     await hand.run('one', 'redis:8.8');
     await hand.discover();

@@ -1,10 +1,10 @@
 import { afterEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
+import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
@@ -23,7 +23,7 @@ let me: Typist;
 /** None of the ports is the handout's. */
 async function begin(shape: Shape): Promise<void> {
   fixture = new Fixture();
-  app = applicationOn(fixture.monitor, 'a window', '0');
+  app = createEngineApplication(fixture.monitor, 'a window', '0');
   const spec = { ...exerciseSpec(WIRING_PLANS[shape], uniqueName('t-paste'), 'redis:8.0'), ...nextPorts() };
   me = new Typist(app, await startExercise(app, await choosePorts(await fixture.engine(), spec), work()));
   await pollTopology(fixture.monitor, me.id);
@@ -36,8 +36,8 @@ afterEach(async () => {
   await app.close();
 });
 
-const reach = (step: StepId | undefined): Promise<boolean> =>
-  fixture.see(me.id, step ?? 'the end', 60_000, (now) => currentStep(now) === step);
+const reach = (step: BuiltInStepId | undefined): Promise<boolean> =>
+  fixture.see(me.id, step ?? 'the end', 60_000, (now) => currentBuiltInStep(now) === step);
 
 test('the handout does the replication exercise, and a pasted flush asks first and respects the lock', async () => {
   await begin('replication');

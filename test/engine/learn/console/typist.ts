@@ -1,14 +1,14 @@
 import { expect } from 'vitest';
 import type { Application } from '../../../../src/core/application';
-import { Cancelled, existing } from '../../../../src/core/model/failure';
+import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { type ConsoleEntry, hasWorked } from '../../../../src/learn/console/entry';
+import { type ConsoleEntry, hasEntrySucceeded } from '../../../../src/learn/console/entry';
 import { ConsoleSession } from '../../../../src/learn/console/session';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
-import type { NodeNames } from '../../../../src/learn/paste/match-servers';
-import { NOT_BEGUN } from '../../../../src/learn/paste/paste-setting';
-import { stepsOf } from '../../../../src/learn/paste/paste-steps';
+import type { NodeNameByAlias } from '../../../../src/learn/paste/match-servers';
+import { INITIAL_PASTE_PROGRESS } from '../../../../src/learn/paste/paste-setting';
+import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
 
@@ -21,7 +21,7 @@ export class Typist {
   /** Every revision that a dashboard would have been sent. */
   readonly seen: ConsoleEntry[] = [];
   agrees = false;
-  private remembered: NodeNames = {};
+  private remembered: NodeNameByAlias = {};
 
   constructor(
     private readonly app: Application,
@@ -35,11 +35,11 @@ export class Typist {
   }
 
   get nodes(): readonly NodeSnapshot[] {
-    return existing(this.app.monitor.store.get(this.id)).nodes;
+    return requireExisting(this.app.monitor.store.get(this.id)).nodes;
   }
 
   node(index: number): NodeSnapshot {
-    return existing(this.nodes[index]);
+    return requireExisting(this.nodes[index]);
   }
 
   address(index: number): string {
@@ -54,26 +54,33 @@ export class Typist {
   }
 
   entry(id: string): ConsoleEntry & { readonly says: string } {
-    const entry = existing(this.seen.findLast((one) => one.id === id));
+    const entry = requireExisting(this.seen.findLast((one) => one.id === id));
     return { ...entry, says: entry.note ? render(entry.note.what) : '' };
   }
 
   /** Pastes text and confirms it as proposed. Every command must work. `on` is the position of its node. */
   async paste(text: string, { ticksAll = false } = {}): Promise<(ConsoleEntry & { readonly on: number })[]> {
     const topology = await this.app.monitor.query(this.id);
-    const current = existing(topology.nodes.find(({ answer }) => answer.kind === 'data'));
-    const list = await this.session.commands(current.id);
-    const setting = { topology, current, list, chosen: {}, remembered: this.remembered, progress: NOT_BEGUN };
+    const current = requireExisting(topology.nodes.find(({ answer }) => answer.kind === 'data'));
+    const list = await this.session.listCommands(current.id);
+    const setting = {
+      topology,
+      current,
+      list,
+      chosen: {},
+      remembered: this.remembered,
+      progress: INITIAL_PASTE_PROGRESS,
+    };
     const { commands, names } = planPaste(readPaste(text, list), setting);
     expect(commands.flatMap(({ obstacle }) => obstacle ?? [])).toEqual([]);
     this.remembered = names;
     const ran = [];
-    for (const { node, line } of stepsOf(
+    for (const { node, line } of pasteStepsOf(
       commands.filter(({ caution }) => ticksAll || !caution),
       {},
     )) {
       const entry = await this.session.run(node.id, line, { isPasted: true });
-      if (!hasWorked(entry))
+      if (!hasEntrySucceeded(entry))
         throw new Error(`${node.name}> ${line}: ${entry.reply} ${this.entry(entry.id).says}`);
       ran.push({ ...entry, on: topology.nodes.indexOf(node) });
     }

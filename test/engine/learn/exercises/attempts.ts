@@ -1,17 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { peersOf } from '../../../../src/core/model/cluster-facts';
-import { currentStep, STEPS, type StepId } from '../../../../src/core/model/exercise-steps';
-import { existing } from '../../../../src/core/model/failure';
-import { slotsInBoth } from '../../../../src/core/model/slot-ranges';
+import {
+  BUILT_IN_STEPS,
+  type BuiltInStepId,
+  currentBuiltInStep,
+} from '../../../../src/core/model/exercise-steps';
+import { requireExisting } from '../../../../src/core/model/failure';
+import { intersectSlots } from '../../../../src/core/model/slot-ranges';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { joinWords } from '../../../../src/learn/console/command-line';
-import { hasWorked } from '../../../../src/learn/console/entry';
-import { planStep } from '../../../../src/learn/console/exercise-step';
-import { awaitsDiagnosis, isReached, shortcomings } from '../../../../src/learn/exercises/goals/progress';
-import { allMonitor } from '../../../../src/learn/exercises/goals/sentinel-goals';
+import { joinCommandLine } from '../../../../src/learn/console/command-line';
+import { hasEntrySucceeded } from '../../../../src/learn/console/entry';
+import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
+import {
+  awaitsDiagnosis,
+  findShortcomings,
+  isStepReached,
+} from '../../../../src/learn/exercises/goals/progress';
+import { checkAllMonitor } from '../../../../src/learn/exercises/goals/sentinel-goals';
 import { pickOne, randomNumbers } from '../../../lab/random';
 import { MISTAKES, type Pick } from './mistakes';
 import { Student } from './student';
@@ -32,7 +40,7 @@ const hasWritten = (moves: readonly string[], master: number): boolean =>
   moves.some((move) => move.toLowerCase().startsWith(`${master} set `));
 
 /** The least that a student must have done for each tick, whatever the servers show. */
-const DEEDS: Readonly<Record<StepId, (moves: readonly string[], master: number) => boolean>> = {
+const DEEDS: Readonly<Record<BuiltInStepId, (moves: readonly string[], master: number) => boolean>> = {
   firstReplica: (moves) => onNodes(moves, /of #/i) >= 1,
   secondReplica: (moves) => onNodes(moves, /of #/i) >= 2,
   write: hasWritten,
@@ -64,7 +72,7 @@ class Attempt {
   async run(): Promise<void> {
     const { me, pick } = this;
     const { shape } = me.now;
-    for (const [i, step] of STEPS[shape].entries()) {
+    for (const [i, step] of BUILT_IN_STEPS[shape].entries()) {
       for (let left = shape === 'sentinel' ? 2 : 3; left > 0 && me.done === i; left--) {
         await this.makeMistake();
         if (pick([true, false])) await this.followHint(step);
@@ -73,7 +81,7 @@ class Attempt {
       const end = Date.now() + STEP_MS;
       while (me.done === i) {
         if (!(await this.followHint(step))) await sleep(250);
-        const missing = shortcomings(step, me.now).map(({ what }) => render(what));
+        const missing = findShortcomings(step, me.now).map(({ what }) => render(what));
         expect(Date.now(), `${step} is not ticked: ${missing.join(' ')}`).toBeLessThan(end);
       }
       await this.checkTicks();
@@ -89,7 +97,7 @@ class Attempt {
     const followsAdvice = pick([true, true, false]);
     for (const move of moves) {
       // The report ends with the last tick, so nothing is undone while that is on its way.
-      if (awaitsDiagnosis(me.now) || !currentStep(me.now)) return;
+      if (awaitsDiagnosis(me.now) || !currentBuiltInStep(me.now)) return;
       const before = this.explanations();
       const entry = await me.make(move);
       await this.checkTicks();
@@ -97,10 +105,10 @@ class Attempt {
       if (before.length === 0) expect(after.slice(1), `${move} is explained once`).toEqual([]);
       const instead = entry?.note?.instead;
       if (!instead || !followsAdvice || move !== moves.at(-1)) continue;
-      const [done, wasMonitored] = [me.done, isReached('monitor', me.now) && me.now.shape === 'sentinel'];
+      const [done, wasMonitored] = [me.done, isStepReached('monitor', me.now) && me.now.shape === 'sentinel'];
       for (const line of instead.line.split('\n')) await this.follow(me.moveOf(instead.node, line));
       await this.checkTicks();
-      if (wasMonitored) expect(allMonitor(me.now), `${instead.line} undoes no step`).toEqual([]);
+      if (wasMonitored) expect(checkAllMonitor(me.now), `${instead.line} undoes no step`).toEqual([]);
       // One explanation hides the next, and a tick brings those of the next step.
       if (before.length === 0 && me.done === done)
         expect(after, `the step does not object to ${instead.line}`).toEqual(
@@ -110,18 +118,18 @@ class Attempt {
   }
 
   private explanations(): string[] {
-    const step = currentStep(this.me.now);
-    const found = step ? shortcomings(step, this.me.now) : [];
+    const step = currentBuiltInStep(this.me.now);
+    const found = step ? findShortcomings(step, this.me.now) : [];
     return found.filter(({ isMistake }) => isMistake).map(({ what }) => render(what));
   }
 
   /** @returns whether there was one */
-  private async followHint(step: StepId): Promise<boolean> {
+  private async followHint(step: BuiltInStepId): Promise<boolean> {
     const { me } = this;
     await this.checkTicks();
-    if (currentStep(me.now) !== step) return false;
-    const hint = planStep(step, me.now)
-      .map((one) => me.moveOf(one.node.name, one.kind === 'start' ? 'start' : joinWords(one.command)))
+    if (currentBuiltInStep(me.now) !== step) return false;
+    const hint = planExerciseStep(step, me.now)
+      .map((one) => me.moveOf(one.node.name, one.kind === 'start' ? 'start' : joinCommandLine(one.command)))
       .find((move) => !this.typed.has(move));
     if (!hint) return false;
     // Only the servers and the stored progress may decide whether the keys that are there already count.
@@ -138,14 +146,14 @@ class Attempt {
     const entry = await this.me.make(move);
     this.me.diary.push(`${this.me.diary.pop()} (as suggested)`);
     if (entry && !UNDECIDED.test(entry.says))
-      expect(hasWorked(entry), `the suggestion ${move} is a mistake: ${entry.says}`).toBe(true);
+      expect(hasEntrySucceeded(entry), `the suggestion ${move} is a mistake: ${entry.says}`).toBe(true);
   }
 
   private async checkTicks(): Promise<void> {
     const { me } = this;
     const now = await me.look();
     const ticked = me.done + (awaitsDiagnosis(now) ? 1 : 0);
-    for (const step of STEPS[now.shape].slice(this.checked, ticked))
+    for (const step of BUILT_IN_STEPS[now.shape].slice(this.checked, ticked))
       expect(DEEDS[step](me.accepted, masterOf(me)), `${step} was done before its tick`).toBe(true);
     this.checked = me.done;
   }
@@ -157,22 +165,22 @@ async function forgetKnownSlots(you: Student, refused: string): Promise<void> {
   const named = [...refused.matchAll(/ (\d+) (\d+)/g)].map(
     ([, first, last]) => [Number(first), Number(last)] as const,
   );
-  const node = existing((await you.look()).nodes[index]);
-  const known = peersOf(node).flatMap(({ slots }) => slotsInBoth(slots, named));
+  const node = requireExisting((await you.look()).nodes[index]);
+  const known = peersOf(node).flatMap(({ slots }) => intersectSlots(slots, named));
   if (known.length === 0) return;
   expect((await you.make(`${index} CLUSTER DELSLOTSRANGE ${known.flat().join(' ')}`))?.reply).toEqual(['OK']);
 }
 
 /** Each step's commands must be accepted, and tick it. @param master the node that was the master in the end */
 async function replay(you: Student, solution: readonly string[][], master: number): Promise<void> {
-  const steps = STEPS[you.now.shape];
+  const steps = BUILT_IN_STEPS[you.now.shape];
   let swapped: readonly number[] = [];
   const mapped = (move: string): string =>
     move.replace(/(?<=^|#)\d/g, (i) => `${swapped[1 - swapped.indexOf(Number(i))] ?? i}`);
   for (const [i, moves] of solution.entries()) {
     for (const move of moves.map(mapped)) {
       if (STOP.test(move) && steps[i] === 'failover')
-        await you.see('the sentinels are ready', (now) => isReached('monitor', now));
+        await you.see('the sentinels are ready', (now) => isStepReached('monitor', now));
       // News takes a while to reach all nodes of a cluster, and a student would try again.
       const isAwaited = (reply: string): boolean =>
         /Unknown node|only replicate a|CLUSTERDOWN|busy/.test(reply);
@@ -204,7 +212,7 @@ export function testAttempts(shape: Shape, quick: number, forRelease: readonly n
       const [me, you] = [await Student.begin(shape), await Student.begin(shape)];
       let solution: string[][] = [];
       try {
-        await new Attempt(me, (among) => existing(pickOne(among, random()))).run();
+        await new Attempt(me, (among) => requireExisting(pickOne(among, random()))).run();
         solution = await me.solution();
         await replay(you, solution, masterOf(me));
       } catch (cause) {

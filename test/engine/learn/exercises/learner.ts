@@ -1,23 +1,23 @@
 import { expect, onTestFinished } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
-import { existing } from '../../../../src/core/model/failure';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { requireExisting } from '../../../../src/core/model/failure';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render } from '../../../../src/core/model/text';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { filledIn, nodesFor } from '../../../../src/learn/exercises/runner/plan-nodes';
-import { lookAtStep } from '../../../../src/learn/exercises/runner/runner';
+import { fillPlaceholders, requirePlanNodes } from '../../../../src/learn/exercises/runner/plan-nodes';
+import { checkOpenStep } from '../../../../src/learn/exercises/runner/runner';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { nextPorts } from '../../../lab/port-blocks';
 import { uniqueName } from '../../../lab/run-record';
 import { PATIENCE, Typist } from '../console/typist';
 
 export function openWindow(): ClosableApplication {
-  const app = applicationOn(new Fixture().monitor, 'a window', '1.0.0');
+  const app = createEngineApplication(new Fixture().monitor, 'a window', '1.0.0');
   onTestFinished(() => app.close());
   return app;
 }
@@ -30,16 +30,16 @@ export async function freeSpec(app: ClosableApplication, plan: ExercisePlan, ima
 /** Someone who does an exercise in the console. Nodes and placeholders are those of its file. */
 export async function learnerOf(plan: ExercisePlan | undefined) {
   const app = openWindow();
-  const id = await startExercise(app, await freeSpec(app, existing(plan)), work(), plan);
+  const id = await startExercise(app, await freeSpec(app, requireExisting(plan)), work(), plan);
   const typist = new Typist(app, id);
   typist.agrees = true;
   onTestFinished(async () => {
     typist.session.close();
     await removeByLabel(await app.monitor.connect(), id);
   });
-  const topology = () => existing(app.monitor.store.get(id));
+  const topology = () => requireExisting(app.monitor.store.get(id));
   const look = async () => {
-    const missing = await lookAtStep(app, id, NEVER);
+    const missing = await checkOpenStep(app, id, NEVER_ABORTED);
     return missing ? render(missing) : `${topology().exercise?.done} done`;
   };
   return {
@@ -51,17 +51,17 @@ export async function learnerOf(plan: ExercisePlan | undefined) {
     /** Waits until the panel says this, or `N done`. */
     reads: (words: string) => expect.poll(look, { ...PATIENCE, interval: 300 }).toContain(words),
     start: (on: string) =>
-      actOnNodes(
+      runNodeAction(
         app,
         'start',
-        nodesFor(on, topology()).map((node) => ({ node, topology: topology() })),
+        requirePlanNodes(on, topology()).map((node) => ({ node, topology: topology() })),
         work(),
       ),
     async type(on: string, line: string): Promise<string> {
       const replies = [];
-      for (const node of nodesFor(on, await app.monitor.query(id))) {
+      for (const node of requirePlanNodes(on, await app.monitor.query(id))) {
         const index = typist.nodes.findIndex((one) => one.id === node.id);
-        replies.push(...(await typist.type(index, filledIn(line, topology()))).reply);
+        replies.push(...(await typist.type(index, fillPlaceholders(line, topology()))).reply);
       }
       return replies.join('\n');
     },

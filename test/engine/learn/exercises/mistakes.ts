@@ -1,10 +1,10 @@
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
-import { slotsInBoth } from '../../../../src/core/model/slot-ranges';
+import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
+import { intersectSlots } from '../../../../src/core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
-import { observedRole, viewsOf } from '../../../../src/core/model/topology';
-import { isReached } from '../../../../src/learn/exercises/goals/progress';
+import { observedRole, sentinelViewsOf } from '../../../../src/core/model/topology';
+import { isStepReached } from '../../../../src/learn/exercises/goals/progress';
 import { allotSlots } from '../../../../src/topologies/create/cluster-config';
 
 /** Chooses at random. */
@@ -24,9 +24,9 @@ const withRole = (now: TopologySnapshot, role: string): number[] =>
   where(now, (node) => observedRole(node) === role);
 
 const during =
-  (steps: readonly StepId[], mistake: Mistake): Mistake =>
+  (steps: readonly BuiltInStepId[], mistake: Mistake): Mistake =>
   (now, pick) =>
-    steps.some((step) => step === currentStep(now)) ? mistake(now, pick) : [];
+    steps.some((step) => step === currentBuiltInStep(now)) ? mistake(now, pick) : [];
 
 /** A node's address with a wrong port. 127.0.0.1 would not be wrong on the built-in engine. */
 const wrongAddress = ({ nodes }: TopologySnapshot, pick: Pick): string =>
@@ -58,9 +58,9 @@ const LINKS: readonly Mistake[] = [
 const unwatched =
   (mistake: Mistake): Mistake =>
   (now, pick) =>
-    now.nodes.flatMap(viewsOf).length === 0 ? mistake(now, pick) : [];
+    now.nodes.flatMap(sentinelViewsOf).length === 0 ? mistake(now, pick) : [];
 
-const BEFORE_FAILOVER: readonly StepId[] = ['replicas', 'monitor', 'timeouts', 'failover'];
+const BEFORE_FAILOVER: readonly BuiltInStepId[] = ['replicas', 'monitor', 'timeouts', 'failover'];
 
 const monitor = (now: TopologySnapshot, pick: Pick): string =>
   `sentinel monitor ${pick([
@@ -83,14 +83,14 @@ const OF_SENTINELS: readonly Mistake[] = [
   during([...BEFORE_FAILOVER, 'writeAgain'], (_, pick) => [`${pick(SENTINELS)} sentinel remove mymaster`]),
   during(['replicas'], (_, pick) => [`${pick(SENTINELS)} replicaof #${pick(DATA)}`]),
   during(['failover'], (now, pick) =>
-    isReached('monitor', now) ? [`${pick(withRole(now, 'replica'))} ${pick(['stop', 'shutdown'])}`] : [],
+    isStepReached('monitor', now) ? [`${pick(withRole(now, 'replica'))} ${pick(['stop', 'shutdown'])}`] : [],
   ),
 ];
 
 /** Of two nodes that claim the same slots, chance decides which becomes the other's replica. So these are free. */
 const assign: Mistake = (now, pick) => {
   const free = [...allotSlots(3), [0, 16_383] as const].filter(
-    (range) => slotsInBoth(now.nodes.flatMap(ownSlots), [range]).length === 0,
+    (range) => intersectSlots(now.nodes.flatMap(ownSlots), [range]).length === 0,
   );
   if (free.length === 0) return [];
   const [node, range] = [pick(ALL), pick(free).join(' ')];

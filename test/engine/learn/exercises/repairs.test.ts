@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { answerQuestion } from '../../../../src/learn/exercises/runner/runner';
 import { learnerOf } from './learner';
@@ -13,7 +13,7 @@ test('a replica that cannot log in: its master may change instead, but the keys 
   await me.reads('keys are missing');
   await me.type('master', 'SET order:2 paid');
   await me.reads('1 done');
-  expect(existing(me.topology().exercise).notes?.some(({ kind }) => kind === 'help')).toBe(false);
+  expect(requireExisting(me.topology().exercise).notes?.some(({ kind }) => kind === 'help')).toBe(false);
 });
 
 test('sentinels that cannot fail over: starting the master is no cure, and neither is one sentinel', async () => {

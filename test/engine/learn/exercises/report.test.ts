@@ -1,23 +1,23 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
+import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
-import { keysOf, observedRole } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { keyCountOf, observedRole } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
-import { htmlText } from '../../../../src/learn/report/exercise-html';
+import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import type { ExerciseReport } from '../../../../src/learn/report/exercise-report';
-import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import type { NodeActionName } from '../../../../src/topologies/start-stop/node-actions';
-import { proposeActionOn } from '../../../../src/topologies/start-stop/propose-node-action';
+import { proposeActionOnNodes } from '../../../../src/topologies/start-stop/propose-node-action';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
 import { nextPorts } from '../../../lab/port-blocks';
 import { expectEvidence, inChinese } from '../../../lab/report-evidence';
@@ -31,7 +31,7 @@ const learners: Typist[] = [];
 
 function openWindow(): void {
   fixture = new Fixture();
-  app = applicationOn(fixture.monitor, 'a window', '0');
+  app = createEngineApplication(fixture.monitor, 'a window', '0');
 }
 
 beforeEach(openWindow);
@@ -57,13 +57,13 @@ async function send(nodes: readonly number[], ...lines: string[]): Promise<void>
 }
 
 async function press(action: NodeActionName, index: number): Promise<void> {
-  await (await proposeActionOn(app, action, [{ node: me.node(index), topology: fixture.get(me.id) }])).run(
-    work(),
-  );
+  await (
+    await proposeActionOnNodes(app, action, [{ node: me.node(index), topology: fixture.get(me.id) }])
+  ).run(work());
 }
 
-const reach = (step: StepId | undefined): Promise<boolean> =>
-  fixture.see(me.id, step ?? 'the end', 90_000, (now) => currentStep(now) === step);
+const reach = (step: BuiltInStepId | undefined): Promise<boolean> =>
+  fixture.see(me.id, step ?? 'the end', 90_000, (now) => currentBuiltInStep(now) === step);
 
 const inEnglish = (words: Text): string => render(words);
 
@@ -71,7 +71,7 @@ async function reportInNewWindow(): Promise<ExerciseReport> {
   await app.close();
   openWindow();
   for (const { id } of learners) await pollTopology(fixture.monitor, id);
-  const own = (await exercisesOn(app)).filter(({ topology }) =>
+  const own = (await listExerciseAttempts(app)).filter(({ topology }) =>
     learners.some(({ id }) => id === topology.id),
   );
   return reportExercises(app, own, work());
@@ -114,21 +114,21 @@ test('after quick commands and a reload, the report has all evidence, and no key
 
   const document = await reportInNewWindow();
   mkdirSync('test-results', { recursive: true });
-  writeFileSync('test-results/exercise-report.html', htmlText(document, inChinese, 'zh-cn'));
-  writeFileSync('test-results/exercise-report.md', markdownText(document, inChinese));
+  writeFileSync('test-results/exercise-report.html', renderReportHtml(document, inChinese, 'zh-cn'));
+  writeFileSync('test-results/exercise-report.md', renderMarkdown(document, inChinese));
   for (const say of [inEnglish, inChinese]) {
-    expectEvidence(markdownText(document, say));
-    expectEvidence(htmlText(document, say, 'en'));
+    expectEvidence(renderMarkdown(document, say));
+    expectEvidence(renderReportHtml(document, say, 'en'));
   }
-  const report = markdownText(document, inEnglish);
+  const report = renderMarkdown(document, inEnglish);
   expect(report).toContain('sentinel failover-timeout mymaster 9000');
   expect(report).not.toContain('No command was recorded');
-  expect(learners.map(({ id }) => fixture.get(id).nodes.map(keysOf).join(''))).toEqual([
+  expect(learners.map(({ id }) => fixture.get(id).nodes.map(keyCountOf).join(''))).toEqual([
     '111',
     '111000',
     '000000',
   ]);
-  expect(currentStep(fixture.get(me.id))).toBe('spread');
+  expect(currentBuiltInStep(fixture.get(me.id))).toBe('spread');
 });
 
 test('evidence outlasts its state, a refusal is no mistake, and what was typed stays text', async () => {
@@ -142,10 +142,10 @@ test('evidence outlasts its state, a refusal is no mistake, and what was typed s
   await send([2], 'replicaof no one');
   for (const action of ['kill', 'start'] as const) await press(action, 2);
   const document = await reportInNewWindow();
-  const html = htmlText(document, inEnglish, 'en');
+  const html = renderReportHtml(document, inEnglish, 'en');
   expectEvidence(html, ['replication']);
   expect(html).not.toMatch(/<script>|<i>|&amp;|Attempts that/);
-  const report = markdownText(document, inEnglish);
+  const report = renderMarkdown(document, inEnglish);
   expect(report).toMatch(/docker pause.*docker unpause.*docker kill.*set a 1\n.*READONLY.*Verified/s);
   // The second kill came after the last step.
   expect(report.match(/docker kill/g)).toHaveLength(1);
@@ -157,7 +157,7 @@ test('a writable replica gets no key, and its refusal is said to be missing', {
   await begin('replication');
   await send([1], 'config set replica-read-only no');
   await send([1, 2], `replicaof ${me.address(0)}`);
-  expect(markdownText(await reportInNewWindow(), inEnglish)).toMatch(
+  expect(renderMarkdown(await reportInNewWindow(), inEnglish)).toMatch(
     /Not collected.*- Replicas refuse writes/s,
   );
   expect(await fixture.run(me.node(1), 'DBSIZE')).toBe(0);
@@ -173,7 +173,7 @@ test('the password in a sentinel’s file is not collected', { tags: ['release']
   );
   const all = JSON.stringify([
     await reportInNewWindow(),
-    await transcriptOf(app.monitor, me.id).ofExercise(),
+    await transcriptOf(app.monitor, me.id).readExerciseEntries(),
   ]);
   expect(all).toContain('sentinel down-after-milliseconds mymaster 5000');
   expect(all).not.toContain('hunter22');

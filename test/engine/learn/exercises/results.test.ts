@@ -2,31 +2,31 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { createVolume, listVolumesWith } from '../../../../src/core/docker/volumes/volumes';
-import { markdownText } from '../../../../src/core/document';
+import { createVolume, listVolumesWithLabel } from '../../../../src/core/docker/volumes/volumes';
+import { renderMarkdown } from '../../../../src/core/document';
 import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { endExercise } from '../../../../src/learn/exercises/exercise';
-import { planOf } from '../../../../src/learn/exercises/plan-of';
+import { exercisePlanOf } from '../../../../src/learn/exercises/plan-of';
 import {
-  exercisesOn,
   isSameExercise,
-  keepResult,
-  listResults,
+  listExerciseAttempts,
+  listExerciseResults,
+  storeExerciseResult,
 } from '../../../../src/learn/exercises/results';
 import {
   answerQuestion,
   askForHelp,
-  awaitStep,
   doExerciseStep,
   runStepActions,
+  waitForStep,
 } from '../../../../src/learn/exercises/runner/runner';
-import { htmlText } from '../../../../src/learn/report/exercise-html';
+import { renderReportHtml } from '../../../../src/learn/report/exercise-html';
 import { reportExercises } from '../../../../src/learn/report/report-exercises';
-import { proposeRemoval } from '../../../../src/topologies/create/propose-creation';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { proposeTopologyRemoval } from '../../../../src/topologies/create/propose-creation';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { work } from '../../../fixtures/fixture';
 import { removeResults, resultVolumes } from '../../../fixtures/kept-results';
 import { inChinese } from '../../../lab/report-evidence';
@@ -37,7 +37,7 @@ type Learner = Awaited<ReturnType<typeof learnerOf>>;
 
 /** Tests beside this one have the original. */
 const copyOf = (plan: ExercisePlan | undefined): ExercisePlan => ({
-  ...existing(plan),
+  ...requireExisting(plan),
   title: uniqueName('t-copy'),
 });
 
@@ -48,19 +48,22 @@ async function begin(plan: ExercisePlan): Promise<Learner & { readonly name: str
   return { ...me, name };
 }
 
-const remove = ({ app, topology }: Learner): Promise<void> => proposeRemoval(app, topology()).run(work());
+const remove = ({ app, topology }: Learner): Promise<void> =>
+  proposeTopologyRemoval(app, topology()).run(work());
 
 async function inNewWindow(...plans: ExercisePlan[]) {
   const app = openWindow();
   const isOurs = (plan: ExercisePlan): boolean => plans.some((one) => isSameExercise(one, plan));
-  const exercises = (await exercisesOn(app)).filter(({ progress }) => isOurs(planOf(progress)));
+  const exercises = (await listExerciseAttempts(app)).filter(({ progress }) =>
+    isOurs(exercisePlanOf(progress)),
+  );
   const report = await reportExercises(app, exercises, work(), '张三');
-  const results = (await listResults(app)).filter(({ plan }) => isOurs(plan));
+  const results = (await listExerciseResults(app)).filter(({ plan }) => isOurs(plan));
   return {
     app,
     report,
     results,
-    words: markdownText(report, (words) => render(words)),
+    words: renderMarkdown(report, (words) => render(words)),
     data: report.data.exercises,
   };
 }
@@ -81,7 +84,7 @@ test('the furthest attempt outlives its topology, and every attempt is counted',
     await me.reads(`${index + 1} done`);
   };
   const first = await begin(plan);
-  await keepResult(first.app, first.id);
+  await storeExerciseResult(first.app, first.id);
   await first.type('master', 'SET mine 1');
   await askForHelp(first.app, first.id, 0, 'hint');
   await answer(first, 0, 1);
@@ -103,11 +106,11 @@ test('the furthest attempt outlives its topology, and every attempt is counted',
   const later = `${third.name}-of-a-later-format`;
   await createVolume(engine, { name: later, labels: { [LABEL.result]: 'unknown' } });
   await answer(third, 0, 2);
-  await Promise.all([keepResult(third.app, third.id), keepResult(third.app, third.id)]);
+  await Promise.all([storeExerciseResult(third.app, third.id), storeExerciseResult(third.app, third.id)]);
   await remove(third);
   expect((await inNewWindow(plan)).data).toMatchObject([{ origin: third.id, attempts: 3, help: [] }]);
   expect(await resultVolumes(engine, first.name)).toEqual([]);
-  const volumes = (await listVolumesWith(engine, LABEL.result)).filter(({ name }) =>
+  const volumes = (await listVolumesWithLabel(engine, LABEL.result)).filter(({ name }) =>
     name.startsWith(third.name),
   );
   expect(volumes.map(({ name }) => name === later).sort()).toEqual([false, true]);
@@ -124,7 +127,7 @@ test('an exercise is kept, and can be removed, if its commands would not fit bes
   const plan = copyOf({ title: '', topology: { shape: 'replication', replicas: 0 }, steps });
   const me = await begin(plan);
   await runStepActions(me.app, me.id, 0, work());
-  await awaitStep(me.app, me.id, 0, work());
+  await waitForStep(me.app, me.id, 0, work());
   await remove(me);
   expect((await inNewWindow(plan)).data).toMatchObject([{ done: 1 }]);
 });
@@ -134,9 +137,9 @@ test('a wiring exercise reads the same once it is kept, also with stopped nodes'
   const me = await begin(plan);
   for (const _ of plan.steps) await doExerciseStep(me.app, me.topology(), work());
   await me.app.sessions.main.flush();
-  await keepResult(me.app, me.id);
+  await storeExerciseResult(me.app, me.id);
   const topology = me.topology();
-  await actOnNodes(
+  await runNodeAction(
     me.app,
     'stop',
     topology.nodes.map((node) => ({ node, topology })),
@@ -155,7 +158,7 @@ test('an experiment and a repair are in one report, without the password or the 
   for (const index of [0, 1]) {
     if (plans[0].steps[index]?.question) await answerQuestion(experiment.app, experiment.id, index, 1);
     await runStepActions(experiment.app, experiment.id, index, work());
-    await awaitStep(experiment.app, experiment.id, index, work());
+    await waitForStep(experiment.app, experiment.id, index, work());
   }
   await remove(experiment);
   const me = await begin(plans[1]);
@@ -164,8 +167,8 @@ test('an experiment and a repair are in one report, without the password or the 
   expect(open.words).toContain('master_link_status:down');
   expect(open.words).not.toMatch(/password|masterauth|No finding/i);
   await askForHelp(me.app, me.id, 0, 'findings');
-  const login = await me.app.monitor.targetTo(existing(me.topology().nodes[0]).id)?.login?.();
-  const password = existing(login?.password);
+  const login = await me.app.monitor.targetTo(requireExisting(me.topology().nodes[0]).id)?.login?.();
+  const password = requireExisting(login?.password);
   await me.type('replica2', `CONFIG SET masterauth ${password}`);
   await me.reads('1 done');
   await answerQuestion(me.app, me.id, 1, 2);
@@ -175,7 +178,7 @@ test('an experiment and a repair are in one report, without the password or the 
   expect(words).toMatch(
     /The right answer.*sync_partial_ok.*Help used: Show Findings.*✓ 2\. The replica sent/s,
   );
-  expect(JSON.stringify(await exercisesOn(app))).not.toContain(password);
+  expect(JSON.stringify(await listExerciseAttempts(app))).not.toContain(password);
   mkdirSync('test-results', { recursive: true });
-  writeFileSync('test-results/course-report.html', htmlText(report, inChinese, 'zh-cn'));
+  writeFileSync('test-results/course-report.html', renderReportHtml(report, inChinese, 'zh-cn'));
 });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { ExercisePlan } from '../../../../src/core/model/exercise-plan';
 import { notesOf } from '../../../../src/core/model/exercise-progress';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { startExercise } from '../../../../src/learn/exercises/exercise';
-import { evidenceOf } from '../../../../src/learn/exercises/plan-of';
+import { stepRepliesOf } from '../../../../src/learn/exercises/plan-of';
 import {
   answerQuestion,
   askForHelp,
@@ -57,10 +57,10 @@ test('a step needs its answer, its actions and its checks, and another window go
 
   const other = openWindow();
   const topology = await other.monitor.query(me.id, { relist: true });
-  const progress = existing(topology.exercise);
+  const progress = requireExisting(topology.exercise);
   expect(progress.done).toBe(1);
   expect(notesOf(progress, 'answer').map(({ choice }) => choice)).toEqual([2]);
-  expect(evidenceOf(progress, 0).map(({ line, reply }) => `${line} ${reply}`)).toEqual([
+  expect(stepRepliesOf(progress, 0).map(({ line, reply }) => `${line} ${reply}`)).toEqual([
     'ECHO ••• "•••"',
     'INCR n (integer) 1',
     'GET n "1"',

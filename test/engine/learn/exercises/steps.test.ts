@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { currentStep, STEPS } from '../../../../src/core/model/exercise-steps';
-import { seriousIn } from '../../../../src/core/model/health/topology-health';
+import { BUILT_IN_STEPS, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
+import { seriousFindings } from '../../../../src/core/model/health/topology-health';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
@@ -12,14 +12,14 @@ import { masterOf, observedRole } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { endExercise, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
-import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { cli } from '../../../fixtures/command-line';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
@@ -34,7 +34,7 @@ let id: string;
 
 function openWindow(): void {
   fixture = new Fixture();
-  app = applicationOn(fixture.monitor, 'a window', '1.0.0');
+  app = createEngineApplication(fixture.monitor, 'a window', '1.0.0');
 }
 
 async function reopenWindow(): Promise<void> {
@@ -67,7 +67,7 @@ const doStep = (acceptLoss = false): Promise<void> =>
 async function verdict(): Promise<string[]> {
   await pollTopology(fixture.monitor, id);
   const { health, findings } = await diagnoseTopology(app, id);
-  return [health.level, ...seriousIn(findings).map(({ what }) => render(what))];
+  return [health.level, ...seriousFindings(findings).map(({ what }) => render(what))];
 }
 
 testRows<[Shape, string]>([
@@ -81,8 +81,8 @@ testRows<[Shape, string]>([
   async (shape, image) => {
     await ensureImages([image], () => {});
     await begin(shape, image);
-    for (const step of STEPS[shape]) {
-      expect(currentStep(fixture.get(id))).toBe(step);
+    for (const step of BUILT_IN_STEPS[shape]) {
+      expect(currentBuiltInStep(fixture.get(id))).toBe(step);
       // The stopped master is worth a warning.
       await expect.poll(verdict, { message: step }).toEqual([step === 'rejoin' ? 'warning' : 'pending']);
       await doStep();
@@ -102,8 +102,8 @@ test('the docker run lines of a report start cluster nodes that protect their bu
   await ensureImages(['redis:8.12'], () => {});
   await begin('cluster', 'redis:8.12');
   const { name } = fixture.get(id);
-  const own = (await exercisesOn(app)).filter(({ topology }) => topology.id === id);
-  const report = markdownText(await reportExercises(app, own, work()), (words) => render(words));
+  const own = (await listExerciseAttempts(app)).filter(({ topology }) => topology.id === id);
+  const report = renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
   await removeByLabel(await fixture.engine(), id);
   const [network = '', first = ''] = report.match(/docker (network create|run) .*/g) ?? [];
   const container = /--name (\S+)/.exec(first)?.[1] ?? '';
@@ -133,7 +133,7 @@ test('Do It for Me keeps the learner’s master, and asks before it discards key
   await begin('replication');
   await type(0, 'SET mine 1');
   await type(1, `REPLICAOF ${address(2)}`);
-  await fixture.see(id, 'the first tick', 20_000, (now) => currentStep(now) === 'secondReplica');
+  await fixture.see(id, 'the first tick', 20_000, (now) => currentBuiltInStep(now) === 'secondReplica');
   await expect(doStep()).rejects.toThrow(LossRefused);
   expect(await type(0, 'GET mine')).toBe('1');
   await doStep(true);
@@ -147,14 +147,14 @@ test('an exercise can be finished after a restart has undone its first steps', {
   await doStep();
   await doStep();
   const topology = fixture.get(id);
-  await actOnNodes(
+  await runNodeAction(
     app,
     'stop',
     topology.nodes.map((node) => ({ node, topology })),
     work(),
   );
   await reopenWindow();
-  expect(currentStep(fixture.get(id))).toBe('write');
+  expect(currentBuiltInStep(fixture.get(id))).toBe('write');
   await doStep();
   expect(await type(2, 'GET greeting')).toBe('hello');
 });
@@ -164,7 +164,7 @@ test('a loopback address is explained, and its repair ticks the step', { tags: [
   await type(1, `REPLICAOF 127.0.0.1 ${at(0).port}`);
   expect(await verdict()).toEqual(['error', expect.stringContaining('replicates from the loopback address')]);
   expect((await repairTopology(app, id, {}, work())).resolved).toBe(true);
-  expect(currentStep(fixture.get(id))).toBe('secondReplica');
+  expect(currentBuiltInStep(fixture.get(id))).toBe('secondReplica');
 });
 
 test('Do It for Me corrects a mistyped name, a wrong master and an impossible quorum', {
@@ -180,7 +180,7 @@ test('Do It for Me corrects a mistyped name, a wrong master and an impossible qu
   await type(4, `SENTINEL MONITOR mymaster ${address(1)} 2`);
   await type(5, `SENTINEL MONITOR mymaster ${address(0)} 5`);
   await doStep();
-  expect(currentStep(fixture.get(id))).toBe('timeouts');
+  expect(currentBuiltInStep(fixture.get(id))).toBe('timeouts');
   expect(await verdict()).toEqual(['pending']);
 });
 
@@ -208,7 +208,7 @@ test('after REPLICAOF NO ONE on the only replica, the finding has the command, a
   await type(1, 'REPLICAOF NO ONE');
   await pollTopology(fixture.monitor, id);
   const { findings } = await diagnoseTopology(app, id);
-  expect(seriousIn(findings).map(({ why }) => render(why))).toEqual([
+  expect(seriousFindings(findings).map(({ why }) => render(why))).toEqual([
     expect.stringContaining(`“REPLICAOF ${address(0)}” on ${at(1).name}`),
   ]);
   expect((await repairTopology(app, id, {}, work())).resolved).toBe(true);

@@ -1,22 +1,22 @@
 import { onTestFinished } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { STEPS } from '../../../../src/core/model/exercise-steps';
-import { existing } from '../../../../src/core/model/failure';
+import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
-import { applicationOn } from '../../../../src/features';
-import { addressWords } from '../../../../src/learn/console/addresses';
+import { createEngineApplication } from '../../../../src/features';
+import { addressArgsOf } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { layoutOf } from '../../../../src/learn/exercises/goals/layout';
+import { nodeLayoutsOf } from '../../../../src/learn/exercises/goals/layout';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { transcriptOf } from '../../../../src/learn/exercises/transcript';
-import { layoutsOf } from '../../../../src/learn/report/exercise-result';
-import { byStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
+import { allLayoutsOf } from '../../../../src/learn/report/exercise-result';
+import { groupCommandsByStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
 import { serverImage } from '../../../lab/chosen-image';
 import { nextPorts } from '../../../lab/port-blocks';
@@ -33,7 +33,7 @@ interface Window {
 
 function openWindow(): Window {
   const fixture = new Fixture();
-  return { fixture, app: applicationOn(fixture.monitor, 'a window', '0') };
+  return { fixture, app: createEngineApplication(fixture.monitor, 'a window', '0') };
 }
 
 /**
@@ -54,7 +54,7 @@ export class Student {
     private readonly id: string,
   ) {
     this.typist = this.sitDown();
-    for (const [i, node] of this.now.nodes.entries()) this.signs.set(`#${i}`, addressWords(node));
+    for (const [i, node] of this.now.nodes.entries()) this.signs.set(`#${i}`, addressArgsOf(node));
   }
 
   static async begin(shape: Shape): Promise<Student> {
@@ -70,7 +70,7 @@ export class Student {
       await removeByLabel(engine, me.id);
     });
     for (const i of shape === 'cluster' ? me.now.nodes.keys() : [])
-      me.signs.set(`@${i}`, await me.see('an id', ({ nodes }) => selfPeer(existing(nodes[i]))?.id));
+      me.signs.set(`@${i}`, await me.see('an id', ({ nodes }) => selfPeer(requireExisting(nodes[i]))?.id));
     return me;
   }
 
@@ -80,11 +80,11 @@ export class Student {
 
   /** How many steps are ticked. */
   get done(): number {
-    return existing(this.now.exercise).done;
+    return requireExisting(this.now.exercise).done;
   }
 
   async look(): Promise<TopologySnapshot> {
-    return existing(await this.window.fixture.monitor.askAll(this.id));
+    return requireExisting(await this.window.fixture.monitor.queryNodes(this.id));
   }
 
   see<T>(what: string, look: (now: TopologySnapshot) => T | undefined | false): Promise<T> {
@@ -110,11 +110,11 @@ export class Student {
     let entry: Awaited<ReturnType<Typist['type']>> | undefined;
     if (line === 'start' || line === 'stop') {
       const chosen = { node: this.typist.node(index), topology: this.now };
-      await actOnNodes(this.window.app, line, [chosen], work());
+      await runNodeAction(this.window.app, line, [chosen], work());
     } else
       entry = await this.typist.type(
         index,
-        line.replace(/[#@]\d/g, (sign) => existing(this.signs.get(sign))),
+        line.replace(/[#@]\d/g, (sign) => requireExisting(this.signs.get(sign))),
       );
     if (entry?.state !== 'failed') this.accepted.push(move);
     this.diary.push([begun, ...(entry?.reply ?? []), entry?.says].filter(Boolean).join(' | '));
@@ -134,16 +134,18 @@ export class Student {
 
   /** What the report shows under each step as having worked. */
   async solution(): Promise<string[][]> {
-    const entries = await transcriptOf(this.window.app.monitor, this.id).ofExercise();
-    return byStep(entries, STEPS[this.now.shape], layoutsOf(layoutOf(this.now), entries)).map((step, i) =>
-      solutionOf(step, i < this.done).map(({ node, line }) => this.moveOf(node, line)),
-    );
+    const entries = await transcriptOf(this.window.app.monitor, this.id).readExerciseEntries();
+    return groupCommandsByStep(
+      entries,
+      BUILT_IN_STEPS[this.now.shape],
+      allLayoutsOf(nodeLayoutsOf(this.now), entries),
+    ).map((step, i) => solutionOf(step, i < this.done).map(({ node, line }) => this.moveOf(node, line)));
   }
 
   private sitDown(): Typist {
     const typist = new Typist(this.window.app, this.id);
     typist.agrees = true;
-    this.window.fixture.monitor.attention('test', this.id);
+    this.window.fixture.monitor.setViewing('test', this.id);
     return typist;
   }
 

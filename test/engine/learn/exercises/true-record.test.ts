@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { keysOf } from '../../../../src/core/model/topology';
-import { shortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { keyCountOf } from '../../../../src/core/model/topology';
+import { findShortcomings } from '../../../../src/learn/exercises/goals/progress';
 import { Student } from './student';
 
 async function make(me: Student, ...moves: string[]): Promise<void> {
@@ -10,7 +10,7 @@ async function make(me: Student, ...moves: string[]): Promise<void> {
 
 async function isAskedToWrite(me: Student): Promise<void> {
   const said = async (): Promise<string[]> =>
-    shortcomings('write', await me.look()).map(({ what }) => render(what));
+    findShortcomings('write', await me.look()).map(({ what }) => render(what));
   await expect.poll(said, { timeout: 40_000 }).toEqual([expect.stringContaining('its keys may be copies')]);
 }
 
@@ -19,7 +19,7 @@ test('a copied key ticks no step, and each command of a muddled attempt stands u
   await make(me, '0 replicaof #0', '1 replicaof #0', '0 replicaof no one', '2 set mine 1');
   await me.reach(1);
   await me.make('0 replicaof #2');
-  await me.see('the copy', ({ nodes }) => nodes.map(keysOf)[0] === 1);
+  await me.see('the copy', ({ nodes }) => nodes.map(keyCountOf)[0] === 1);
   await make(me, '0 replicaof no one', '2 replicaof #0');
   await me.reach(2);
   await isAskedToWrite(me);
@@ -35,7 +35,7 @@ test('a copied key ticks no step, and each command of a muddled attempt stands u
 test('a new window knows which keys were copied, when the server no longer shows it', async () => {
   const me = await Student.begin('replication');
   await make(me, '2 set mine 1', '0 replicaof #2');
-  await me.see('the copy', ({ nodes }) => nodes.map(keysOf)[0] === 1);
+  await me.see('the copy', ({ nodes }) => nodes.map(keyCountOf)[0] === 1);
   // A master forgets its former history with its backlog.
   await make(me, '0 replicaof no one', '0 config set repl-backlog-ttl 1');
   await me.see(

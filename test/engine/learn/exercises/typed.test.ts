@@ -3,18 +3,18 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
+import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { endExercise, exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { shortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { findShortcomings } from '../../../../src/learn/exercises/goals/progress';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
-import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, pollTopology, work } from '../../../fixtures/fixture';
@@ -29,7 +29,7 @@ let me: Typist;
 
 function openWindow(): void {
   fixture = new Fixture();
-  app = applicationOn(fixture.monitor, 'a window', '0');
+  app = createEngineApplication(fixture.monitor, 'a window', '0');
 }
 
 async function begin(shape: Shape, image = 'redis:8.0'): Promise<void> {
@@ -47,16 +47,16 @@ afterEach(async () => {
   await app.close();
 });
 
-const reach = (step: StepId): Promise<boolean> =>
-  fixture.see(me.id, step, 60_000, (now) => currentStep(now) === step);
+const reach = (step: BuiltInStepId): Promise<boolean> =>
+  fixture.see(me.id, step, 60_000, (now) => currentBuiltInStep(now) === step);
 const doStep = (): Promise<void> => doExerciseStep(app, fixture.get(me.id), work());
 
 async function reportInNewWindow(): Promise<string> {
   await app.close();
   openWindow();
   await pollTopology(fixture.monitor, me.id);
-  const own = (await exercisesOn(app)).filter(({ topology }) => topology.id === me.id);
-  return markdownText(await reportExercises(app, own, work()), (words) => render(words));
+  const own = (await listExerciseAttempts(app)).filter(({ topology }) => topology.id === me.id);
+  return renderMarkdown(await reportExercises(app, own, work()), (words) => render(words));
 }
 
 testRows([['redis:8.0'], forRelease(['valkey/valkey:9.1'])])(
@@ -113,8 +113,10 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
   timeout: 240_000,
 }, async () => {
   await begin('sentinel');
-  const toChange = (step: StepId): string[] =>
-    shortcomings(step, fixture.get(me.id)).flatMap(({ what }) => render(what).match(/sentinel-\d/g) ?? []);
+  const toChange = (step: BuiltInStepId): string[] =>
+    findShortcomings(step, fixture.get(me.id)).flatMap(
+      ({ what }) => render(what).match(/sentinel-\d/g) ?? [],
+    );
   await me.followAdvice(1, `slaveof ${me.node(0).container?.ip} 1`, 'Despite the OK');
   await me.followAdvice(2, `slaveof ${me.address(1)}`, 'itself a replica');
   await reach('monitor');
@@ -155,7 +157,7 @@ test('the Sentinel exercise names only culprits, and its report outlasts the win
 
 test('two windows that type at once lose no command', async () => {
   await begin('replication');
-  const other = applicationOn(new Fixture().monitor, 'another window', '0');
+  const other = createEngineApplication(new Fixture().monitor, 'another window', '0');
   await pollTopology(other.monitor, me.id);
   const you = new Typist(other, me.id);
   for (let i = 0; i < 10; i++) await Promise.all([me, you].map((one) => one.type(0, `ECHO ${i}`)));
@@ -172,7 +174,7 @@ test.for(['sentinel', 'cluster'] as const)(
     const shell = async (line: string): Promise<string> => (await promisify(exec)(line)).stdout;
     const { name, nodes } = fixture.get(me.id);
     const lines = (await reportInNewWindow()).match(/docker (network|run) .*/g) ?? [];
-    const names = nodes.map((node) => containerOf(node).name);
+    const names = nodes.map((node) => requireContainer(node).name);
     await removeByLabel(await fixture.engine(), me.id);
     try {
       for (const line of lines) await shell(line);

@@ -1,25 +1,25 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
-import { seriousIn } from '../../../../src/core/model/health/topology-health';
+import { type BuiltInStepId, currentBuiltInStep } from '../../../../src/core/model/exercise-steps';
+import { seriousFindings } from '../../../../src/core/model/health/topology-health';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { sentinelsMaster, votingMasters } from '../../../../src/core/model/topology';
+import { masterChosenBySentinels, votingMasters } from '../../../../src/core/model/topology';
 import { writeExercise } from '../../../../src/core/monitor/listing/exercise-records';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { exerciseSpec, startExercise } from '../../../../src/learn/exercises/exercise';
-import { awaitsDiagnosis, shortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { awaitsDiagnosis, findShortcomings } from '../../../../src/learn/exercises/goals/progress';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
 import { doExerciseStep } from '../../../../src/learn/exercises/runner/runner';
-import { exercisesOn, reportExercises } from '../../../../src/learn/report/report-exercises';
+import { listExerciseAttempts, reportExercises } from '../../../../src/learn/report/report-exercises';
 import { choosePorts } from '../../../../src/topologies/create/choose-ports';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
 import { nextPorts } from '../../../lab/port-blocks';
 import { uniqueName } from '../../../lab/run-record';
@@ -29,7 +29,7 @@ const PATIENCE = { timeout: 40_000, interval: 250 };
 /** Someone who gets every step wrong at first. Nodes are given by their position. */
 class Learner {
   private readonly fixture = new Fixture();
-  private readonly app: ClosableApplication = applicationOn(this.fixture.monitor, 'a window', '0');
+  private readonly app: ClosableApplication = createEngineApplication(this.fixture.monitor, 'a window', '0');
   private id = '';
 
   static async begin(shape: Shape): Promise<Learner> {
@@ -56,7 +56,7 @@ class Learner {
 
   async stop(...indexes: number[]): Promise<void> {
     const { topology } = this;
-    await actOnNodes(
+    await runNodeAction(
       this.app,
       'stop',
       indexes.map((index) => ({ node: this.at(index), topology })),
@@ -71,8 +71,8 @@ class Learner {
   }
 
   async report(): Promise<string> {
-    const own = (await exercisesOn(this.app)).filter(({ topology }) => topology.id === this.id);
-    return markdownText(await reportExercises(this.app, own, work()), (words) => render(words));
+    const own = (await listExerciseAttempts(this.app)).filter(({ topology }) => topology.id === this.id);
+    return renderMarkdown(await reportExercises(this.app, own, work()), (words) => render(words));
   }
 
   async replicate(replica: number, master: number): Promise<void> {
@@ -80,15 +80,15 @@ class Learner {
   }
 
   /** Waits until the step says this about what is wrong. `#1` stands for the name of node 1. */
-  async isTold(step: StepId, advice: string): Promise<void> {
+  async isTold(step: BuiltInStepId, advice: string): Promise<void> {
     const said = async (): Promise<string> => {
       await pollTopology(this.fixture.monitor, this.id);
-      return shortcomings(step, this.topology)
+      return findShortcomings(step, this.topology)
         .map(({ what }) => render(what))
         .join(' ');
     };
     await expect.poll(said, PATIENCE).toContain(advice.replace(/#(\d)/g, (_, i) => this.at(Number(i)).name));
-    expect(currentStep(this.topology)).toBe(step);
+    expect(currentBuiltInStep(this.topology)).toBe(step);
   }
 
   /** Sends the commands that Show Commands lists, until the step is ticked. */
@@ -97,11 +97,11 @@ class Learner {
 
   async problems(): Promise<string[]> {
     await pollTopology(this.fixture.monitor, this.id);
-    return seriousIn((await diagnoseTopology(this.app, this.id)).findings).map(({ rule }) => rule);
+    return seriousFindings((await diagnoseTopology(this.app, this.id)).findings).map(({ rule }) => rule);
   }
 
   async hasFinished(): Promise<void> {
-    expect(currentStep(this.topology)).toBeUndefined();
+    expect(currentBuiltInStep(this.topology)).toBeUndefined();
     expect(await this.problems()).toEqual([]);
   }
 }
@@ -136,7 +136,7 @@ test('replication: wrong addresses, a loop, a chain, a key on a replica, and an 
     .poll(async () => (await me.problems()).length > 0 && awaitsDiagnosis(me.topology), PATIENCE)
     .toBe(true);
   expect(await me.problems()).toEqual(['writable-replica']);
-  expect(currentStep(me.topology)).toBe('write');
+  expect(currentBuiltInStep(me.topology)).toBe('write');
   expect(await me.report()).toMatch(/Steps done: 2 of 3.*Open findings: 1.*### Open findings/s);
   await me.type(1, 'CONFIG SET replica-read-only yes');
   await me.followHints();
@@ -178,9 +178,9 @@ test('Sentinel: a chain, wrong names and numbers, the wrong node stopped, a forc
 
   await expect.poll(() => me.type(3, 'SENTINEL FAILOVER mymaster'), PATIENCE).toBe('OK');
   await expect
-    .poll(async () => [await me.problems(), sentinelsMaster(me.topology)?.index === 0], PATIENCE)
+    .poll(async () => [await me.problems(), masterChosenBySentinels(me.topology)?.index === 0], PATIENCE)
     .toEqual([[], false]);
-  const master = sentinelsMaster(me.topology)?.index ?? 0;
+  const master = masterChosenBySentinels(me.topology)?.index ?? 0;
   await me.isTold('failover', `The master, #${master}, is still running`);
   await me.stop(3 - master);
   await me.isTold('failover', `Stopped: #${3 - master}`);

@@ -1,8 +1,8 @@
 import { writeSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
-import { NEVER } from '../../../../src/core/model/operation-context';
-import { applicationOn, createMonitor } from '../../../../src/features';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
+import { createEngineApplication, createMonitor } from '../../../../src/features';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { queryTopology } from '../../../../src/topologies/find-topologies';
 import { testLog } from '../../../lab/test-log';
@@ -15,10 +15,10 @@ async function main(): Promise<void> {
     endpoint: () => resolveEndpoint({ env: process.env, home: homedir() }),
     log: testLog,
   });
-  const app = applicationOn(monitor, 'a test', '0.0.0');
+  const app = createEngineApplication(monitor, 'a test', '0.0.0');
   await monitor.connect();
   const proposal = await proposeApply(app, await queryTopology(app, id), request, {
-    signal: NEVER,
+    signal: NEVER_ABORTED,
     step: () => {},
   });
   const step = atNewPoint(
@@ -29,7 +29,7 @@ async function main(): Promise<void> {
     },
     new RegExp(steps),
   );
-  await proposal.run({ signal: NEVER, step });
+  await proposal.run({ signal: NEVER_ABORTED, step });
   await app.close();
   process.exit(0);
 }

@@ -3,7 +3,7 @@ import { killContainer } from '../../../../src/core/docker/containers/containers
 import { Failure } from '../../../../src/core/model/failure';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import type { Text } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { proposeNodeAction } from '../../../../src/topologies/start-stop/propose-node-action';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
@@ -25,7 +25,7 @@ async function applyAndKill(
   let killed: Promise<unknown> | undefined;
   const step = when(() => {
     const victim = node(fixture.get(fixture.id), (one) => isMaster(one) === (role === 'master'));
-    killed ??= killContainer(engine, containerOf(victim).id, 'SIGKILL');
+    killed ??= killContainer(engine, requireContainer(victim).id, 'SIGKILL');
   });
   try {
     await (await fixture.propose(request)).run({ ...work(), step });

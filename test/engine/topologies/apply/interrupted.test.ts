@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { listLeaseVolumes, removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { sizesOf } from '../../../../src/core/model/sizes';
+import { countRoles } from '../../../../src/core/model/sizes';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import type { ApplyRequest } from '../../../../src/topologies/apply/wanted-spec';
 import { slotsByMaster } from '../../../../src/topologies/slots/plans/moves';
@@ -104,7 +104,7 @@ async function growAndShrink(image: string, persist: Persist): Promise<void> {
   expect(await fixture.setting('appendonly')).toEqual(Array(4).fill('no'));
   await expectKept();
   await persist(only({ masters: 1 }));
-  expect(sizesOf(fixture.get(fixture.id))).toMatchObject({ masters: 1, replicas: 1 });
+  expect(countRoles(fixture.get(fixture.id))).toMatchObject({ masters: 1, replicas: 1 });
   await expectKept();
 }
 

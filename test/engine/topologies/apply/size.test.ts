@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { fieldsOf } from '../../../../src/core/model/parse/sentinel';
-import { sizesOf } from '../../../../src/core/model/sizes';
+import { flatReplyToMap } from '../../../../src/core/model/parse/sentinel';
+import { countRoles } from '../../../../src/core/model/sizes';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { whileWriting } from '../scaling/cluster-writer';
@@ -17,7 +17,7 @@ testRows<[string]>([forRelease(['redis:8.6']), forRelease(['valkey/valkey:9.1'])
         only({ masters: 3, replicas: 1, nodeTimeoutMs: 15_000, maxmemoryMb: 200 }),
       );
       expect(programs).not.toEqual([]);
-      expect(sizesOf(fixture.get(fixture.id))).toMatchObject({ masters: 3, replicas: 3 });
+      expect(countRoles(fixture.get(fixture.id))).toMatchObject({ masters: 3, replicas: 3 });
       expect(await fixture.setting('cluster-node-timeout')).toEqual(Array(6).fill('15000'));
       await fixture.expectHealthy(fixture.id);
       await fixture.apply(only({ masters: 1, replicas: 0, clients: 'host' }));
@@ -42,7 +42,9 @@ test('a single server becomes a Sentinel topology, whose size and timeouts then 
       fixture
         .get(fixture.id)
         .nodes.filter(({ intended }) => intended === 'sentinel')
-        .map(async (node) => fieldsOf(await fixture.run(node, 'SENTINEL', 'MASTER', 'mymaster'))?.get(name)),
+        .map(async (node) =>
+          flatReplyToMap(await fixture.run(node, 'SENTINEL', 'MASTER', 'mymaster'))?.get(name),
+        ),
     );
   await fixture.apply(
     only({ shape: 'sentinel', replicas: 2, sentinels: 1, masterName: 'mymaster', downAfterMs: 20_000 }),

@@ -3,12 +3,12 @@ import { Cancelled } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
-import { BackedOut } from '../../../../src/topologies/apply/rolling-restart/restart-all';
+import { ChangeRolledBack } from '../../../../src/topologies/apply/rolling-restart/restart-all';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import * as comparison from '../../../../src/topologies/compare-data/compare-replica';
 import { compareReplica } from '../../../../src/topologies/compare-data/compare-replica';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { backupsOf, isMaster, versions } from '../../../fixtures/checked-data';
 import { pollTopology, work } from '../../../fixtures/fixture';
@@ -24,7 +24,7 @@ const LONG = 240_000;
 
 const replica = (): NodeSnapshot => fixture.dataNodes.find((node) => !isMaster(node)) as NodeSnapshot;
 
-const adviceOf = (failure: unknown): string => render((failure as BackedOut).next as Text);
+const adviceOf = (failure: unknown): string => render((failure as ChangeRolledBack).next as Text);
 
 /** Sends commands to a node until `act` has ended. A node that restarts or is demoted may refuse them. */
 async function whileSending<T>(
@@ -32,7 +32,7 @@ async function whileSending<T>(
   commands: (i: number) => string[][],
   act: () => Promise<T>,
 ): Promise<T> {
-  const connection = ownConnection(fixture.monitor, node);
+  const connection = openDedicatedConnection(fixture.monitor, node);
   let isOver = false;
   const sending = (async () => {
     for (let i = 0; !isOver; i++) {
@@ -94,7 +94,7 @@ test('a change is taken back if a replica rejects what clients write', {
     () => CONDITIONAL,
     () => fixture.apply(only({ image: 'redis:8.0' })).catch((error: unknown) => error),
   );
-  expect(failure).toBeInstanceOf(BackedOut);
+  expect(failure).toBeInstanceOf(ChangeRolledBack);
   expect(String(failure)).toMatch(/rejects writes.*syntax error.*'set'/);
   expect(adviceOf(failure)).toContain('Stop the programs that send such writes');
   await pollTopology(fixture.monitor, fixture.id);
@@ -118,7 +118,7 @@ test('a change is taken back if a replica still differs after a new copy, and no
   const failure = await fixture
     .apply(only({ extraConfig: ['replica-read-only no', 'databases 20'] }))
     .catch((error: unknown) => error);
-  expect(failure).toBeInstanceOf(BackedOut);
+  expect(failure).toBeInstanceOf(ChangeRolledBack);
   expect(String(failure)).toMatch(/does not have the same data.*stray/);
   expect(adviceOf(failure)).toBe(
     'The change was rolled back, and no data was lost. Choose another image or other settings.',
@@ -141,7 +141,7 @@ testRows<[Shape, Partial<Spec>]>([
     });
     await expect(
       fixture.apply(only({ extraConfig: ['rename-command APPEND ""'] }), operation),
-    ).rejects.toThrow(BackedOut);
+    ).rejects.toThrow(ChangeRolledBack);
     expect(await sent).toBe(2);
     await pollTopology(fixture.monitor, fixture.id);
     expect(fixture.master(fixture.id).id).toBe(master.id);

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { render, type Text } from '../../../../src/core/model/text';
 import { readDifferences } from '../../../../src/topologies/apply/apply';
 import { proposeClone } from '../../../../src/topologies/backup/propose-clone';
-import { specToRepeat } from '../../../../src/topologies/export/current-spec';
+import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -43,7 +43,7 @@ test('what was set by hand on the master survives a rolling restart, and plannin
     const engine = await fixture.engine();
     return Promise.all(
       fixture.dataNodes.map(async ({ container }) =>
-        String(await readFile(engine, container?.id ?? '', '/data/redis.conf')),
+        String(await readContainerFile(engine, container?.id ?? '', '/data/redis.conf')),
       ),
     );
   };
@@ -100,7 +100,7 @@ test('after a tag has moved, new and restarted nodes keep the version of their p
   await fixture.apply(RESTART);
   await pollTopology(fixture.monitor, fixture.id);
   expect(versions(fixture.get(fixture.id))).toEqual(['redis 7']);
-  expect(specToRepeat(fixture.get(fixture.id)).image).toBe(image);
+  expect(currentSpecOf(fixture.get(fixture.id)).image).toBe(image);
   expect(said((await fixture.apply(only({ image }))).remarks)).toContain('now refers to a different image');
 });
 
@@ -152,7 +152,7 @@ test('a setting that the servers override and a changed port are reported as not
   const overridden = await fixture.apply(RESTART);
   expect(overridden).toMatchObject({ changed: false, differences: [] });
   expect(said(overridden.remarks)).toBe('“databases 20” is not applied: the servers override it, and use 1.');
-  const { firstPort } = specToRepeat(fixture.get(fixture.id));
+  const { firstPort } = currentSpecOf(fixture.get(fixture.id));
   const moved = file({
     shape: 'cluster',
     masters: 1,

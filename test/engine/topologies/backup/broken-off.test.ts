@@ -1,16 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { backupVolume, totalKeys } from '../../../../src/topologies/backup/backup-layout';
+import { backupVolumeName, totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
-import { undoLeftChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
+import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
 import { heldContainers, savedVolumes } from '../../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { contents, everyKind, mastersOf, send } from './every-kind';
@@ -73,7 +73,7 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   const backup = await createBackup(fixture.monitor, topology.id, name, work());
   await expect(createBackup(fixture.monitor, topology.id, name, work())).rejects.toThrow('was not created');
   // A server that is to keep nothing does not come back with what was saved of it.
-  const { stdout } = await exec(engine, containerOf(at).id, ['ls', '/data']);
+  const { stdout } = await execInContainer(engine, requireContainer(at).id, ['ls', '/data']);
   expect(stdout).not.toContain('dump.rdb');
 
   await send(fixture, topology, [
@@ -97,7 +97,7 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   await fixture.run(at, 'CONFIG', 'SET', 'maxmemory', '0');
 
   await restoreAndDie(backup.id, topology.id, 'Restoring keys');
-  await undoLeftChanges(fixture.monitor, topology.id);
+  await undoLeftoverChanges(fixture.monitor, topology.id);
   const kept = (await listBackups(engine)).saved.find(
     ({ topology: { id }, id: own }) => id === topology.id && own !== backup.id,
   );
@@ -147,14 +147,18 @@ test('a master accepts writes after its snapshot for a backup has failed, or the
   const put = () => fixture.run(at, 'SET', 'k', 'v');
   await put();
   // A folder in place of the file makes the snapshot fail.
-  await exec(engine, containerOf(at).id, ['sh', '-c', 'rm -f /data/dump.rdb; mkdir /data/dump.rdb']);
+  await execInContainer(engine, requireContainer(at).id, [
+    'sh',
+    '-c',
+    'rm -f /data/dump.rdb; mkdir /data/dump.rdb',
+  ]);
   const backUp = (operation = work()) => createBackup(fixture.monitor, topology.id, topology.name, operation);
   await expect(backUp()).rejects.toThrow('refuses writes until it can save its data');
   await expect(put()).rejects.toThrow('MISCONF');
 
   const disk = work((step) => {
     if (step.startsWith('Removing'))
-      execFileSync('docker', ['exec', containerOf(at).id, 'rmdir', '/data/dump.rdb']);
+      execFileSync('docker', ['exec', requireContainer(at).id, 'rmdir', '/data/dump.rdb']);
   });
   await expect(backUp(disk)).rejects.toThrow('could not write its snapshot');
   expect(await put()).toBe('OK');
@@ -172,7 +176,7 @@ test('a backup can be deleted although a window died when it was about to read i
     Labels: { [LABEL.held]: 'yes' },
     HostConfig: {
       AutoRemove: true,
-      Mounts: [{ Type: 'volume', Source: backupVolume(backup), Target: '/saved', ReadOnly: true }],
+      Mounts: [{ Type: 'volume', Source: backupVolumeName(backup), Target: '/saved', ReadOnly: true }],
     },
   });
   await deleteBackup(engine, backup.id);

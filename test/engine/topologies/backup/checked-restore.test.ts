@@ -2,26 +2,30 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../../src/core/model/backup';
-import { LossRefused, NEVER, type OperationContext } from '../../../../src/core/model/operation-context';
+import {
+  LossRefused,
+  NEVER_ABORTED,
+  type OperationContext,
+} from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { restoreTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
-import { dataMasters } from '../../../../src/topologies/backup/data-masters';
+import { findDataMasters } from '../../../../src/topologies/backup/data-masters';
 import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
-import { withLoaded } from '../../../../src/topologies/backup/restore/loaded-server';
-import { loadedModules } from '../../../../src/topologies/backup/restore/modules';
+import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
+import { readLoadedModules } from '../../../../src/topologies/backup/restore/modules';
 import { compareKeys } from '../../../../src/topologies/backup/restore/overlap';
-import { openTarget } from '../../../../src/topologies/backup/restore/restore-target';
+import { openRestoreTarget } from '../../../../src/topologies/backup/restore/restore-target';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 
 const IMAGE = 'redis:8.0';
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'test', '0.0.0');
+const app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
 let topology: TopologySnapshot;
 let master: NodeSnapshot;
 
@@ -37,7 +41,8 @@ const backups = async (): Promise<Backup[]> =>
 const atStep = (start: string, script: string): ReturnType<typeof work> =>
   work(
     (step) =>
-      step.startsWith(start) && execFileSync('docker', ['exec', containerOf(master).id, 'sh', '-c', script]),
+      step.startsWith(start) &&
+      execFileSync('docker', ['exec', requireContainer(master).id, 'sh', '-c', script]),
   );
 const cli = (command: string): string => `redis-cli -p ${master.port} ${command}`;
 /** Only a user who is created during the restore is not locked out. */
@@ -176,10 +181,10 @@ testRows([[0], forRelease([5000])])(
     for (const [create] of changes) await run(create);
     const backup = await backUp();
     for (const [, change] of changes) await run(change);
-    const to = openTarget(fixture.monitor, await dataMasters(fixture.monitor, topology.id));
-    const software = { image: IMAGE, modules: await loadedModules(to.masters[0]) };
-    const found = await withLoaded(await fixture.engine(), software, backup, NEVER, (from) =>
-      compareKeys(from, to, () => {}, NEVER),
+    const to = openRestoreTarget(fixture.monitor, await findDataMasters(fixture.monitor, topology.id));
+    const software = { image: IMAGE, modules: await readLoadedModules(to.masters[0]) };
+    const found = await withLoadedServers(await fixture.engine(), software, backup, NEVER_ABORTED, (from) =>
+      compareKeys(from, to, () => {}, NEVER_ABORTED),
     ).finally(to.close);
     expect(found).toMatchObject({ different: 8, missing: 1, extra: 1, unchecked: 0 });
   },

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readFile } from '../../../../src/core/docker/files/files';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
-import { inspectFile, measure } from '../../../../src/topologies/backup/data-file';
-import { findData } from '../../../../src/topologies/backup/data-sources';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { inspectDataFile, measureDataFile } from '../../../../src/topologies/backup/data-file';
+import { findImportData } from '../../../../src/topologies/backup/data-sources';
 import { assertCanDecompress, importData } from '../../../../src/topologies/backup/import-data';
 import { loadSeed } from '../../../../src/topologies/backup/restore/load-seed';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -38,7 +38,8 @@ beforeAll(async () => {
   await fixture.run(master, 'SETRANGE', 'zeros', '500000', 'x');
   await fixture.run(master, 'SAVE');
   snapshot =
-    (await readFile(await fixture.engine(), containerOf(master).id, '/data/dump.rdb')) ?? Buffer.alloc(0);
+    (await readContainerFile(await fixture.engine(), requireContainer(master).id, '/data/dump.rdb')) ??
+    Buffer.alloc(0);
 });
 afterAll(async () => {
   rmSync(folder, { recursive: true });
@@ -52,7 +53,10 @@ function saved(content: Buffer): string {
 }
 
 const measured = async (...parts: (Buffer | string)[]) =>
-  measure(await inspectFile(saved(Buffer.concat(parts.map((part) => Buffer.from(part))))), NEVER);
+  measureDataFile(
+    await inspectDataFile(saved(Buffer.concat(parts.map((part) => Buffer.from(part))))),
+    NEVER_ABORTED,
+  );
 
 test.each([
   ['lz4 -B4 -BD -BX', true],
@@ -73,11 +77,11 @@ test.each([
 });
 
 test('a text that begins like a compressed file is no data', async () => {
-  await expect(findData([saved(Buffer.from('VCS notes'))])).rejects.toThrow('is not an RDB file');
+  await expect(findImportData([saved(Buffer.from('VCS notes'))])).rejects.toThrow('is not an RDB file');
 });
 
 test('an import or a seed needs Valkey 9.2, and says so before it changes anything', async () => {
-  const data = await findData([saved(await compress(snapshot, 'lz4'))]);
+  const data = await findImportData([saved(await compress(snapshot, 'lz4'))]);
   const refusal = 'dump.rdb is compressed in a way that only Valkey 9.2 or later can load';
   await expect(importData(fixture.monitor, data, topology.id, work())).rejects.toThrow(refusal);
   await expect(loadSeed(fixture.monitor, data, topology.id, work())).rejects.toThrow(refusal);

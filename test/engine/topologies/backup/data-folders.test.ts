@@ -12,16 +12,16 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { type Failure, failureSentence } from '../../../../src/core/model/failure';
+import { type Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { importIntoTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
-import { idle } from '../../../../src/topologies/backup/snapshots/consistent-save';
+import { waitUntilNotSaving } from '../../../../src/topologies/backup/snapshots/consistent-save';
 import { bringUp } from '../../../../src/topologies/create/bring-up';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { pollTopology, work } from '../../../fixtures/fixture';
@@ -43,14 +43,17 @@ const state = async () => [await run('DBSIZE'), await run('GET', 'k1')];
 async function download(folder: string): Promise<void> {
   const { container } = fixture.master(target.id);
   const engine = await fixture.engine();
-  const { stdout } = await exec(engine, container?.id ?? '', [
+  const { stdout } = await execInContainer(engine, container?.id ?? '', [
     'sh',
     '-c',
     'cd /data && ls dump.rdb appendonlydir/*',
   ]);
   for (const path of stdout.trim().split('\n')) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), (await readFile(engine, container?.id ?? '', `/data/${path}`)) ?? '');
+    writeFileSync(
+      join(folder, path),
+      (await readContainerFile(engine, container?.id ?? '', `/data/${path}`)) ?? '',
+    );
   }
 }
 
@@ -64,7 +67,7 @@ beforeAll(async () => {
   await fill(1, 100);
   await run('SAVE');
   await run('BGREWRITEAOF');
-  await idle({ name, connection: await fixture.monitor.connectionTo(id) }, work().signal);
+  await waitUntilNotSaving({ name, connection: await fixture.monitor.connectionTo(id) }, work().signal);
   await fill(101, 150);
   await run('SET', 'k1', 'new');
   await download(original);
@@ -109,7 +112,7 @@ async function imported(paths: string[], acceptLoss = false): Promise<string> {
   await run('SET', 'k1', 'mine');
   return importIntoTopology(fixture.app, paths, target, { ...work(), acceptLoss }).then(
     ({ what }) => render(what),
-    (error: Failure) => failureSentence(error),
+    (error: Failure) => formatFailure(error),
   );
 }
 

@@ -1,24 +1,28 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
-import type { Command } from '../../../../src/core/redis/reply';
-import { comparerOf } from '../../../../src/topologies/compare-data/compare-keys';
-import { infoOf, runIn, type Server } from '../../../../src/topologies/compare-data/keyspace';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import type { RedisCommand } from '../../../../src/core/redis/reply';
+import { createKeyComparer } from '../../../../src/topologies/compare-data/compare-keys';
+import {
+  type ConnectedServer,
+  queryInfo,
+  runInDatabase,
+} from '../../../../src/topologies/compare-data/keyspace';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { Fixture, node } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
 const KEY = Buffer.from('k');
 const LATER = 4_000_000_000_000;
-let original: Server;
-let copy: Server;
-let oldCopy: Server;
+let original: ConnectedServer;
+let copy: ConnectedServer;
+let oldCopy: ConnectedServer;
 
 beforeAll(async () => {
-  const start = async (image: string): Promise<Server> => {
+  const start = async (image: string): Promise<ConnectedServer> => {
     const t = await fixture.create(await fixture.spec('replication', image, { replicas: 0 }));
     const master = node(t, ({ index }) => index === 0);
-    return { name: master.name, connection: ownConnection(fixture.monitor, master) };
+    return { name: master.name, connection: openDedicatedConnection(fixture.monitor, master) };
   };
   original = await start('redis:8.8');
   copy = await start('redis:8.8');
@@ -32,23 +36,23 @@ afterAll(async () => {
   await fixture.dispose();
 }, 60_000);
 
-const send = (server: Server, ...lines: string[]) =>
-  runIn(
+const send = (server: ConnectedServer, ...lines: string[]) =>
+  runInDatabase(
     server,
     0,
     lines.map((line) => line.split(' ')),
   );
-const lua = (server: Server, script: string) =>
-  runIn(server, 0, [['EVAL', `local call = redis.call ${script}`, '0']]);
-const verdictOn = async (a: Server, b: Server) =>
-  (await (await comparerOf(a, b, { signal: NEVER }))(0, [KEY]))[0];
+const lua = (server: ConnectedServer, script: string) =>
+  runInDatabase(server, 0, [['EVAL', `local call = redis.call ${script}`, '0']]);
+const verdictOn = async (a: ConnectedServer, b: ConnectedServer) =>
+  (await (await createKeyComparer(a, b, { signal: NEVER_ABORTED }))(0, [KEY]))[0];
 
 /** @param onReply sees the replies to each batch */
 const intercepted = (
-  { name, connection }: Server,
-  change: (command: Command) => Command,
+  { name, connection }: ConnectedServer,
+  change: (command: RedisCommand) => RedisCommand,
   onReply = (_: unknown) => {},
-): Server => ({
+): ConnectedServer => ({
   name,
   connection: {
     run: connection.run.bind(connection),
@@ -187,7 +191,7 @@ test.each([
   [LATER, 'same'],
   [LATER + 1, 'different'],
 ])('the expiry of a member of a set counts (simulated, %i)', async (expires, verdict) => {
-  const asSet = (server: Server) =>
+  const asSet = (server: ConnectedServer) =>
     intercepted(server, (one) => (one[0] === 'EVAL_RO' ? one.with(1, HASH_AS_SET + one[1]) : one));
   await send(original, 'HSET k a 1 b 1', `HPEXPIREAT k ${LATER} FIELDS 1 a`);
   await send(copy, 'HSET k b 1 a 1', `HPEXPIREAT k ${expires} FIELDS 1 a`);
@@ -202,5 +206,5 @@ test('reading a set counts no error, and goes on while writes are paused', async
   } finally {
     await send(original, 'CLIENT UNPAUSE');
   }
-  expect((await infoOf(original, 'stats')).get('total_error_replies')).toBe('0');
+  expect((await queryInfo(original, 'stats')).get('total_error_replies')).toBe('0');
 });

@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import type { Command } from '../../../../src/core/redis/reply';
+import type { RedisCommand } from '../../../../src/core/redis/reply';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
@@ -34,7 +34,7 @@ const encoded = (...words: string[]): string =>
 function simulateBless(canSet: boolean): void {
   vi.restoreAllMocks();
   const { run, batchBytes, pipe } = NodeConnection.prototype;
-  const translated = (command: Command): Command => {
+  const translated = (command: RedisCommand): RedisCommand => {
     const [name, action, key = ''] = command;
     if (name !== 'BLESS' || (action === 'SET' && !canSet)) return command;
     return ['EVAL', action === 'SET' ? SET : GET, '1', key];
@@ -92,7 +92,7 @@ test('a migration by keys protects the keys that were protected, or says that it
     const moves = [moveOf(...ends, [keySlot('b')])];
     const { remarks } = await moveSlots(
       fixture.monitor,
-      new Migrations(),
+      new MigrationRegistry(),
       t.id,
       moves,
       { method: 'keyByKey' },

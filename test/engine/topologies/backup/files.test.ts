@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { putFiles } from '../../../../src/core/docker/files/files';
-import { Cancelled, type Failure, failureSentence } from '../../../../src/core/model/failure';
+import { Cancelled, type Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { importIntoTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { exportBackup } from '../../../../src/topologies/backup/export-backup';
@@ -20,7 +20,7 @@ import { dataPorts } from '../../../fixtures/generated-data/round-trip';
 import { type Contents, readData, writeData } from '../../../fixtures/generated-data/servers';
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'test', '0.0.0');
+const app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
 const root = mkdtempSync(join(tmpdir(), 'rdb files '));
 let single: TopologySnapshot;
 let cluster: TopologySnapshot;
@@ -64,7 +64,7 @@ async function refusal(path: string, t: TopologySnapshot): Promise<string> {
   const operation = work();
   const said = await importIntoTopology(app, [path], t, operation).then(
     ({ what }) => render(what),
-    (error: Failure) => failureSentence(error),
+    (error: Failure) => formatFailure(error),
   );
   expect(operation.steps).not.toContain('Deleting the current data');
   expect(await savedVolumes(await fixture.engine(), t.name)).toEqual([]);
@@ -97,7 +97,7 @@ test('a server loads an exported file by itself', { tags: ['release'] }, async (
   await putFiles(await fixture.engine(), container?.id ?? '', '/data', [
     { path: 'dump.rdb', content, mode: 0o644, uid: 999, gid: 999 },
   ]);
-  await exec(await fixture.engine(), container?.id ?? '', [
+  await execInContainer(await fixture.engine(), container?.id ?? '', [
     'redis-cli',
     '-p',
     String(port),
@@ -128,7 +128,7 @@ test('a file whose beginning cannot load is refused before it is copied, and a l
     const operation = work();
     const said = await importIntoTopology(app, [path], single, operation).then(
       ({ what }) => render(what),
-      failureSentence,
+      formatFailure,
     );
     expect(said).toContain(cause);
     expect(operation.steps.join()).not.toMatch(/Copying|Unpacking/);

@@ -3,7 +3,7 @@ import type { Backup } from '../../../../src/core/model/backup';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { diffBackup } from '../../../../src/topologies/backup/diff/diff';
 import type { BackupDiff } from '../../../../src/topologies/backup/diff/find-differences';
@@ -24,7 +24,7 @@ export class KeyRestoreStage {
     readonly fixture: Fixture,
     private readonly id: string,
   ) {
-    this.app = applicationOn(fixture.monitor, 'test', '0.0.0');
+    this.app = createEngineApplication(fixture.monitor, 'test', '0.0.0');
   }
 
   static async create(shape: Shape, image: string, changes: Partial<Spec> = {}): Promise<KeyRestoreStage> {

@@ -8,9 +8,9 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { prepareSeed } from '../../../../src/topologies/backup/seed';
-import { waitReady } from '../../../../src/topologies/create/bring-up';
+import { waitUntilReady } from '../../../../src/topologies/create/bring-up';
 import { setUpTopology } from '../../../../src/topologies/create/create';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -31,7 +31,7 @@ async function snapshotOf(image: string, fill: (t: TopologySnapshot) => Promise<
   const t = await fixture.create(await fixture.spec('replication', image, { replicas: 1 }));
   await fill(t);
   await fixture.run(fixture.master(t.id), 'SAVE');
-  const content = docker('exec', containerOf(fixture.master(t.id)).id, 'cat', '/data/dump.rdb');
+  const content = docker('exec', requireContainer(fixture.master(t.id)).id, 'cat', '/data/dump.rdb');
   await removeByLabel(await fixture.engine(), t.id);
   return content;
 }
@@ -64,7 +64,7 @@ beforeAll(async () => {
     const master = fixture.master(id);
     docker(
       'exec',
-      containerOf(master).id,
+      requireContainer(master).id,
       'redis-cli',
       '-p',
       String(master.port),
@@ -102,7 +102,7 @@ testRows<[Shape, string, string, number, Partial<Spec>]>([
       t.nodes.map(({ id }) => id),
       work(),
     );
-    docker('start', containerOf(master).id);
+    docker('start', requireContainer(master).id);
     await expect
       .poll(async () => differences(wanted, await readData([master.port]), 0), { timeout: 30_000 })
       .toEqual([]);
@@ -124,7 +124,7 @@ test('expired keys are counted, and without persistence a crash leaves nothing',
     work(),
   );
   await fixture.startAll(t.id);
-  await waitReady(fixture.app, fixture.get(t.id), work());
+  await waitUntilReady(fixture.app, fixture.get(t.id), work());
   expect(await valuesOn(t)).toEqual([null, null]);
 });
 

@@ -8,16 +8,16 @@ import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { backupVolume } from '../../../../src/topologies/backup/backup-layout';
+import { backupVolumeName } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
-import { type Restored, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
-import { waitReady } from '../../../../src/topologies/create/bring-up';
+import { type RestoreOutcome, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { waitUntilReady } from '../../../../src/topologies/create/bring-up';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { undoLeftChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
+import { undoLeftoverChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { node, pollTopology, work } from '../../../fixtures/fixture';
@@ -32,9 +32,9 @@ const LOADING = 'is loading its snapshot';
 
 const run = (at: NodeSnapshot, line: string): Promise<unknown> => fixture.run(at, ...line.split(' '));
 const docker = (...args: string[]): string => String(execFileSync('docker', args));
-const filesOf = (at: NodeSnapshot): string => docker('exec', containerOf(at).id, 'ls', '/data');
+const filesOf = (at: NodeSnapshot): string => docker('exec', requireContainer(at).id, 'ls', '/data');
 const cli = (at: NodeSnapshot, line: string): string =>
-  docker('exec', containerOf(at).id, 'redis-cli', '-p', String(at.port), ...line.split(' '));
+  docker('exec', requireContainer(at).id, 'redis-cli', '-p', String(at.port), ...line.split(' '));
 /** Only a user who is created during the restore is not locked out. */
 function asNewUser(at: NodeSnapshot, line: string): void {
   for (const one of [
@@ -84,7 +84,7 @@ async function prepared(changes: Partial<Spec> = {}, shape: Shape = 'replication
     keys: saved.size - 1,
     master: fixture.master(t.id),
     replica: node(t, (n) => observedRole(n) === 'replica'),
-    restore: (operation = work()): Promise<Restored> =>
+    restore: (operation = work()): Promise<RestoreOutcome> =>
       restoreBackup(fixture.monitor, backup, t.id, operation),
     // A failed toEqual would print megabytes.
     isRestored: async (): Promise<boolean> =>
@@ -103,7 +103,7 @@ async function crashAndStart({ id, nodes }: TopologySnapshot): Promise<void> {
     work(),
   );
   await fixture.startAll(id);
-  await waitReady(fixture.app, fixture.get(id), work());
+  await waitUntilReady(fixture.app, fixture.get(id), work());
 }
 
 describe('masters load snapshots', { timeout: 240_000 }, () => {
@@ -139,7 +139,7 @@ describe('masters load snapshots', { timeout: 240_000 }, () => {
       let id = '';
       return work((step) => {
         if (step.startsWith('Sending')) {
-          id = docker('ps', '-q', '--filter', `volume=${backupVolume(backup)}`).trim();
+          id = docker('ps', '-q', '--filter', `volume=${backupVolumeName(backup)}`).trim();
           docker('pause', id);
         }
         if (step.startsWith('Reading back')) docker(then, id);
@@ -286,7 +286,13 @@ describe('the check', { timeout: 240_000 }, () => {
 
     const swap = () => {
       cli(master, 'SAVE');
-      docker('exec', containerOf(master).id, 'sh', '-c', 'cd /data && mv -f dump.rdb dump.rdb.staged.*/');
+      docker(
+        'exec',
+        requireContainer(master).id,
+        'sh',
+        '-c',
+        'cd /data && mv -f dump.rdb dump.rdb.staged.*/',
+      );
     };
     await expect(restore(atStep(LOADING, swap))).rejects.toThrow('keys are missing');
 
@@ -338,12 +344,12 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     const { t, backup, master, replica, keys, isRestored, safetyBackups } = await prepared();
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await expect.poll(() => filesOf(master), SOON).not.toContain('staged');
-    await undoLeftChanges(fixture.monitor, t.id);
+    await undoLeftoverChanges(fixture.monitor, t.id);
     expect(await run(master, 'KEYS *')).toEqual(['previous']);
 
     await run(master, 'CONFIG SET key-load-delay 3000');
     await restoreAndDie(backup.id, t.id, LOADING, () => isLoading(master));
-    await undoLeftChanges(fixture.monitor, t.id);
+    await undoLeftoverChanges(fixture.monitor, t.id);
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
     await crashAndStart(t);
     expect(await isRestored()).toBe(true);
@@ -358,14 +364,14 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     const { t, master, restore, safetyBackups } = await prepared();
     await run(master, 'CONFIG SET key-load-delay 5000');
     const operation = atStep(LOADING, () =>
-      isLoading(master).then(() => docker('kill', containerOf(master).id)),
+      isLoading(master).then(() => docker('kill', requireContainer(master).id)),
     );
     const failure = await restore(operation).catch((error: unknown) => error);
     const [kept] = await safetyBackups();
     if (!kept) throw new Error('there is no safety backup');
     expect(failure instanceof Failure && failure.next && render(failure.next)).toContain(kept.name);
     await fixture.startAll(t.id);
-    await waitReady(fixture.app, fixture.get(t.id), work());
+    await waitUntilReady(fixture.app, fixture.get(t.id), work());
     await restoreBackup(fixture.monitor, kept, t.id, work());
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
   });
@@ -387,12 +393,12 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     tags: ['release'],
   }, async () => {
     const { t, replica, keys, restore } = await prepared();
-    const { id } = containerOf(replica);
+    const { id } = requireContainer(replica);
     const { remarks = [] } = await restore(atStep(LOADING, () => docker('pause', id))).finally(() =>
       docker('unpause', id),
     );
     expect(remarks.map((one) => render(one)).join()).toMatch(/Only 0 of.*may still refuse reads/);
-    await undoLeftChanges(fixture.monitor, t.id);
+    await undoLeftoverChanges(fixture.monitor, t.id);
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
   });
 
@@ -401,7 +407,7 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
   }, async () => {
     const { t, backup, restore, isRestored } = await prepared();
     const kill = () =>
-      docker('kill', docker('ps', '-q', '--filter', `volume=${backupVolume(backup)}`).trim());
+      docker('kill', docker('ps', '-q', '--filter', `volume=${backupVolumeName(backup)}`).trim());
     await expect(restore(atStep('Sending', kill))).rejects.toThrow(Failure);
     for (const one of t.nodes) expect(await run(one, 'KEYS *')).toEqual(['previous']);
     await restore(atStep(LOADING, kill));

@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis, type RedisOptions } from 'ioredis';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { readChangeNotes } from '../../../../src/core/docker/records/change-notes';
-import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
-import { Cancelled, errorMessage, existing } from '../../../../src/core/model/failure';
+import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
+import { Cancelled, errorMessage, requireExisting } from '../../../../src/core/model/failure';
 import { LossRefused, type OperationContext } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
-import { containerOf, dataNodes, observedRole } from '../../../../src/core/model/topology';
+import { dataNodes, observedRole, requireContainer } from '../../../../src/core/model/topology';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { exportBackup } from '../../../../src/topologies/backup/export-backup';
@@ -21,7 +21,7 @@ import { prepareSeed } from '../../../../src/topologies/backup/seed';
 import { bringUp } from '../../../../src/topologies/create/bring-up';
 import { setUpTopology } from '../../../../src/topologies/create/create';
 import { openTopology } from '../../../../src/topologies/find-topologies';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
@@ -48,7 +48,7 @@ const usersOf = (t: TopologySnapshot): Promise<string[][][]> =>
   );
 
 function clientOf(at: NodeSnapshot): NodeConnection {
-  const connection = ownConnection(fixture.monitor, at, 'shop');
+  const connection = openDedicatedConnection(fixture.monitor, at, 'shop');
   onTestFinished(() => connection.close());
   return connection;
 }
@@ -186,7 +186,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     await expect(run(master, 'GET {b}count')).rejects.toThrow('NOPERM');
     const remarks: string[] = [];
     const onRemark = (what: Text): void => void remarks.push(render(what));
-    await bringUp(fixture.app, existing(t.spec), { ...work(), onRemark });
+    await bringUp(fixture.app, requireExisting(t.spec), { ...work(), onRemark });
     expect(remarks.join()).toMatch(/can read and write again\.$/);
     expect(fixture.get(t.id).unfinishedRestore).toBeUndefined();
     expect(await run(master, 'GET {b}count')).toBe('0');
@@ -195,7 +195,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     const stored = JSON.stringify(
       (await readChangeNotes(await fixture.engine())).filter(({ topology }) => topology === t.id),
     );
-    const containerIds = new RegExp(t.nodes.map((one) => containerOf(one).id).join('|'), 'g');
+    const containerIds = new RegExp(t.nodes.map((one) => requireContainer(one).id).join('|'), 'g');
     expect(stored.replace(containerIds, '')).not.toMatch(/[\da-f]{48}/);
     await expect.poll(() => run(replica, 'CONFIG GET rdbcompression')).toEqual(['rdbcompression', 'no']);
     await expect(run(master, 'CONFIG REWRITE')).rejects.toThrow('NOPERM');
@@ -207,10 +207,12 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     await killNodes(fixture.monitor, [replica.id], work());
     expect(await open()).toContain('the data may be incomplete');
     expect(await open()).toBe('');
-    await bringUp(fixture.app, existing(t.spec), work());
+    await bringUp(fixture.app, requireExisting(t.spec), work());
     expect(await usersOf(t)).toEqual(users);
     for (const one of t.nodes) {
-      const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
+      const file = String(
+        await readContainerFile(await fixture.engine(), requireContainer(one).id, DATA_CONF_PATH),
+      );
       expect(file).not.toMatch(/-@write|-restore-|rdbcompression no/);
     }
     expect(fixture.get(t.id).unfinishedRestore?.backup).toContain(`${t.name} before`);
@@ -277,7 +279,9 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
       expect(counts).toEqual(counts.map((_, i) => 1001 + i));
       for (const one of dataNodes(fixture.get(id))) {
         expect(one.answer.kind).toBe('data');
-        const file = String(await readFile(await fixture.engine(), containerOf(one).id, DATA_CONF));
+        const file = String(
+          await readContainerFile(await fixture.engine(), requireContainer(one).id, DATA_CONF_PATH),
+        );
         expect(file).not.toMatch(/-@read|-@write|-restore-/);
       }
       await fixture.expectHealthy(id);

@@ -1,11 +1,11 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
-import { announcedFor } from '../../../../src/core/model/connection-info';
+import { announcedClientLocation } from '../../../../src/core/model/connection-info';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreAnew, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
-import { announceFor } from '../../../../src/topologies/nodes/announce-endpoints';
+import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { work } from '../../../fixtures/fixture';
 
@@ -49,15 +49,15 @@ test('a cluster of docker run: its clients are sent to this machine and back, it
   const { id } = hand.of(`n${first}`);
 
   // Nothing can be written where there is no file: said, not refused.
-  const forgetful = await announceFor(monitor, id, 'host', work());
+  const forgetful = await setAnnouncedEndpoints(monitor, id, 'host', work());
   expect(forgetful).toHaveLength(3);
-  expect(announcedFor(hand.of(`n${first}`))).toBe('host');
-  await announceFor(monitor, id, 'containers', work());
-  expect(announcedFor(hand.of(`n${first}`))).toBe('containers');
+  expect(announcedClientLocation(hand.of(`n${first}`))).toBe('host');
+  await setAnnouncedEndpoints(monitor, id, 'containers', work());
+  expect(announcedClientLocation(hand.of(`n${first}`))).toBe('containers');
 
   const backup = await createBackup(monitor, id, `${hand.prefix} by hand`, work());
   expect([totalKeys(backup), backup.spec]).toEqual([30, undefined]);
-  await expect(restoreAnew(monitor, backup, 'another', work())).rejects.toThrow('cannot be recreated');
+  await expect(createAndRestore(monitor, backup, 'another', work())).rejects.toThrow('cannot be recreated');
   await cli('-c', 'SET', 'key:7', 'changed');
   expect(await restoreBackup(monitor, backup, id, work())).toEqual({ keys: 30, expired: 0 });
   expect(await cli('-c', 'GET', 'key:7')).toBe('7');

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import type { Backup } from '../../../../src/core/model/backup';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
@@ -55,7 +55,9 @@ test('a cluster is backed up while a master still holds the keys of slots that i
   // The keys with this tag are in slot 3300.
   await fixture.run(source, 'EVAL', "for i = 1, 500 do redis.call('SET', KEYS[1] .. i, i) end", '1', '{b}');
   const keepKeys = ['redis-cli', '-p', String(source.port), 'DEBUG', 'ASM-TRIM-METHOD', 'active', '-1'];
-  expect((await exec(await fixture.engine(), containerOf(source).id, keepKeys)).stdout).toContain('OK');
+  expect(
+    (await execInContainer(await fixture.engine(), requireContainer(source).id, keepKeys)).stdout,
+  ).toContain('OK');
   await fixture.run(target, 'CLUSTER', 'MIGRATION', 'IMPORT', '3300', '3300');
   await fixture.see(
     t.id,

@@ -4,8 +4,8 @@ import { Cancelled } from '../../../../src/core/model/failure';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
-import { containerOf, masterOf, observedRole } from '../../../../src/core/model/topology';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { masterOf, observedRole, requireContainer } from '../../../../src/core/model/topology';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { node, pollTopology, quickFailover, work } from '../../../fixtures/fixture';
 import { KeyRestoreStage, listed } from './key-restore-stage';
 
@@ -17,7 +17,7 @@ const docker = (...args: string[]): string => execFileSync('docker', args, { enc
 
 /** Blocks this process, so that the operation cannot go on meanwhile. */
 const cli = (on: NodeSnapshot, ...args: string[]): string =>
-  docker('exec', containerOf(on).id, 'redis-cli', '-p', String(on.port), ...args);
+  docker('exec', requireContainer(on).id, 'redis-cli', '-p', String(on.port), ...args);
 
 /** An operation that runs each action once, at the first step that matches. */
 function atSteps(...actions: [RegExp, (cancel: () => void) => unknown][]): ReturnType<typeof work> {
@@ -63,7 +63,7 @@ test.each([
       ...['large:busy', 'missing:busy', 'other', 'small:busy'].map((key) => `different ${key}`),
       'onlyInTopology added:later',
     ]);
-    const entry = stage.app.timeline.latest(stage.topology.id, 20).findLast(({ topic }) => topic === 'data');
+    const entry = stage.app.activity.latest(stage.topology.id, 20).findLast(({ topic }) => topic === 'data');
     expect(entry && render(entry.what)).toBe(
       `Restored keys of "${backup.name}": 1 added, 2 replaced. Keys that changed meanwhile were left as they are: 3. The previous data is kept as "${result.safetyBackup}".`,
     );
@@ -80,7 +80,7 @@ test('a client that increments all the time gets no error, and loses no incremen
     ...numbered(count / 2, (i) => ['DEL', `n:${2 * i}`]),
     ...numbered(count / 2, (i) => ['SET', `n:${2 * i + 1}`, '5']),
   );
-  using client = ownConnection(stage.fixture.monitor, firstNode(stage));
+  using client = openDedicatedConnection(stage.fixture.monitor, firstNode(stage));
   const ledger = new Map<string, string>();
   let isDone = false;
   const increment = async (): Promise<void> => {
@@ -185,7 +185,7 @@ test('when the master dies, the restore goes on with the one that the sentinels 
   await stage.send(...numbered(5000, (i) => ['SET', `k:${i}`, 'saved']));
   const backup = await stage.backUp();
   await stage.send(['FLUSHALL']);
-  const kill = (): string => docker('kill', containerOf(firstNode(stage)).id);
+  const kill = (): string => docker('kill', requireContainer(firstNode(stage)).id);
 
   const result = await stage.restore(backup, { missing: true }, atSteps([AFTER_FIRST_PAGE, kill]));
 

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { describeShape } from '../../../../src/core/model/health/describe';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
@@ -7,9 +7,9 @@ import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { restoreAnew, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { createAndRestore, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import type { RemovalWay } from '../../../../src/topologies/scaling/plan-removal';
+import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { heldContainers, savedVolumes } from '../../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -53,7 +53,7 @@ testRows<[Shape, string, Partial<Spec>]>([
     expect(await contents(fixture, topology)).toEqual(before);
 
     const name = `${topology.name}-b`;
-    const anew = await restoreAnew(fixture.monitor, backup, name, work());
+    const anew = await createAndRestore(fixture.monitor, backup, name, work());
     fixture.adopt(anew.id);
     expect(anew.restored.keys).toBe(totalKeys(backup));
     await fixture.monitor.refresh();
@@ -69,7 +69,7 @@ testRows<[Shape, string, Partial<Spec>]>([
   120_000,
 );
 
-test.each<[Shape, RemovalWay, Partial<Spec>, string]>([
+test.each<[Shape, RemovalStrategy, Partial<Spec>, string]>([
   ['cluster', 'failover', { masters: 4 }, 'cluster 4+4'],
   ['replication', 'leave', { replicas: 1 }, 'replication 1+0'],
 ])(
@@ -79,9 +79,9 @@ test.each<[Shape, RemovalWay, Partial<Spec>, string]>([
     const { id, name } = await fixture.create(await fixture.spec(shape, 'redis:8.6', changes));
     const role = way === 'failover' ? 'master' : 'replica';
     const gone = node(fixture.get(id), (n) => observedRole(n) === role);
-    await removeNode(fixture.monitor, new Migrations(), id, gone.id, way, work());
+    await removeNode(fixture.monitor, new MigrationRegistry(), id, gone.id, way, work());
     const backup = await createBackup(fixture.monitor, id, name, work());
-    const anew = await restoreAnew(fixture.monitor, backup, `${name}-b`, work());
+    const anew = await createAndRestore(fixture.monitor, backup, `${name}-b`, work());
     fixture.adopt(anew.id);
     await fixture.monitor.refresh();
     expect(render(describeShape(fixture.get(anew.id)))).toBe(size);

@@ -4,7 +4,7 @@ import { ioredisCode } from '../../../../src/topologies/connection-code/ioredis'
 import { nodeRedisCode } from '../../../../src/topologies/connection-code/node-redis';
 import { redisCliCode } from '../../../../src/topologies/connection-code/redis-cli';
 import { redisPyCode } from '../../../../src/topologies/connection-code/redis-py';
-import { announceFor } from '../../../../src/topologies/nodes/announce-endpoints';
+import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import { PYTHON, runProgram } from '../../../fixtures/client-programs';
 import { work } from '../../../fixtures/fixture';
 import type { ClientFixture } from './client-fixture';
@@ -30,7 +30,7 @@ export async function runCopiedCode(
 
   // Debian's redis-py is too old for address maps, so a cluster's nodes announce themselves with this machine's
   // address.
-  if (shape === 'cluster') await announceFor(fixture.monitor, topologyId, 'host', work());
+  if (shape === 'cluster') await setAnnouncedEndpoints(fixture.monitor, topologyId, 'host', work());
   const info = connectionInfo(fixture.get(topologyId), 'host', true);
   const py = redisPyCode(info);
   expect(await runProgram(PYTHON, [scratch.file(`${shape}.py`, py)], { env })).toBe('hello\n');

@@ -3,9 +3,9 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
-import { connectionInfo, throughEndpoint } from '../../../../src/core/model/connection-info';
+import { connectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
 import { redissonCode } from '../../../../src/topologies/connection-code/redisson';
 import { succeed } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
@@ -49,11 +49,11 @@ test.for(['sentinel', 'cluster', 'endpoint'] as const)(
   '%s: the code for Redisson survives a killed and a frozen master',
   { timeout: 600_000 },
   async (way) => {
-    await using redis = await startTopology({ image: 'redis:8.6', ...WAYS[way] });
+    await using redis = await startTopologyInProcess({ image: 'redis:8.6', ...WAYS[way] });
     const direct = connectionInfo(topology('sentinel', []), 'host', false);
     const working = await startWriting(
       redis.endpoint
-        ? redissonCode(throughEndpoint(direct, redis.endpoint))
+        ? redissonCode(connectionThroughEndpoint(direct, redis.endpoint))
         : await succeed('code', redis.name, '--library', 'redisson'),
     );
     for (const fault of ['kill', 'freeze'] as const) {

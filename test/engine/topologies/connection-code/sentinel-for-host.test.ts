@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
-import { environmentOf } from '../../../../src/core/model/client-environment';
+import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
 import { connectionInfo } from '../../../../src/core/model/connection-info';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { node, pollTopology, quickFailover, work } from '../../../fixtures/fixture';
 import { clientFixture } from './client-fixture';
@@ -45,8 +45,8 @@ test.each([
     onTestFinished(desktop.close);
     const info = connectionInfo(fixture.get(id), 'host', true);
     expect([...info.natMap, ...info.sentinelMap]).toEqual([]);
-    const caFile = scratch.file('ca.crt', (await fixture.monitor.credentials.authorityOf(id)) ?? '');
-    const env = { ...environmentOf(info, AWKWARD), REDIS_CA_FILE: caFile };
+    const caFile = scratch.file('ca.crt', (await fixture.monitor.credentials.caCertificateOf(id)) ?? '');
+    const env = { ...clientEnvironmentOf(info, AWKWARD), REDIS_CA_FILE: caFile };
     const clients = Object.entries(await commands(scratch, caFile)).map(([name, command]) => ({
       name,
       set: startClient([...desktop.prefix, ...command], env),
@@ -66,7 +66,7 @@ test.each([
     await runFailover(fixture.monitor, id, undefined, work());
     const second = await allWriteToMaster('after the failover');
     expect(second.name).not.toBe(first.name);
-    await killContainer(engine, containerOf(second).id, 'SIGKILL');
+    await killContainer(engine, requireContainer(second).id, 'SIGKILL');
     expect((await allWriteToMaster('after the crash')).name).not.toBe(second.name);
   },
   300_000,

@@ -6,8 +6,8 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
-import { aclLogIn } from '../../../../src/core/redis/queries/query-evidence';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
+import { parseAclLog } from '../../../../src/core/redis/queries/query-evidence';
 import { PYTHON } from '../../../fixtures/client-programs';
 import { succeed } from '../../../fixtures/command-line';
 import { node, pollTopology, quickFailover } from '../../../fixtures/fixture';
@@ -134,11 +134,11 @@ test.for(Object.entries(WRITERS))(
     const first = await masterWithWrites();
     await succeed('failover', name);
     const second = await masterWithWrites(first.id);
-    await killContainer(await fixture.engine(), containerOf(second).id, 'SIGKILL');
+    await killContainer(await fixture.engine(), requireContainer(second).id, 'SIGKILL');
     await masterWithWrites(second.id);
     for (const sentinel of fixture.get(id).nodes.filter(({ intended }) => intended === 'sentinel'))
       expect(
-        aclLogIn(await fixture.run(sentinel, 'ACL', 'LOG'))?.filter(({ reason }) => reason !== 'auth'),
+        parseAclLog(await fixture.run(sentinel, 'ACL', 'LOG'))?.filter(({ reason }) => reason !== 'auth'),
       ).toEqual([]);
   },
 );

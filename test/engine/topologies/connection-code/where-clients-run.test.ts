@@ -1,10 +1,10 @@
 // @module-tag release
 import { expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
-import { announcedFor } from '../../../../src/core/model/connection-info';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
+import { announcedClientLocation } from '../../../../src/core/model/connection-info';
 import { observedRole } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { announceFor } from '../../../../src/topologies/nodes/announce-endpoints';
+import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { PYTHON, runProgram } from '../../../fixtures/client-programs';
@@ -22,9 +22,9 @@ onServers('redis:8.0', (image) => {
     timeout: 300_000,
   }, async () => {
     const { id } = await fixture.create(await fixture.spec('cluster', image));
-    await announceFor(fixture.monitor, id, 'host', work());
+    await setAnnouncedEndpoints(fixture.monitor, id, 'host', work());
     const topology = fixture.get(id);
-    expect(announcedFor(topology)).toBe('host');
+    expect(announcedClientLocation(topology)).toBe('host');
     const port = topology.nodes[0]?.port ?? 0;
     const keysFile = scratch.file('keys', keys.join('\n'));
     const node = () => runProgram('node', [scratch.file('ioredis.mjs', PROGRAMS.ioredis(port, keysFile))]);
@@ -45,8 +45,8 @@ onServers('redis:8.0', (image) => {
     const wanted = new Set(keys.map((k) => `cli-${k}`));
     expect(got.split('\n').filter((line) => wanted.has(line))).toHaveLength(16384);
 
-    await announceFor(fixture.monitor, id, 'containers', work());
-    expect(announcedFor(fixture.get(id))).toBe('containers');
+    await setAnnouncedEndpoints(fixture.monitor, id, 'containers', work());
+    expect(announcedClientLocation(fixture.get(id))).toBe('containers');
     await removeTopology(fixture.monitor, id, work());
   });
 });
@@ -56,7 +56,7 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
   async (image) => {
     const { id } = await fixture.create(await fixture.spec('cluster', image, { clients: 'host' }));
     const topology = fixture.get(id);
-    expect(announcedFor(topology)).toBe('host');
+    expect(announcedClientLocation(topology)).toBe('host');
     const port = topology.nodes[0]?.port ?? 0;
     const keysFile = scratch.file('keys', keys.join('\n'));
     const cli = ['-c', '-h', '127.0.0.1', '-p', String(port)];
@@ -78,7 +78,14 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
       const [right] = await Promise.all([
         program(),
         (async () => {
-          await moveSlots(fixture.monitor, new Migrations(), id, moves, { method: 'keyByKey' }, work());
+          await moveSlots(
+            fixture.monitor,
+            new MigrationRegistry(),
+            id,
+            moves,
+            { method: 'keyByKey' },
+            work(),
+          );
           await runFailover(fixture.monitor, id, replicas[i]?.id, work());
         })(),
       ]);

@@ -5,7 +5,7 @@ import { Cancelled, errorMessage, Failure } from '../../../../src/core/model/fai
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { createMonitor } from '../../../../src/features';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -150,14 +150,16 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
         if (dead.size === t.nodes.length) resolve();
       });
     });
-    const killed = Promise.all(t.nodes.map((n) => engine.docker.getContainer(containerOf(n).id).kill()));
+    const killed = Promise.all(t.nodes.map((n) => engine.docker.getContainer(requireContainer(n).id).kill()));
     await allTold;
     forget();
     const areDead = (s: TopologySnapshot) => s.nodes.every((n) => n.container?.state === 'exited');
     await fixture.see(t.id, 'killed', 300, areDead);
     await killed;
     // The engine's own words for it have come by now: the list was read again until it said so.
-    await fixture.see(t.id, 'listed', 3000, (s) => s.nodes.every((n) => / ago$/.test(containerOf(n).status)));
+    await fixture.see(t.id, 'listed', 3000, (s) =>
+      s.nodes.every((n) => / ago$/.test(requireContainer(n).status)),
+    );
     await removeTopology(fixture.monitor, t.id, work());
   });
 
@@ -181,7 +183,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       (s) => node(s, (n) => n.id === one.id).answer.kind === 'data',
     );
 
-    await engine.docker.getContainer(containerOf(one).id).kill({ signal: 'SIGSTOP' });
+    await engine.docker.getContainer(requireContainer(one).id).kill({ signal: 'SIGSTOP' });
     const silent = await fixture.see(t.id, 'not responding', 3000, (s) => {
       const { answer } = node(s, (n) => n.id === one.id);
       return answer.kind === 'unreachable' ? answer : undefined;
@@ -192,7 +194,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       const { answer } = node(s, (n) => n.id === master.id);
       return answer.kind === 'data' && before.kind === 'data' && answer.at > before.at;
     });
-    await engine.docker.getContainer(containerOf(one).id).kill({ signal: 'SIGCONT' });
+    await engine.docker.getContainer(requireContainer(one).id).kill({ signal: 'SIGCONT' });
     await fixture.see(
       t.id,
       'answers again',
@@ -207,7 +209,7 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
       3000,
       (s) => node(s, (n) => n.id === two.id).container?.state === 'exited',
     );
-    await engine.docker.getContainer(containerOf(two).id).remove({ force: true });
+    await engine.docker.getContainer(requireContainer(two).id).remove({ force: true });
     await fixture.see(t.id, 'removed', 3000, (s) => s.nodes.length === 2);
 
     const garbage = await engine.docker.createContainer({
@@ -247,8 +249,8 @@ describe('a node in trouble is shown within 3 s and blocks nothing', () => {
     const [master] = t.nodes;
     if (!master) throw new Error('a master');
     await other.run(master, 'CONFIG', 'SET', 'requirepass', 'changed');
-    await stopContainer(await fixture.engine(), containerOf(master).id);
-    await startContainer(await fixture.engine(), containerOf(master).id);
+    await stopContainer(await fixture.engine(), requireContainer(master).id);
+    await startContainer(await fixture.engine(), requireContainer(master).id);
     await other.run(
       node(other.get(t.id), (n) => n.index === 1),
       'CONFIG',
@@ -282,7 +284,7 @@ test('a topology that lacks its first container is shown as such, and can be rem
   const engine = await fixture.engine();
   const [first] = t.nodes;
   if (!first) throw new Error('a node');
-  await engine.docker.getContainer(containerOf(first).id).remove({ force: true });
+  await engine.docker.getContainer(requireContainer(first).id).remove({ force: true });
   const late = new Fixture();
   const later = createMonitor({
     endpoint: async () => (await fixture.engine()).endpoint,

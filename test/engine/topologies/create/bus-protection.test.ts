@@ -4,9 +4,9 @@
 import { connect } from 'node:net';
 import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { ApplyFixture, only } from '../../../fixtures/apply-fixture';
 import { ByHand } from '../../../fixtures/by-hand';
@@ -70,7 +70,7 @@ describe('a cluster without TLS', () => {
       await expect(change).rejects.toThrow('could not be loaded');
     else {
       await change;
-      expect(fixture.dataNodes.map((node) => containerOf(node).image)).toEqual([OLD, OLD]);
+      expect(fixture.dataNodes.map((node) => requireContainer(node).image)).toEqual([OLD, OLD]);
     }
   });
 
@@ -85,7 +85,7 @@ describe('a cluster without TLS', () => {
     const expectData = await fixture.fill(2);
     const { name, nodes } = fixture.get(fixture.id);
     await succeed('down', name, '--keep-data');
-    await docker('rm', ...nodes.map((node) => containerOf(node).id));
+    await docker('rm', ...nodes.map((node) => requireContainer(node).id));
     await docker('tag', NEW, tag);
     await succeed('up', name);
     await pollTopology(fixture.monitor, fixture.id);
@@ -124,7 +124,7 @@ test('nodes of somebody else that exit get a finding whose advice makes them sta
   tags: ['docker', 'release'],
 }, async () => {
   const hand = new ByHand();
-  const app = applicationOn(hand.monitor, 'a test', '0.0.0');
+  const app = createEngineApplication(hand.monitor, 'a test', '0.0.0');
   onTestFinished(() => app.close().finally(() => hand.dispose()));
   const command = [NEW, 'redis-server', '--cluster-enabled', 'yes'];
   const network = await hand.network('net');

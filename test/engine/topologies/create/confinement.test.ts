@@ -1,7 +1,7 @@
 // @module-tag docker
 import { afterAll, expect, test } from 'vitest';
 import { inspectContainer } from '../../../../src/core/docker/containers/containers';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -17,7 +17,7 @@ afterAll(() => fixture.dispose());
 
 /** What the kernel says of a container's first process. */
 async function processOf(containerId: string) {
-  const { stdout } = await exec(await fixture.engine(), containerId, ['cat', '/proc/1/status']);
+  const { stdout } = await execInContainer(await fixture.engine(), containerId, ['cat', '/proc/1/status']);
   const said = (name: string) => new RegExp(`^${name}:\\s+(\\S+)`, 'm').exec(stdout)?.[1];
   return { uid: said('Uid'), powers: said('CapEff'), couldGain: said('CapBnd'), noNew: said('NoNewPrivs') };
 }

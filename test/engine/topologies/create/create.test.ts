@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -59,7 +59,7 @@ onEveryServer('redis:8.0', (image) => {
     ]);
     expect(shards.map((s) => s.replicas.length)).toEqual([1, 1, 1]);
     const master = node(t, (n) => n.intended === 'master');
-    const { stdout, exitCode } = await exec(await fixture.engine(), containerOf(master).id, [
+    const { stdout, exitCode } = await execInContainer(await fixture.engine(), requireContainer(master).id, [
       'redis-cli',
       '--cluster',
       'check',

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { readPins } from '../../../../src/core/locks/run-lease';
+import { readLeasePins } from '../../../../src/core/locks/run-lease';
 import { Failure } from '../../../../src/core/model/failure';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { createTemporary } from '../../../../src/topologies/temporary/temporary-topology';
+import { createTemporaryTopology } from '../../../../src/topologies/temporary/temporary-topology';
 import { savedVolumes } from '../../../fixtures/backup-remains';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -21,7 +21,7 @@ afterAll(async () => {
 
 test('the engine goes away in the middle of a creation and comes back: the cause is told, nothing is left', async () => {
   const monitor = relay.monitor();
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   const spec = await fixture.spec('cluster', 'redis:8.0');
   await monitor.connect();
   const w = work((step) => {
@@ -71,7 +71,7 @@ test('the engine goes away while a backup and its topology are deleted: deleting
 test('an engine that is away is said to be, and is used as soon as it answers, by itself', async () => {
   relay.shut();
   const monitor = relay.monitor();
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   await expect(monitor.connect()).rejects.toBeInstanceOf(Failure);
   expect(monitor.store.engine.kind).toBe('unavailable');
   relay.reopen();
@@ -83,23 +83,23 @@ test('an engine that is away is said to be, and is used as soon as it answers, b
 
 test('a temporary topology outlives an interruption of its owner’s connection, whatever others clean up', async () => {
   const [own, others] = [relay.monitor(), fixture.monitor].map((monitor) =>
-    applicationOn(monitor, 'a job', '1.1.0'),
+    createEngineApplication(monitor, 'a job', '1.1.0'),
   );
   if (!own || !others) throw new Error('no applications');
-  const temporary = await createTemporary(
+  const temporary = await createTemporaryTopology(
     own,
     { spec: await fixture.spec('replication', 'redis:8.0'), ports: {} },
     work(),
   );
   const looksAbandoned = async () =>
-    (await readPins(await fixture.engine())).get(temporary.id)?.state === 'disconnected';
+    (await readLeasePins(await fixture.engine())).get(temporary.id)?.state === 'disconnected';
   relay.shut();
   await expect.poll(looksAbandoned, { timeout: 30_000 }).toBe(true);
   relay.reopen();
   await expect.poll(looksAbandoned, { timeout: 30_000 }).toBe(false);
 
   const before = await fixture.leftovers(temporary.id);
-  const next = await createTemporary(
+  const next = await createTemporaryTopology(
     others,
     { spec: await fixture.spec('replication', 'redis:8.0'), ports: {} },
     work(),

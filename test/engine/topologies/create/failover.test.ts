@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
@@ -60,7 +60,7 @@ onServers('valkey/valkey:8.1', (image) => {
     const before = new Map(fixture.get(t.id).nodes.map((n) => [n.id, runId(n)]));
     const engine = await fixture.engine();
     const order = [...t.nodes].sort(() => Math.random() - 0.5);
-    await Promise.all(order.map((n) => engine.docker.getContainer(containerOf(n).id).restart()));
+    await Promise.all(order.map((n) => engine.docker.getContainer(requireContainer(n).id).restart()));
     await fixture.see(
       t.id,
       'healed by itself',

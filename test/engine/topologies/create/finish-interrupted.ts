@@ -2,16 +2,16 @@
 
 import { createApplication } from '../../../../src/cli/core/application';
 import { silentLog } from '../../../../src/core/model/log';
-import { ofName } from '../../../../src/core/monitor/known-topologies';
-import { finishTopology } from '../../../../src/topologies/create/bring-up';
+import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';
+import { finishInterruptedTopology } from '../../../../src/topologies/create/bring-up';
 import { work } from '../../../fixtures/fixture';
 
 async function main(name: string): Promise<void> {
   const app = createApplication({}, silentLog);
   await app.monitor.refresh();
-  const interrupted = ofName(app.monitor, name);
+  const interrupted = findCreatedTopology(app.monitor, name);
   if (interrupted?.state !== 'partial') throw new Error(`${name} is ${interrupted?.state}, not partial`);
-  await finishTopology(app, interrupted, work());
+  await finishInterruptedTopology(app, interrupted, work());
   const { nodes } = await app.monitor.query(interrupted.id);
   process.stdout.write(JSON.stringify(nodes.map(({ container }) => container?.publishedPort)));
   await app.close();

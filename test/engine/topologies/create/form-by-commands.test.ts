@@ -1,13 +1,13 @@
 import { afterAll, expect, test } from 'vitest';
 import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
-import { exitReport } from '../../../../src/core/docker/containers/logs';
+import { readExitReport } from '../../../../src/core/docker/containers/logs';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { putFiles } from '../../../../src/core/docker/files/files';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { type Log, silentLog } from '../../../../src/core/model/log';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { ClusterSpec } from '../../../../src/core/model/spec';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { serverTarget } from '../../../../src/core/monitor/server-target';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { configureServers } from '../../../../src/topologies/create/configure-servers';
@@ -28,7 +28,7 @@ afterAll(async () => {
 function member(engine: Engine, n: NodeSnapshot): NodeHandle {
   const connection = new NodeConnection(serverTarget(engine, n, async () => undefined));
   connections.push(connection);
-  const { id, ip = '' } = containerOf(n);
+  const { id, ip = '' } = requireContainer(n);
   return {
     name: n.name,
     containerId: id,
@@ -37,7 +37,7 @@ function member(engine: Engine, n: NodeSnapshot): NodeHandle {
     address: ip,
     port: n.port,
     connection,
-    postMortem: () => exitReport(engine, id),
+    postMortem: () => readExitReport(engine, id),
   };
 }
 

@@ -2,15 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
-import { Timelines } from '../../../../src/core/activity/timelines';
+import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { observedRole } from '../../../../src/core/model/topology';
 import { EngineSession, EngineSessions } from '../../../../src/core/monitor/engine-sessions';
-import { ofName } from '../../../../src/core/monitor/known-topologies';
+import { findCreatedTopology } from '../../../../src/core/monitor/known-topologies';
 import { FEATURES } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { topologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { performTask } from '../../../../src/ui/topologies/topology-file-commands';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -37,13 +37,13 @@ const context: CommandContext = {
   monitor: fixture.monitor,
   log: testLog,
   locks: new TopologyLocks(() => 'this test'),
-  timeline: new Timelines(fixture.monitor),
-  at: () => context,
+  activity: new ActivityLogs(fixture.monitor),
+  forId: () => context,
   sessions: new EngineSessions(
     (name) =>
       new EngineSession(
         {
-          asked: name,
+          requestedEngine: name,
           monitor: fixture.monitor,
           intervalMs: () => 1000,
           isMoving: () => false,
@@ -63,7 +63,7 @@ test('a file’s task removes what the file made, and asks about another topolog
 }, async () => {
   const spec = await fixture.spec('replication', 'redis:8.8', { replicas: 1 });
   const file = `${spec.name}.redis-topology.json`;
-  writeFileSync(join(folder, file), topologyFile(spec));
+  writeFileSync(join(folder, file), formatTopologyFile(spec));
   const perform = (action: 'up' | 'down') =>
     performTask(context, { type: 'redisTopology', action, file }, Uri.file(folder) as never, work());
 
@@ -76,7 +76,7 @@ test('a file’s task removes what the file made, and asks about another topolog
 
   answers.push('Create');
   await perform('up');
-  const made = ofName(fixture.monitor, spec.name);
+  const made = findCreatedTopology(fixture.monitor, spec.name);
   if (!made) throw new Error('it was not made');
   fixture.adopt(made.id);
   await perform('down');
@@ -87,10 +87,10 @@ test('a file’s task removes what the file made, and asks about another topolog
 test('a file’s task finishes a creation that was interrupted', async () => {
   const spec = await fixture.spec('replication', 'redis:8.0', { replicas: 1 });
   const file = `${spec.name}.redis-topology.json`;
-  writeFileSync(join(folder, file), topologyFile(spec));
+  writeFileSync(join(folder, file), formatTopologyFile(spec));
   await createAndDie(spec, 'Connecting');
   await fixture.monitor.refresh();
-  const { id = '', state } = ofName(fixture.monitor, spec.name) ?? {};
+  const { id = '', state } = findCreatedTopology(fixture.monitor, spec.name) ?? {};
   fixture.adopt(id);
   expect(state).toBe('incomplete');
   await performTask(

@@ -47,7 +47,7 @@ testRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['clus
     expect(seen?.state).toBe('incomplete');
     const id = seen?.id ?? '';
     await finishCreation(monitor, id, work());
-    const finished = await monitor.askAll(id);
+    const finished = await monitor.queryNodes(id);
     expect(finished?.state).toBe('complete');
     expect(finished && topologyHealth(finished).level).toBe('ok');
     expect((await verifyTopology(monitor, id, work())).filter((c) => c.outcome === 'failed')).toEqual([]);

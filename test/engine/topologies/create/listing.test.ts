@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Listing } from '../../../../src/core/monitor/listing/listing';
+import { TopologyLister } from '../../../../src/core/monitor/listing/listing';
 import { EngineRelay } from '../../../fixtures/engine-relay';
 
 const relay = new EngineRelay();
@@ -10,7 +10,7 @@ test('a command that has just started lists the engine once, and again whenever 
   const monitor = relay.monitor();
   onTestFinished(() => monitor.dispose());
   // Events of other tests cause the same requests as a full listing.
-  const everything = vi.spyOn(Listing.prototype, 'everything');
+  const everything = vi.spyOn(TopologyLister.prototype, 'everything');
   onTestFinished(() => everything.mockRestore());
   const fullListings = () => everything.mock.calls.length;
   await monitor.relist();

@@ -1,13 +1,13 @@
 // @module-tag docker
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { startRelay } from '../../../../src/core/docker/networks/loopback-relay';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
-import { portsSearchMisses } from '../../../../src/diagnosis/evidence/container-evidence';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { findUnreachableSearchPorts } from '../../../../src/diagnosis/evidence/container-evidence';
 import { searchCutOff } from '../../../../src/diagnosis/findings/cluster/modules';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { cliCommand } from '../../../../src/topologies/nodes/cli-command';
@@ -33,7 +33,7 @@ function nodeAt(index: number): NodeSnapshot {
 
 const shell = async ({ container }: NodeSnapshot, script: string, ...args: string[]): Promise<string> =>
   (
-    await exec(await fixture.engine(), container?.id ?? '', ['sh', '-c', script, 'sh', ...args])
+    await execInContainer(await fixture.engine(), container?.id ?? '', ['sh', '-c', script, 'sh', ...args])
   ).stdout.trim();
 
 /** Dials a node as the search module does. @returns the port of the server that responds, if any does */
@@ -45,7 +45,7 @@ const relays = (node: NodeSnapshot): Promise<string> =>
 
 /** The module in the images that can be built is older. */
 const missedBySearch = async (node: NodeSnapshot, searchVersion = 80_213): Promise<number[] | undefined> =>
-  portsSearchMisses(await fixture.engine(), node, {
+  findUnreachableSearchPorts(await fixture.engine(), node, {
     searchVersion,
     settings: { 'cluster-preferred-endpoint-type': 'hostname' },
   });
@@ -70,7 +70,7 @@ test('large values pass unchanged in both directions, for several clients at onc
 test('a node that is disconnected is out of reach until it is connected again', {
   tags: ['release'],
 }, async () => {
-  const { id: container, networkName = '', ip = '' } = containerOf(nodeAt(1));
+  const { id: container, networkName = '', ip = '' } = requireContainer(nodeAt(1));
   await run('docker', ['network', 'disconnect', networkName, container], { timeoutMs: 30_000 });
   expect(await dial(nodeAt(0), nodeAt(1))).toBe('');
   expect(await dial(nodeAt(0), nodeAt(2))).toBe(String(nodeAt(2).port));
@@ -82,7 +82,7 @@ test('it is there again after a restart by someone else, and finds a node that i
   tags: ['release'],
   timeout: 180_000,
 }, async () => {
-  await run('docker', ['restart', containerOf(nodeAt(0)).id], { timeoutMs: 60_000 });
+  await run('docker', ['restart', requireContainer(nodeAt(0)).id], { timeoutMs: 60_000 });
   await succeed('up', fixture.get(id).name);
   await succeed('add', id, 'replica', '--of', nodeAt(1).name);
   await fixture.see(id, 'the new node', 30_000, ({ nodes }) => nodes.length === 4);
@@ -108,6 +108,6 @@ test('without it, as in clusters of earlier releases, search is cut off, and “
   ]);
   expect(await missedBySearch(node, 81_000)).toBeUndefined();
   expect(await succeed('cli', id, '--node', node.name, 'SET', 'a', '1')).toBe('OK\n');
-  expect(await startRelay(await fixture.engine(), containerOf(node).id, NEVER)).toBe(true);
+  expect(await startRelay(await fixture.engine(), requireContainer(node).id, NEVER_ABORTED)).toBe(true);
   expect(await relays(node)).toBe('1');
 });

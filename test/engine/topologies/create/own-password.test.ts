@@ -1,10 +1,10 @@
 import { Redis } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { inspectContainer } from '../../../../src/core/docker/containers/containers';
-import { exec } from '../../../../src/core/docker/exec/exec';
-import { environmentOf } from '../../../../src/core/model/client-environment';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
+import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
 import { connectionInfo } from '../../../../src/core/model/connection-info';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { bringUp } from '../../../../src/topologies/create/bring-up';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { cliCommand } from '../../../../src/topologies/nodes/cli-command';
@@ -38,13 +38,15 @@ testRows<['password' | 'users', string]>([
     await fixture.expectHealthy(id);
 
     const client = new Redis(
-      environmentOf(connectionInfo(fixture.get(id), 'host', true), PASSWORD).REDIS_URL ?? '',
+      clientEnvironmentOf(connectionInfo(fixture.get(id), 'host', true), PASSWORD).REDIS_URL ?? '',
     );
     onTestFinished(() => client.disconnect());
     expect(await client.set('greeting', 'hello')).toBe('OK');
     const [engine, master] = [await fixture.engine(), fixture.master(id)];
-    expect(JSON.stringify(await inspectContainer(engine, containerOf(master).id))).not.toContain('sésame');
-    const terminal = await exec(engine, containerOf(master).id, [
+    expect(JSON.stringify(await inspectContainer(engine, requireContainer(master).id))).not.toContain(
+      'sésame',
+    );
+    const terminal = await execInContainer(engine, requireContainer(master).id, [
       ...cliCommand(master, false),
       'GET',
       'greeting',

@@ -1,8 +1,8 @@
 // @module-tag docker
 
 import { afterAll, expect } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
-import { containerOf } from '../../../../src/core/model/topology';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -24,7 +24,7 @@ testRows([
     const { id } = await fixture.create(await fixture.spec('replication', image, { replicas: 0 }));
     try {
       const master = node(fixture.get(id), (one) => one.intended === 'master');
-      const { stdout } = await exec(await fixture.engine(), containerOf(master).id, [
+      const { stdout } = await execInContainer(await fixture.engine(), requireContainer(master).id, [
         'stat',
         '-c',
         '%u %g',

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { docker } from '../../../fixtures/docker-command';
@@ -11,7 +11,7 @@ afterAll(() => fixture.dispose());
 
 test('a topology is ready although its sentinels remember a removed replica, which Verify still reports', async () => {
   const t = await fixture.create(await fixture.spec('sentinel', 'redis:8.0'));
-  const { id } = containerOf(node(t, (n) => observedRole(n) === 'replica'));
+  const { id } = requireContainer(node(t, (n) => observedRole(n) === 'replica'));
   const container = (await fixture.engine()).docker.getContainer(id);
   const { Mounts } = await container.inspect();
   await docker('rm', '-f', id);

@@ -5,11 +5,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { errorMessage } from '../../../../src/core/model/failure';
-import { ownLogin } from '../../../../src/core/model/secrets';
+import { adminLogin } from '../../../../src/core/model/secrets';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { serverTarget } from '../../../../src/core/monitor/server-target';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { ROUTE_NAMES, type RouteName, type Target } from '../../../../src/core/redis/dial';
+import { ROUTE_NAMES, type RouteName, type ServerTarget } from '../../../../src/core/redis/dial';
 import { queryNode } from '../../../../src/core/redis/queries/query-node';
 import { ServerError } from '../../../../src/core/redis/reply';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 /** A target that can be reached by one route only. */
-function only(route: RouteName, target: Target): Target {
+function only(route: RouteName, target: ServerTarget): ServerTarget {
   const { published, address, ...rest } = target;
   return {
     ...rest,
@@ -54,7 +54,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
     const connection = new NodeConnection(
       only(
         route,
-        serverTarget(engine, found, async () => ownLogin({ password: secret }, found.intended)),
+        serverTarget(engine, found, async () => adminLogin({ password: secret }, found.intended)),
       ),
     );
     open.push(connection);
@@ -128,7 +128,7 @@ describe.each(ROUTE_NAMES)('over %s', (route) => {
 });
 
 /** A node of the topology with a password, as something else may stand where its server should be. */
-const behind = (published: Target['published'], address: Target['address']): Target => {
+const behind = (published: ServerTarget['published'], address: ServerTarget['address']): ServerTarget => {
   const found = node(sentinel, (n) => n.intended === 'master');
   return { ...serverTarget(engine, found, async () => ({ password })), published, address };
 };
@@ -173,7 +173,7 @@ test('one program in the container is enough to prove a route for all who connec
     key: 'new',
   });
   let tunnels = 0;
-  const tunnel: Target['tunnel'] = () => {
+  const tunnel: ServerTarget['tunnel'] = () => {
     tunnels++;
     return target.tunnel?.() ?? Promise.reject(new Error('no tunnel'));
   };

@@ -6,7 +6,7 @@ import {
 } from '../../../../src/core/docker/containers/containers';
 import { isHostPortFree } from '../../../../src/core/docker/networks/ports';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { sentinelViews } from '../../../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import {
   backUpTopology,
@@ -37,7 +37,7 @@ async function expectIntact(topology = id): Promise<void> {
   await fixture.expectHealthy(topology);
   const master = fixture.master(topology);
   expect(await fixture.run(master, 'GET', 'greeting')).toBe('hello');
-  const told = sentinelViews(fixture.get(topology)).map(
+  const told = allSentinelViews(fixture.get(topology)).map(
     ({ view }) => `${view.masterName} ${view.masterIp}:${view.masterPort}`,
   );
   expect(new Set(told)).toEqual(new Set([`mymaster 127.0.0.1:${master.container?.publishedPort}`]));

@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
-import { countsPerSlot, isSlotHeat } from '../../../../src/core/model/slots/slot-stats';
+import { isSlotStats, supportsSlotStats } from '../../../../src/core/model/slots/slot-stats';
 import { observedRole } from '../../../../src/core/model/topology';
-import { slotHeat } from '../../../../src/topologies/slots/estimate';
+import { querySlotStats } from '../../../../src/topologies/slots/estimate';
 import { Fixture, node } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
@@ -11,7 +11,7 @@ afterAll(() => fixture.dispose());
 
 test('every slot is told by its master: keys, and what the server is set to count; who refuses is named', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:8.1'));
-  expect(countsPerSlot(fixture.get(t.id))).toBe(true);
+  expect(supportsSlotStats(fixture.get(t.id))).toBe(true);
   const slot = keySlot('user:42');
   const owner = node(
     fixture.get(t.id),
@@ -19,8 +19,8 @@ test('every slot is told by its master: keys, and what the server is set to coun
   );
   await fixture.run(owner, 'SET', 'user:42', 'x');
 
-  const plain = await slotHeat(fixture.monitor, t.id);
-  expect(isSlotHeat(plain)).toBe(true);
+  const plain = await querySlotStats(fixture.monitor, t.id);
+  expect(isSlotStats(plain)).toBe(true);
   expect(plain.silent).toEqual([]);
   expect(Object.keys(plain.metrics)).toEqual(['keys']);
   expect(plain.metrics.keys?.[slot]).toBe(1);
@@ -28,14 +28,14 @@ test('every slot is told by its master: keys, and what the server is set to coun
 
   await fixture.run(owner, 'CONFIG', 'SET', 'cluster-slot-stats-enabled', 'yes');
   await fixture.run(owner, 'GET', 'user:42');
-  const more = await slotHeat(fixture.monitor, t.id);
+  const more = await querySlotStats(fixture.monitor, t.id);
   expect(more.metrics.cpu?.[slot]).toBeGreaterThan(0);
   expect(more.metrics.network?.[slot]).toBeGreaterThan(0);
   // The other masters do not count it.
   expect(more.metrics.cpu?.filter((n) => n < 0).length).toBeGreaterThan(10_000);
 
   await fixture.run(owner, 'ACL', 'SETUSER', 'default', '-cluster|slot-stats');
-  const refused = await slotHeat(fixture.monitor, t.id);
+  const refused = await querySlotStats(fixture.monitor, t.id);
   expect(refused.silent).toEqual([{ node: owner.name, why: expect.stringContaining('NOPERM') }]);
   expect(refused.metrics.keys?.[slot]).toBe(-1);
 });

@@ -2,12 +2,12 @@
 
 import { createApplication } from '../../../../src/cli/core/application';
 import { silentLog } from '../../../../src/core/model/log';
-import { createTemporary } from '../../../../src/topologies/temporary/temporary-topology';
+import { createTemporaryTopology } from '../../../../src/topologies/temporary/temporary-topology';
 import { work } from '../../../fixtures/fixture';
 
 async function main(): Promise<void> {
   const app = createApplication({}, silentLog);
-  const temporary = await createTemporary(
+  const temporary = await createTemporaryTopology(
     app,
     { spec: JSON.parse(process.argv[2] ?? ''), ports: { firstPort: 'required' } },
     work(),

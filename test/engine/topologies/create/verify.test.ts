@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { docker } from '../../../fixtures/docker-command';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -25,8 +25,8 @@ test('sentinels: a replica is stopped, a sentinel is there and silent; then the 
     NodeSnapshot,
   ];
   const silent = node(fixture.get(id), (n) => n.intended === 'sentinel');
-  await docker('stop', '-t', '1', containerOf(gone).name);
-  await docker('kill', '-s', 'STOP', containerOf(silent).name);
+  await docker('stop', '-t', '1', requireContainer(gone).name);
+  await docker('kill', '-s', 'STOP', requireContainer(silent).name);
   try {
     const checks = await table(id);
     expect([...checks].map(([what, { outcome }]) => `${outcome}: ${what.replace(ONLY, ' …')}`)).toEqual([
@@ -41,7 +41,7 @@ test('sentinels: a replica is stopped, a sentinel is there and silent; then the 
       'passed: Every sentinel can save its configuration …',
     ]);
     expect(checks.get('All 6 nodes are running')?.evidence).toContainEqual(
-      expect.stringMatching(`^${containerOf(gone).name}: Exited`),
+      expect.stringMatching(`^${requireContainer(gone).name}: Exited`),
     );
     expect(checks.get('All running nodes respond')?.evidence).toContainEqual(
       expect.stringMatching(`^${silent.name}: (?!PONG)`),
@@ -50,9 +50,9 @@ test('sentinels: a replica is stopped, a sentinel is there and silent; then the 
     expect(linked?.evidence.at(-1)).toBe(`not asked: ${gone.name}, ${silent.name}`);
     expect(linked?.evidence[0]).toContain(`${stays.name}: slave of`);
   } finally {
-    await docker('kill', '-s', 'CONT', containerOf(silent).name);
+    await docker('kill', '-s', 'CONT', requireContainer(silent).name);
   }
-  await docker('stop', '-t', '1', containerOf(master).name);
+  await docker('stop', '-t', '1', requireContainer(master).name);
   expect((await outcomes(id)).slice(0, 4)).toEqual([
     'failed: All 6 nodes are running',
     'passed: All running nodes respond',

@@ -11,13 +11,13 @@ import { runDrill } from '../../../../src/drills/drill/drill';
 import { planPossibleDrill } from '../../../../src/drills/drill/prepare-drill';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { failOver, promoteReplica } from '../../../../src/topologies/failover/failover';
-import { promotions, shardFor } from '../../../../src/topologies/failover/plan-failover';
+import { planPromotions, shardFor } from '../../../../src/topologies/failover/plan-failover';
 import { prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
-import { planRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../../../src/topologies/scaling/scaling';
 import { migrateSlots, undoOpenMigration } from '../../../../src/topologies/slots/migration';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { actOnNodes } from '../../../../src/topologies/start-stop/node-actions';
+import { runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { node, work } from '../../../fixtures/fixture';
 import { agreed } from '../../../fixtures/repairer';
 import { headOf, replicasOf } from '../../../fixtures/shards';
@@ -36,12 +36,12 @@ const move =
 async function killHead(app: Application, t: TopologySnapshot): Promise<TopologySnapshot> {
   await killNodes(app.monitor, [headOf(t).id], work());
   await app.monitor.relist();
-  return (await app.monitor.askAll(t.id)) ?? t;
+  return (await app.monitor.queryNodes(t.id)) ?? t;
 }
 
 async function repair(app: Application, t: TopologySnapshot, what: Repair, operation: OperationContext) {
   const plan = agreed(await prepareRepair(app, t.id, what));
-  return runRepair({ ...app, decide: async () => 'leave' }, t.id, plan, operation);
+  return runRepair({ ...app, resolveConflict: async () => 'leave' }, t.id, plan, operation);
 }
 
 const send = async ({ monitor }: Application, { id }: NodeSnapshot, ...command: string[]) =>
@@ -50,17 +50,17 @@ const send = async ({ monitor }: Application, { id }: NodeSnapshot, ...command: 
 /** What is done to the first master of a topology, or with it. */
 export const ACTS = {
   'is restarted': (app, t, operation) =>
-    actOnNodes(app, 'restart', [{ node: headOf(t), topology: t }], operation),
+    runNodeAction(app, 'restart', [{ node: headOf(t), topology: t }], operation),
   'has died and is started': async (app, t, operation) => {
     const { id } = headOf(t);
     const topology = await killHead(app, t);
-    return actOnNodes(app, 'start', [{ node: node(topology, (n) => n.id === id), topology }], operation);
+    return runNodeAction(app, 'start', [{ node: node(topology, (n) => n.id === id), topology }], operation);
   },
   'has died and is replaced': async (app, t, operation) => {
     const [replica] = replicasOf(t);
     const now = await killHead(app, t);
     const shard = shardFor(now, replica?.id);
-    const [best] = shard ? promotions(now, shard, undefined) : [];
+    const [best] = shard ? planPromotions(now, shard, undefined) : [];
     if (!best) throw new Error('nobody can be promoted');
     return promoteReplica(app, now, best, operation);
   },
@@ -68,7 +68,7 @@ export const ACTS = {
   'sends keys': move('keyByKey', 400),
   'sends whole slots': move('atomic', 4000),
   'is removed': (app, t, operation) => {
-    const removal = planRemoval(t, headOf(t).id);
+    const removal = planNodeRemoval(t, headOf(t).id);
     const plan = removal.kind === 'cannot' ? undefined : removal.plans.at(-1);
     if (!plan) throw new Error('it cannot be removed');
     return shrinkTopology(app, t, plan, operation);
@@ -77,7 +77,7 @@ export const ACTS = {
     const [from, to] = [master(t, 0), master(t, 1)];
     const slots = firstSlots(from, 150);
     for (let i = 0; i < slots.length; i += 5) await leave(app.monitor, t.id, slots.slice(i, i + 5), from, to);
-    return undoOpenMigration(app, (await app.monitor.askAll(t.id)) ?? t, operation);
+    return undoOpenMigration(app, (await app.monitor.queryNodes(t.id)) ?? t, operation);
   },
   'is recreated': (app, t, operation) =>
     repair(app, t, { kind: 'recreateWithVolume', nodes: [headOf(t).id] }, operation),

@@ -8,8 +8,8 @@ import { Failure } from '../../../../src/core/model/failure';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
-import { containerOf } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { deleteBackupsOf, putBack } from '../../../fixtures/backups';
@@ -67,7 +67,7 @@ function titleOf(row: Row): string {
 export function checkFaults(rows: readonly Row[]): void {
   const fixture = new Fixture();
   const repairer = new Repairer(fixture.monitor);
-  const window = applicationOn(fixture.monitor, 'another window', '1.0.0');
+  const window = createEngineApplication(fixture.monitor, 'another window', '1.0.0');
   afterAll(async () => {
     repairer.dispose();
     await fixture.dispose();
@@ -78,9 +78,9 @@ export function checkFaults(rows: readonly Row[]): void {
     const [shape, what, who, befalls, at, changes, image = 'redis:8.0'] = row;
     const relay = new EngineRelay();
     await relay.listen();
-    const app = applicationOn(relay.monitor(), 'the test', '1.0.0');
+    const app = createEngineApplication(relay.monitor(), 'the test', '1.0.0');
     const { id } = await fixture.create(await fixture.spec(shape, image, changes));
-    fixture.monitor.attention(id, id);
+    fixture.monitor.setViewing(id, id);
     const usual = new Set(await repairer.rules(id));
     const writers = new Writers(fixture.monitor, id, 2);
     try {
@@ -123,7 +123,7 @@ export function checkFaults(rows: readonly Row[]): void {
       if (shape === 'cluster') expect(await harm(fixture, id, KEYS), course).toEqual(UNHARMED);
     } finally {
       await writers.rest();
-      fixture.monitor.attention(id, undefined);
+      fixture.monitor.setViewing(id, undefined);
       await app.close();
       await relay.close();
       await deleteBackupsOf(window, fixture.get(id));
@@ -178,8 +178,8 @@ async function befall(
   const over = sleep(STILL_MS);
   if (who) {
     const engine = await fixture.engine();
-    await pauseContainer(engine, containerOf(who).id);
-    return { over: over.then(() => unpauseContainer(engine, containerOf(who).id)) };
+    await pauseContainer(engine, requireContainer(who).id);
+    return { over: over.then(() => unpauseContainer(engine, requireContainer(who).id)) };
   }
   if (what === 'stands still') relay.standStill(over);
   else relay.shut();

@@ -2,15 +2,15 @@
 // No server here writes or loads these files: they are snapshots of Valkey 9.1, compressed as 9.2 does it.
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { putFiles, readFile } from '../../../../src/core/docker/files/files';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { EMPTY_SNAPSHOT } from '../../../../src/core/model/rdb/sync-snapshot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import type { NodeVolume } from '../../../../src/core/stored/node-volumes';
 import { discardSyncSnapshots } from '../../../../src/topologies/backup/snapshots/data-files';
-import { decodeBeginning } from '../../../../src/topologies/backup/snapshots/decode-snapshot';
-import { readLeftNode } from '../../../../src/topologies/rebuild/left-nodes';
+import { decodeSnapshotHeader } from '../../../../src/topologies/backup/snapshots/decode-snapshot';
+import { readOrphanedNode } from '../../../../src/topologies/rebuild/left-nodes';
 import { killNodes, startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { planStarts } from '../../../../src/topologies/start-stop/newest-copy/prepare-starts';
 import { docker } from '../../../fixtures/docker-command';
@@ -27,13 +27,17 @@ const IMAGE = 'valkey/valkey:9.1';
 const UNKNOWN = Buffer.from(`VCS\x01\x7f\x00\x01${'x'.repeat(99)}`, 'latin1');
 
 async function snapshotOf(node: NodeSnapshot): Promise<Buffer> {
-  const snapshot = await readFile(await fixture.engine(), containerOf(node).id, '/data/dump.rdb');
+  const snapshot = await readContainerFile(
+    await fixture.engine(),
+    requireContainer(node).id,
+    '/data/dump.rdb',
+  );
   if (!snapshot) throw new Error(`${node.name} has no snapshot`);
   return snapshot;
 }
 
 const putSnapshot = async (node: NodeSnapshot, content: Buffer): Promise<void> =>
-  putFiles(await fixture.engine(), containerOf(node).id, '/data', [
+  putFiles(await fixture.engine(), requireContainer(node).id, '/data', [
     { path: 'dump.rdb', content, mode: 0o600, uid: 999, gid: 999 },
   ]);
 
@@ -75,11 +79,15 @@ test('the beginning of a compressed snapshot is decoded, or said to be unknown',
       `zstd -19 --stream-size=${snapshot.length}`,
     ]) {
       const file = await compress(snapshot, line);
-      const { bytes } = await decodeBeginning(Buffer.concat([file, Buffer.from('*1\r\n$5\r\nMULTI\r\n')]));
+      const { bytes } = await decodeSnapshotHeader(
+        Buffer.concat([file, Buffer.from('*1\r\n$5\r\nMULTI\r\n')]),
+      );
       expect(bytes, line).toEqual(snapshot.subarray(0, 2048));
-      expect((await decodeBeginning(file.subarray(0, 60))).unknown, line).toContain('truncated or damaged');
+      expect((await decodeSnapshotHeader(file.subarray(0, 60))).unknown, line).toContain(
+        'truncated or damaged',
+      );
     }
-  expect((await decodeBeginning(await compress(Buffer.from('other'), 'zstd'))).unknown).toContain(
+  expect((await decodeSnapshotHeader(await compress(Buffer.from('other'), 'zstd'))).unknown).toContain(
     'no snapshot',
   );
 });
@@ -114,7 +122,7 @@ test('a replica that is ahead is found in compressed snapshots, and never assume
 test('a master that saved when it was stopped starts beside a snapshot that cannot be decoded', async () => {
   const { t, master, replica, all } = await pair('rdb');
   // After a stop of ours, the note would show that the file is not the one that the server saved.
-  for (const node of [master, replica]) await docker('stop', containerOf(node).name);
+  for (const node of [master, replica]) await docker('stop', requireContainer(node).name);
   await down(t);
   await putSnapshot(replica, UNKNOWN);
   expect(await stepsFor(t, all)).toEqual([]);
@@ -127,7 +135,8 @@ test('a compressed snapshot that a synchronization left is recognized by a start
   await down(t);
   const left = await snapshotOf(master);
   const volume = { isSentinel: false } as NodeVolume;
-  const read = async () => readLeftNode(await fixture.engine(), volume, containerOf(master).id, NEVER);
+  const read = async () =>
+    readOrphanedNode(await fixture.engine(), volume, requireContainer(master).id, NEVER_ABORTED);
 
   await putSnapshot(master, await compress(left, 'zstd'));
   expect(await read()).toMatchObject({ hasSyncSnapshot: true, server: { product: 'valkey', minor: 1 } });

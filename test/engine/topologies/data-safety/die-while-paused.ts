@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { createApplication } from '../../../../src/cli/core/application';
 import { silentLog } from '../../../../src/core/model/log';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { findNodeByName } from '../../../../src/core/model/topology';
 import { readTopology } from '../../../../src/topologies/find-topologies';
-import { withoutMisledSentinels } from '../../../../src/topologies/start-stop/misled-sentinels';
+import { withMisledSentinelsPaused } from '../../../../src/topologies/start-stop/misled-sentinels';
 
 /**
  * A process that is killed while it has misled sentinels paused. Arguments: the topology, its new master, and
@@ -14,11 +14,11 @@ async function main(): Promise<void> {
   const [, , name = '', master = '', old] = process.argv;
   const app = createApplication({ discovery: true }, silentLog);
   const topology = await readTopology(app, name);
-  await withoutMisledSentinels(
+  await withMisledSentinelsPaused(
     app.monitor,
     topology.id,
     findNodeByName(topology, master),
-    { signal: NEVER, step() {} },
+    { signal: NEVER_ABORTED, step() {} },
     async () => {
       if (old) execFileSync('docker', ['start', old]);
       process.kill(process.pid, 'SIGKILL');

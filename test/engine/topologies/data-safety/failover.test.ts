@@ -1,16 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
+import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import type { RecreateStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { recreateNode } from '../../../../src/diagnosis/repair/recreate-node';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
-import { promote } from '../../../../src/topologies/failover/promote';
+import { runPromotion } from '../../../../src/topologies/failover/promote';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../../fixtures/fixture';
@@ -47,7 +47,7 @@ onServers('redis:8.8', (image) => {
     const t = await create(shape, image);
     const old = headOf(t);
     const count = `redis-cli -p ${old.port} -r 100000000 INCR n > /data/n 2>&1`;
-    await run('docker', ['exec', '-d', containerOf(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
+    await run('docker', ['exec', '-d', requireContainer(old).id, 'sh', '-c', count], { timeoutMs: 10_000 });
     await expect
       .poll(async () => Number(await fixture.run(old, 'GET', 'n')), { timeout: 10_000 })
       .toBeGreaterThan(1000);
@@ -59,10 +59,10 @@ onServers('redis:8.8', (image) => {
     if (result instanceof Error) expect(result).toBeInstanceOf(Failure);
     const stdout = await run(
       'docker',
-      ['exec', containerOf(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
+      ['exec', requireContainer(old).id, 'sh', '-c', "grep -E '^[0-9]+$' /data/n | tail -n 1"],
       { timeoutMs: 10_000 },
     );
-    const now = await fixture.monitor.askAll(t.id);
+    const now = await fixture.monitor.queryNodes(t.id);
     const there = Number(await fixture.run(headOf(now ?? t), 'GET', 'n'));
     expect(Number(stdout)).toBeGreaterThanOrEqual(1000);
     // Who reads a counter while it is written sees more, never less.
@@ -77,8 +77,8 @@ onServers('redis:8.8', (image) => {
       const frozen = who === 'master' ? headOf(t) : planned(t);
       let thawed: Promise<unknown> | undefined;
       const standStill = faultAt(/ has received everything/, () => {
-        execFileSync('docker', ['pause', containerOf(frozen).id]);
-        thawed = sleep(15_000).then(() => execFileSync('docker', ['unpause', containerOf(frozen).id]));
+        execFileSync('docker', ['pause', requireContainer(frozen).id]);
+        thawed = sleep(15_000).then(() => execFileSync('docker', ['unpause', requireContainer(frozen).id]));
       });
       await expect(runFailover(fixture.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
       await thawed;
@@ -97,12 +97,16 @@ onServers('redis:8.8', (image) => {
       const standStill = faultAt(/ is master$/, () => execFileSync('docker', ['pause', other]));
       if (how === 'promotion') {
         await killNodes(fixture.monitor, [old.id], work());
-        await fixture.monitor.askAll(t.id);
-        await expect(promote(fixture.monitor, t.id, to.id, 'promote', standStill)).rejects.toThrow(Failure);
+        await fixture.monitor.queryNodes(t.id);
+        await expect(runPromotion(fixture.monitor, t.id, to.id, 'promote', standStill)).rejects.toThrow(
+          Failure,
+        );
       } else await expect(runFailover(fixture.monitor, t.id, undefined, standStill)).rejects.toThrow(Failure);
       execFileSync('docker', ['unpause', other]);
       const [, file = ''] = /config_file:(\S+)/.exec(String(await fixture.run(to, 'INFO', 'server'))) ?? [];
-      const saved = execFileSync('docker', ['exec', containerOf(to).id, 'cat', file], { encoding: 'utf8' });
+      const saved = execFileSync('docker', ['exec', requireContainer(to).id, 'cat', file], {
+        encoding: 'utf8',
+      });
       expect(saved).toContain('port');
       expect(saved).not.toContain('replicaof');
     },
@@ -111,7 +115,7 @@ onServers('redis:8.8', (image) => {
   test('a replica that stands still when it is promoted is no second master afterwards', async () => {
     const t = await create('replication', image);
     await put(headOf(t), 100);
-    const frozen = containerOf(planned(t)).id;
+    const frozen = requireContainer(planned(t)).id;
     let orders = Number.NaN;
     const context = {
       ...work((step) => {
@@ -157,13 +161,13 @@ onServers('redis:8.8', (image) => {
     const old = headOf(t);
     await run(
       'docker',
-      ['exec', '-d', containerOf(old).id, 'redis-cli', '-p', String(old.port), 'DEBUG', 'SLEEP', '12'],
+      ['exec', '-d', requireContainer(old).id, 'redis-cli', '-p', String(old.port), 'DEBUG', 'SLEEP', '12'],
       { timeoutMs: 10_000 },
     );
     await fixture.see(t.id, 'the master is silent', 10_000, ({ nodes }) =>
       nodes.some(({ id, answer }) => id === old.id && answer.kind === 'unreachable'),
     );
-    await promote(fixture.monitor, t.id, replica?.id ?? '', 'promote', work());
+    await runPromotion(fixture.monitor, t.id, replica?.id ?? '', 'promote', work());
     const now = await fixture.see(t.id, 'it follows', 30_000, (s) => {
       const node = s.nodes.find((n) => n.id === old.id);
       return node && observedRole(node) === 'replica' && s;
@@ -179,10 +183,10 @@ onServers('redis:8.8', (image) => {
     await replicated(t);
     const [old, [replica]] = [headOf(t), replicasOf(t)];
     await killNodes(fixture.monitor, [old.id], work());
-    await fixture.monitor.askAll(t.id);
+    await fixture.monitor.queryNodes(t.id);
     // As when our window dies at this moment, and somebody starts what is stopped.
-    const started = faultAt(/ is master$/, () => execFileSync('docker', ['start', containerOf(old).id]));
-    await promote(fixture.monitor, t.id, replica?.id ?? '', 'promote', started);
+    const started = faultAt(/ is master$/, () => execFileSync('docker', ['start', requireContainer(old).id]));
+    await runPromotion(fixture.monitor, t.id, replica?.id ?? '', 'promote', started);
     await keepsAll(t);
     expect(fixture.get(t.id).nodes.filter((n) => observedRole(n) === 'master')).toHaveLength(1);
   });
@@ -195,7 +199,7 @@ onServers('redis:8.8', (image) => {
     await fixture.run(old, 'WAIT', '2', '5000');
     const cli = (at: NodeSnapshot, ...words: string[]) => [
       'exec',
-      containerOf(at).id,
+      requireContainer(at).id,
       'redis-cli',
       '-p',
       String(at.port),
@@ -203,13 +207,13 @@ onServers('redis:8.8', (image) => {
     ];
     const may = (rule: string) => execFileSync('docker', cli(replica, 'ACL', 'SETUSER', 'default', rule));
     const promoted = (onStep?: (step: string) => void) =>
-      promote(fixture.monitor, t.id, replica.id, 'promote', work(onStep));
+      runPromotion(fixture.monitor, t.id, replica.id, 'promote', work(onStep));
     const stateOfOld = async () => {
       await fixture.monitor.relist();
       return fixture.get(t.id).nodes.find(({ id }) => id === old.id)?.container?.state;
     };
-    execFileSync('docker', ['pause', containerOf(old).id]);
-    await fixture.monitor.askAll(t.id);
+    execFileSync('docker', ['pause', requireContainer(old).id]);
+    await fixture.monitor.queryNodes(t.id);
 
     may('-replicaof');
     await expect(promoted()).rejects.toThrow('NOPERM');
@@ -227,7 +231,7 @@ onServers('redis:8.8', (image) => {
   test('a replica that is still empty cannot replace a master that does not respond', async () => {
     const t = await create('replication', image, { persistence: 'none' });
     await put(headOf(t), 100);
-    execFileSync('docker', ['pause', containerOf(headOf(t)).id]);
+    execFileSync('docker', ['pause', requireContainer(headOf(t)).id]);
     execFileSync('docker', ['restart', ...replicasOf(t).map(({ container }) => container?.id ?? '')]);
     const now = await fixture.see(t.id, 'both replicas wait for their master', 20_000, (s) => {
       const waiting = s.nodes.filter(
@@ -242,11 +246,11 @@ onServers('redis:8.8', (image) => {
     const why = { key: '{0} has not received any data from its master yet' };
     expect(planFailover(now)).toMatchObject({ kind: 'cannot', why, promotions: [] });
     const [replica] = replicasOf(t);
-    await expect(promote(fixture.monitor, t.id, replica?.id ?? '', 'promote', work())).rejects.toThrow(
+    await expect(runPromotion(fixture.monitor, t.id, replica?.id ?? '', 'promote', work())).rejects.toThrow(
       `${replica?.name} cannot be promoted with the chosen method right now`,
     );
     for (const one of replicasOf(t)) expect(await fixture.run(one, 'ROLE')).toContain('slave');
-    execFileSync('docker', ['unpause', containerOf(headOf(t)).id]);
+    execFileSync('docker', ['unpause', requireContainer(headOf(t)).id]);
     await keepsAll(t);
   });
 
@@ -327,7 +331,13 @@ test('a recreated server that exits is reported at once, in its own words', {
   const t = await create('replication', 'redis:8.0');
   const [replica] = replicasOf(t);
   if (!replica) throw new Error('no replica');
-  execFileSync('docker', ['exec', containerOf(replica).id, 'sh', '-c', `echo nonsense >> ${DATA_CONF}`]);
+  execFileSync('docker', [
+    'exec',
+    requireContainer(replica).id,
+    'sh',
+    '-c',
+    `echo nonsense >> ${DATA_CONF_PATH}`,
+  ]);
   await expect(
     recreateNode({ monitor: fixture.monitor, topology: t, operation: work() }, recreation(replica), []),
   ).rejects.toThrow('Bad directive');

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Failure } from '../../../../src/core/model/failure';
 import { LockLost } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
@@ -60,7 +60,7 @@ testRows<[string, string, string]>([
     for (let round = 0; round < ROUNDS; round++) {
       await migratePartly(from, to, firstSlots(from, SLOTS));
       await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', maxmemory);
-      await undoMigration(fixture.monitor, new Migrations(), t.id, work());
+      await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
       await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
       expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
     }
@@ -122,7 +122,7 @@ testRows<[string, string]>([['valkey/valkey:9.1', 'allows'], forRelease(['valkey
       const importing = vi.waitUntil(isImporting, { timeout: 3000, interval: 5 });
       lag = Promise.allSettled([importing]).then(bus.release);
     });
-    await undoMigration(fixture.monitor, new Migrations(), t.id, work());
+    await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
     await lag;
     expect(await fixture.run(from, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)).toBe(50_000);
   },
@@ -153,11 +153,11 @@ test('an undo that is interrupted while it waits can be finished', {
     if (await isWaiting()) throw new LockLost(text('Another window has taken over'));
   };
   await expect(
-    undoMigration(fixture.monitor, new Migrations(), id, { ...work(), proveLock }),
+    undoMigration(fixture.monitor, new MigrationRegistry(), id, { ...work(), proveLock }),
   ).rejects.toThrow('taken over');
   expect(await isWaiting()).toBe(true);
   await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
-  await finishMigration(fixture.monitor, new Migrations(), id, work());
+  await finishMigration(fixture.monitor, new MigrationRegistry(), id, work());
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
 });
 
@@ -173,13 +173,15 @@ testRows<['from' | 'to']>([['from'], forRelease(['to'])])(
       await pauseNodes(fixture.monitor, [cluster[side].id], work());
       frozen = sleep(FROZEN_MS).then(() => unpauseNodes(fixture.monitor, [cluster[side].id], work()));
     });
-    const [undone] = await Promise.allSettled([undoMigration(fixture.monitor, new Migrations(), id, work())]);
+    const [undone] = await Promise.allSettled([
+      undoMigration(fixture.monitor, new MigrationRegistry(), id, work()),
+    ]);
     await frozen;
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
     // It may give up on a node that is frozen for so long.
     if (undone.status === 'rejected') {
       expect(undone.reason).toBeInstanceOf(Failure);
-      await finishMigration(fixture.monitor, new Migrations(), id, work());
+      await finishMigration(fixture.monitor, new MigrationRegistry(), id, work());
     }
     expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
   },

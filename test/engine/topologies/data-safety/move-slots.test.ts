@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
-import { Failure, failureSentence } from '../../../../src/core/model/failure';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
+import { Failure, formatFailure } from '../../../../src/core/model/failure';
 import { LockLost } from '../../../../src/core/model/operation-context';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
@@ -40,7 +40,7 @@ onEveryServer('redis:8.0', (image) => {
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
     await fillSlot(fixture, from, slot, 50_000);
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const moving = moveSlots(
       fixture.monitor,
       migrations,
@@ -50,7 +50,7 @@ onEveryServer('redis:8.0', (image) => {
       work(),
     );
     await underWay(to, slot);
-    execFileSync('docker', ['pause', containerOf(to).id]);
+    execFileSync('docker', ['pause', requireContainer(to).id]);
     // Some are on their way: the source has given up waiting for them, and the target will read them.
     await sleep(3000);
     const connection = await fixture.monitor.connectionTo(from.id);
@@ -61,7 +61,7 @@ onEveryServer('redis:8.0', (image) => {
       left.map((key, i) => (i % 2 === 0 ? ['DEL', key] : ['SET', key, 'changed'])),
       20_000,
     );
-    execFileSync('docker', ['unpause', containerOf(to).id]);
+    execFileSync('docker', ['unpause', requireContainer(to).id]);
     expect(await moving).toMatchObject({ outcome: 'done', slotsMoved: 1 });
     const values = await (await fixture.monitor.connectionTo(to.id)).batch(
       left.map((key) => ['GET', key]),
@@ -81,12 +81,12 @@ onEveryServer('redis:8.0', (image) => {
       const [[moved = 0], [own = 0]] = [firstSlots(from, 1), firstSlots(to, 1)];
       around(moment, async (send) => {
         if (isAfter) await send();
-        execFileSync('docker', ['pause', containerOf(to).id]);
+        execFileSync('docker', ['pause', requireContainer(to).id]);
       });
       const move = moveOf(from, to, [moved]);
       const moving = moveSlots(
         fixture.monitor,
-        new Migrations(),
+        new MigrationRegistry(),
         t.id,
         [move],
         { method: 'keyByKey' },
@@ -96,10 +96,10 @@ onEveryServer('redis:8.0', (image) => {
         nodes.find((n) => n.shard === to.shard && n.id !== to.id && observedRole(n) === 'master'),
       );
       await fillSlot(fixture, successor, own, 100);
-      execFileSync('docker', ['unpause', containerOf(to).id]);
+      execFileSync('docker', ['unpause', requireContainer(to).id]);
       await moving;
       // It has not even tried: a tie of epochs would be decided by chance.
-      const log = execFileSync('docker', ['logs', containerOf(to).id], { encoding: 'utf8' });
+      const log = execFileSync('docker', ['logs', requireContainer(to).id], { encoding: 'utf8' });
       expect(log).not.toMatch(/configEpoch updated after importing|Assigning slot/i);
       await fixture.see(t.id, 'it is a replica', 30_000, ({ nodes }) =>
         nodes.some((n) => n.id === to.id && observedRole(n) === 'replica'),
@@ -117,16 +117,16 @@ onEveryServer('redis:8.0', (image) => {
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
     await fillSlot(fixture, from, slot, 50_000);
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const move = moveOf(from, to, [slot]);
     const moving = moveSlots(fixture.monitor, migrations, t.id, [move], { method: 'keyByKey' }, work()).catch(
       (error: Failure) => error,
     );
     await underWay(to, slot);
-    await docker('pause', containerOf(to).id);
+    await docker('pause', requireContainer(to).id);
     expect(String(await moving)).toContain(to.name);
-    expect(failureSentence((await moving) as Failure)).toMatch(/may still receive \d+ keys, such as \{/);
-    await docker('unpause', containerOf(to).id);
+    expect(formatFailure((await moving) as Failure)).toMatch(/may still receive \d+ keys, such as \{/);
+    await docker('unpause', requireContainer(to).id);
 
     // As another window leaves it that dies just before it would close the slot.
     const connection = await fixture.monitor.connectionTo(from.id);
@@ -145,7 +145,7 @@ onEveryServer('redis:8.0', (image) => {
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
     await fillSlot(fixture, from, slot, 50_000);
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const move = moveOf(from, to, [slot]);
     let isLost = false;
     const proveLock = async () => {
@@ -163,11 +163,11 @@ onEveryServer('redis:8.0', (image) => {
       },
     ).catch((error: Failure) => error);
     await underWay(to, slot);
-    await docker('pause', containerOf(to).id);
+    await docker('pause', requireContainer(to).id);
     // The fault must outlast the time for which MIGRATE waits.
     await sleep(3000);
     isLost = true;
-    await docker('unpause', containerOf(to).id);
+    await docker('unpause', requireContainer(to).id);
     expect(String(await moving)).toContain('taken over');
     const count = async (at: NodeSnapshot) =>
       Number(await fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot)));
@@ -181,7 +181,7 @@ onEveryServer('redis:8.0', (image) => {
     const t = await create('cluster', image);
     const [from, to] = [master(t, 0), master(t, 1)];
     const [few = 0, many = 0] = firstSlots(from, 2);
-    const move = (slot: number, migrations = new Migrations()) =>
+    const move = (slot: number, migrations = new MigrationRegistry()) =>
       moveSlots(
         fixture.monitor,
         migrations,
@@ -191,7 +191,7 @@ onEveryServer('redis:8.0', (image) => {
         work(),
       );
     const found = async (slot: number) => {
-      const now = await fixture.monitor.askAll(t.id);
+      const now = await fixture.monitor.queryNodes(t.id);
       const count = (at: NodeSnapshot) => fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', String(slot));
       return { open: now && openSlots(now), keys: [await count(from), await count(to)] };
     };
@@ -213,7 +213,7 @@ onEveryServer('redis:8.0', (image) => {
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '0');
 
     // No room is left half-way, which nobody could know before.
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const moving = move(many, migrations).catch((error: Failure) => error);
     await underWay(to, many);
     await fixture.run(to, 'CONFIG', 'SET', 'maxmemory', '1');
@@ -246,7 +246,7 @@ onEveryServer('redis:8.0', (image) => {
       // If we stopped now, the open slot would show that the target has a key.
       expect(String(await fixture.run(to, 'CLUSTER', 'NODES')).includes(`[${slot}-<-`)).toBe(!isValkey);
     });
-    await undoMigration(fixture.monitor, new Migrations(), t.id, work());
+    await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
     expect(await fixture.run(from, 'GET', key)).toBe('v');
   });
 
@@ -255,7 +255,7 @@ onEveryServer('redis:8.0', (image) => {
     const [from, to] = [master(t, 0), master(t, 1)];
     const [slot = 0] = firstSlots(from, 1);
     await fillSlot(fixture, from, slot, 100_000);
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const moving = moveSlots(
       fixture.monitor,
       migrations,

@@ -3,9 +3,9 @@ import { afterAll, expect, test } from 'vitest';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
-import { promote } from '../../../../src/topologies/failover/promote';
+import { runPromotion } from '../../../../src/topologies/failover/promote';
 import { startNodes, stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { node, work } from '../../../fixtures/fixture';
 import { agreed, Repairer } from '../../../fixtures/repairer';
@@ -24,7 +24,7 @@ async function emptyMaster(breakLink: readonly string[]) {
   await put(master, 100);
   await keepsAll(t);
   for (const replica of replicasOf(t)) await fixture.run(replica, ...breakLink);
-  execFileSync('docker', ['restart', containerOf(master).id]);
+  execFileSync('docker', ['restart', requireContainer(master).id]);
   await fixture.monitor.refresh();
   await fixture.see(t.id, 'an empty master', 20_000, ({ nodes }) =>
     nodes.some(({ id, answer }) => id === master.id && answer.kind === 'data' && answer.server.keys === 0),
@@ -40,7 +40,7 @@ test('a replica is not pointed to a master that has lost all data, and the advic
   await expect(repairer.repair(t.id, repair)).rejects.toThrow('would lose all its data');
 
   await stopNodes(fixture.monitor, [master.id], work());
-  await promote(fixture.monitor, t.id, replica.id, 'promote', work());
+  await runPromotion(fixture.monitor, t.id, replica.id, 'promote', work());
   await startNodes(fixture.monitor, [master.id], work());
   await keepsAll(t);
 });
@@ -57,7 +57,7 @@ test('the plan says so if a replica has more keys than the master it will copy',
   const plan = agreed(
     await repairer.plan(t.id, { kind: 'repoint', replicas: [replica.id], master: master.id }),
   );
-  expect(plan.givesUp.map((sentence) => render(sentence))).toEqual([
+  expect(plan.costs.map((sentence) => render(sentence))).toEqual([
     `${replica.name} discards its data (keys: 100) and copies that of ${master.name} (keys: 3)`,
     `The data of ${replica.name} is compared first, and backed up if any of it would be lost`,
   ]);
@@ -68,7 +68,16 @@ test('a second master that accepts a write after the repair was planned stays ma
   const second = node(t, (n) => n !== headOf(t));
   await fixture.run(second, 'REPLICAOF', 'NO', 'ONE');
   const repair: Repair = { kind: 'repoint', replicas: [second.id], master: headOf(t).id };
-  const write = ['exec', containerOf(second).id, 'redis-cli', '-p', String(second.port), 'SET', 'late', 'v'];
+  const write = [
+    'exec',
+    requireContainer(second).id,
+    'redis-cli',
+    '-p',
+    String(second.port),
+    'SET',
+    'late',
+    'v',
+  ];
   const late = work(() => execFileSync('docker', write));
   const plan = agreed(await repairer.plan(t.id, repair));
   await expect(runRepair(repairer, t.id, plan, late)).rejects.toThrow('is itself a master');
@@ -99,7 +108,7 @@ test('a key that a client creates on the target after the keys were counted retu
   const plan = agreed(await repairer.plan(t.id, { kind: 'closeSlots', slots: [slot, slot + 1] }));
   const write = [
     'exec',
-    containerOf(owner).id,
+    requireContainer(owner).id,
     'redis-cli',
     '-c',
     '-p',

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../../src/core/docker/files/files';
 import { render, type Text } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import {
   killNodes,
@@ -37,7 +37,7 @@ onServers('redis:8.8', (image) => {
     const t = await create('replication', image, { persistence: 'none' });
     await put(headOf(t), 100);
     await replicated(t);
-    await fixture.monitor.askAll(t.id);
+    await fixture.monitor.queryNodes(t.id);
     await restartNodes(fixture.monitor, [headOf(t).id], work());
     await keepsAll(t);
   });
@@ -48,7 +48,7 @@ onServers('redis:8.8', (image) => {
     await fixture.run(headOf(t), 'CONFIG', 'SET', 'save', '');
     await put(headOf(t), 100);
     await replicated(t);
-    await fixture.monitor.askAll(t.id);
+    await fixture.monitor.queryNodes(t.id);
     const remarks = await restartNodes(fixture.monitor, [headOf(t).id], work());
     await keepsAll(t);
     expect(remarks.map(({ what }) => render(what))).toEqual([
@@ -61,7 +61,7 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     await replicated(t);
     const master = headOf(t);
-    const dies = faultAt(/^Restarting/, () => execFileSync('docker', ['kill', containerOf(master).id]));
+    const dies = faultAt(/^Restarting/, () => execFileSync('docker', ['kill', requireContainer(master).id]));
     await restartNodes(fixture.monitor, [master.id], dies);
     await keepsAll(t);
   });
@@ -82,12 +82,12 @@ onServers('redis:8.8', (image) => {
         '/data/appendonlydir',
         'appendonly.aof.1.incr.aof',
       ];
-      const file = await readPlainFile(engine, containerOf(master).id, `${folder}/${path}`);
+      const file = await readPlainFile(engine, requireContainer(master).id, `${folder}/${path}`);
       if (!file) throw new Error('no append-only file');
       const content = file.content.subarray(0, file.content.lastIndexOf('*3', -100));
       // File times have whole seconds. The shorter file is to look newer, as after `redis-check-aof --fix`.
       await sleep(1000);
-      await putFiles(engine, containerOf(master).id, folder, [{ ...file, path, content }]);
+      await putFiles(engine, requireContainer(master).id, folder, [{ ...file, path, content }]);
       const remarks = await startNodes(fixture.monitor, [master.id], work());
       expect(remarks.map(({ what }) => render(what))).toEqual([
         // The file was changed after the kill, which ends what we noted then.
@@ -166,7 +166,8 @@ onServers('redis:8.8', (image) => {
     await put(headOf(t), 100);
     const [old, [next]] = [headOf(t), replicasOf(t)];
     const step = (what: Text) => {
-      if (render(what) === `${next?.name} is master`) execFileSync('docker', ['kill', containerOf(old).id]);
+      if (render(what) === `${next?.name} is master`)
+        execFileSync('docker', ['kill', requireContainer(old).id]);
     };
     const failover = runFailover(fixture.monitor, t.id, next?.id, { ...work(), step });
     await expect(failover).rejects.toThrow(`${old.name} stopped during the failover`);
@@ -191,7 +192,7 @@ onServers('redis:8.8', (image) => {
       );
     await bothHaveAll();
     await restartNodes(fixture.monitor, [replica?.id ?? ''], work());
-    await fixture.monitor.askAll(t.id);
+    await fixture.monitor.queryNodes(t.id);
     await bothHaveAll();
   });
 
@@ -216,7 +217,7 @@ test('an empty master is not started while one replica is paused and the other i
   await keepsAll(t);
   await pauseNodes(fixture.monitor, [paused.id], work());
   await killNodes(fixture.monitor, [master.id, empty.id], work());
-  execFileSync('docker', ['start', containerOf(empty).id]);
+  execFileSync('docker', ['start', requireContainer(empty).id]);
   await fixture.see(t.id, 'the empty replica', 20_000, ({ nodes }) =>
     nodes.some((n) => n.id === empty.id && observedRole(n) === 'replica'),
   );
@@ -234,7 +235,7 @@ test('a master that dies while other nodes are started does not come back empty 
   await keepsAll(t);
   await killNodes(fixture.monitor, [replica.id], work());
   const dies = faultAt(new RegExp(`^Starting ${replica.name}$`), () =>
-    execFileSync('docker', ['kill', containerOf(master).id]),
+    execFileSync('docker', ['kill', requireContainer(master).id]),
   );
   await startNodes(fixture.monitor, [replica.id, master.id], dies);
   await startNodes(fixture.monitor, [master.id], work());
@@ -249,11 +250,11 @@ test('a cluster node starts again although it died before it knew the shard id o
   if (!replica) throw new Error('no replica');
   await killNodes(fixture.monitor, [replica.id], work());
   const engine = await fixture.engine();
-  const file = await readPlainFile(engine, containerOf(replica).id, '/data/nodes.conf');
+  const file = await readPlainFile(engine, requireContainer(replica).id, '/data/nodes.conf');
   if (!file) throw new Error('no nodes.conf');
   const content = String(file.content).replace(/\w{40} slave/, `${'f'.repeat(40)} slave`);
   expect(content).not.toBe(String(file.content));
-  await putFiles(engine, containerOf(replica).id, '/data', [{ ...file, content }]);
+  await putFiles(engine, requireContainer(replica).id, '/data', [{ ...file, content }]);
   await startNodes(fixture.monitor, [replica.id], work());
   await expect
     .poll(() => fixture.run(replica, 'CLUSTER', 'INFO'), { timeout: 20_000 })

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { Failure } from '../../../../src/core/model/failure';
-import { sentinelViews } from '../../../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
-import { containerOf, observedRole, sentinelsMaster } from '../../../../src/core/model/topology';
+import { masterChosenBySentinels, observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { ports } from '../../../fixtures/by-hand';
@@ -22,7 +22,7 @@ const IMAGE = 'redis:8.0';
 const { fixture, create } = topologiesPerTest();
 const { monitor } = fixture;
 
-const portOf = (server: NodeSnapshot) => containerOf(server).publishedPort ?? Number.NaN;
+const portOf = (server: NodeSnapshot) => requireContainer(server).publishedPort ?? Number.NaN;
 
 function count(port: () => number | Promise<number>): Counter {
   const counter = new Counter(port);
@@ -39,7 +39,7 @@ test('a master that was killed and replaced accepts no write at its own address'
   const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(1000) });
   const old = headOf(t);
   await killNodes(monitor, [old.id], work());
-  await fixture.see(t.id, 'the failover', 30_000, sentinelsMaster);
+  await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels);
   const counter = count(() => portOf(old));
   expect(await startNodes(monitor, [old.id], work())).toEqual([]);
   await waitUntilVerified(monitor, t.id, 60_000, work());
@@ -67,7 +67,7 @@ testRows<[number, string, object]>([
     await sleep(3000);
     const acknowledged = await counter.stop();
     expect(await counted(t)).toBe(acknowledged);
-    expect(sentinelViews(await monitor.query(t.id)).map(({ view }) => view.downAfterMs)).toEqual([
+    expect(allSentinelViews(await monitor.query(t.id)).map(({ view }) => view.downAfterMs)).toEqual([
       2000, 2000, 2000,
     ]);
   },
@@ -119,7 +119,7 @@ test('a cluster replica that was elected a moment ago can replace a master that 
   const [replica = old] = replicasOf(t);
   await fixture.run(old, 'SET', '{b}k', 'kept');
   for (const { name } of [replica, old]) await succeed('failover', t.name, name);
-  await docker('kill', containerOf(old).name);
+  await docker('kill', requireContainer(old).name);
   await succeed('start', t.name, '--wait');
   expect(await fixture.run(replica, 'GET', '{b}k')).toBe('kept');
 });
@@ -131,9 +131,9 @@ test('a replaced master stays a replica if it starts while all other nodes are s
   const old = headOf(t);
   await killNodes(monitor, [old.id], work());
   await fixture.see(t.id, 'the switch', 30_000, (now) =>
-    sentinelViews(now).every(({ view }) => view.masterPort !== old.port),
+    allSentinelViews(now).every(({ view }) => view.masterPort !== old.port),
   );
-  await docker('stop', ...t.nodes.map((one) => containerOf(one).name));
+  await docker('stop', ...t.nodes.map((one) => requireContainer(one).name));
   await succeed('start', t.name, old.name);
   await monitor.relist();
   await expect(fixture.run(old, 'SET', 'k', 'v')).rejects.toThrow('READONLY');

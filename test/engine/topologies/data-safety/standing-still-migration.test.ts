@@ -7,9 +7,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { LockLost } from '../../../../src/core/model/operation-context';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
 import { text } from '../../../../src/core/model/text';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { runOperation } from '../../../../src/topologies/run-operation';
-import { MigrationNodes, setSlots } from '../../../../src/topologies/slots/migration-node';
+import { MigrationNodes, setSlotStates } from '../../../../src/topologies/slots/migration-node';
 import { succeed } from '../../../fixtures/command-line';
 import { fillSlot } from '../../../fixtures/fill-slot';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -55,7 +55,7 @@ testRows<[Moment, string, 'repaired' | 'left open']>([
 
     if (meanwhile === 'repaired') await succeed('repair', t.name, '--yes', '--strategy', 'finish');
     else {
-      const app = applicationOn(new Fixture().monitor, 'another window', 'next');
+      const app = createEngineApplication(new Fixture().monitor, 'another window', 'next');
       onTestFinished(() => app.sessions.dispose());
       await runOperation(app, t, { doing: text('Taking over') }, work(), async () => {});
     }
@@ -82,6 +82,6 @@ test('no slot is opened if the lock is lost while the connection is being made',
   });
   onTestFinished(() => nodes.close());
   const importing = { state: 'importing', peer: nodes.of(from.id).clusterId } as const;
-  await expect(setSlots(nodes.of(to.id), firstSlots(from, 3), importing)).rejects.toThrow(LockLost);
+  await expect(setSlotStates(nodes.of(to.id), firstSlots(from, 3), importing)).rejects.toThrow(LockLost);
   expect(openSlots(await fixture.monitor.query(t.id))).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { pauseNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { docker } from '../../../fixtures/docker-command';
 import { quickFailover, work } from '../../../fixtures/fixture';
@@ -19,15 +19,17 @@ test('with a frozen replica, the sentinels end their failover before the old mas
   if (!heir || !frozen) throw new Error('two replicas');
   await fixture.run(old, 'CONFIG', 'SET', 'shutdown-timeout', '0');
   await pauseNodes(fixture.monitor, [frozen.id], work());
-  await docker('stop', containerOf(old).name);
+  await docker('stop', requireContainer(old).name);
   const role = async () => ((await fixture.run(heir, 'ROLE')) as string[])[0];
   await expect.poll(role, { timeout: 30_000, interval: 10 }).toBe('master');
 
   await startNodes(fixture.monitor, [old.id], work());
 
-  const startedAt = Date.parse(await docker('inspect', '-f', '{{.State.StartedAt}}', containerOf(old).name));
+  const startedAt = Date.parse(
+    await docker('inspect', '-f', '{{.State.StartedAt}}', requireContainer(old).name),
+  );
   for (const sentinel of topology.nodes.filter(({ intended }) => intended === 'sentinel')) {
-    const log = await docker('logs', containerOf(sentinel).name);
+    const log = await docker('logs', requireContainer(sentinel).name);
     const [, time] = /(\d+ \w+ \d{4} [\d:.]+) # \+switch-master/.exec(log) ?? [];
     expect(Date.parse(`${time} UTC`), log).toBeLessThan(startedAt);
   }

@@ -3,7 +3,7 @@ import { Cancelled } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
-import { drill } from '../../../../src/drills/drill/run-drill';
+import { executeDrill } from '../../../../src/drills/drill/run-drill';
 import {
   killNodes,
   restartNodes,
@@ -11,8 +11,8 @@ import {
   stopNodes,
 } from '../../../../src/topologies/start-stop/lifecycle';
 import {
-  lossByRestarting,
-  lossByStopping,
+  findLossesOfRestart,
+  findLossesOfStop,
 } from '../../../../src/topologies/start-stop/newest-copy/before-stop';
 import { fillSlot } from '../../../fixtures/fill-slot';
 import { work } from '../../../fixtures/fixture';
@@ -30,7 +30,7 @@ onServers('redis:8.0', (image) => {
       const t = await create('replication', image, { persistence });
       await put(headOf(t), 100);
       await replicated(t);
-      await fixture.monitor.askAll(t.id);
+      await fixture.monitor.queryNodes(t.id);
       await killNodes(fixture.monitor, [headOf(t).id], work());
       const starting = work();
       const remarks = await startNodes(fixture.monitor, [headOf(t).id], starting);
@@ -85,7 +85,7 @@ onServers('redis:8.0', (image) => {
     const master = headOf(t);
     await fillSlot(fixture, master, firstSlots(master, 1)[0] ?? 0, 100);
     await replicated(t);
-    await fixture.monitor.askAll(t.id);
+    await fixture.monitor.queryNodes(t.id);
     await killNodes(fixture.monitor, [master.id], work());
     await startNodes(fixture.monitor, [master.id], work());
     await fixture.see(t.id, 'both of its shard have all', 40_000, ({ nodes }) =>
@@ -110,7 +110,7 @@ onServers('redis:8.0', (image) => {
   test('a drill leaves the data of a topology with snapshots', async () => {
     const t = await create('replication', image, { persistence: 'rdb' });
     await put(headOf(t), 100);
-    const { events } = await drill(fixture.monitor, t.id, headOf(t).id, 'kill', {
+    const { events } = await executeDrill(fixture.monitor, t.id, headOf(t).id, 'kill', {
       ...work(),
       report: () => {},
     });
@@ -128,7 +128,7 @@ onServers('redis:8.0', (image) => {
     await fixture.run(headOf(t), 'CONFIG', 'SET', 'appendonly', 'no');
     await put(headOf(t), 100);
     await replicated(t);
-    await drill(fixture.monitor, t.id, headOf(t).id, 'kill', { ...work(), report: () => {} });
+    await executeDrill(fixture.monitor, t.id, headOf(t).id, 'kill', { ...work(), report: () => {} });
     await keepsAll(t);
   });
 
@@ -138,7 +138,7 @@ onServers('redis:8.0', (image) => {
     await put(head, 100);
     await replicated(t);
     const loss = async (...nodes: NodeSnapshot[]) =>
-      (await lossByStopping(fixture.monitor, nodes)).warnings.map((said) => render(said));
+      (await findLossesOfStop(fixture.monitor, nodes)).warnings.map((said) => render(said));
     expect(await loss(head)).toEqual([]);
     const lost = expect.stringMatching(/^Data that is only in memory will be lost: \S+ \(keys: 100\)$/);
     expect(await loss(...t.nodes)).toEqual([lost]);
@@ -159,7 +159,7 @@ onServers('redis:8.0', (image) => {
       await fixture.run(headOf(t), 'CONFIG', 'SET', 'appendonly', 'no');
       await put(headOf(t), 100);
       await replicated(t);
-      await fixture.monitor.askAll(t.id);
+      await fixture.monitor.queryNodes(t.id);
       await end(fixture.monitor, [headOf(t).id], work());
       await startNodes(fixture.monitor, [headOf(t).id], work());
       await keepsAll(t);
@@ -191,7 +191,7 @@ test.each(['the lock is lost', 'the user cancels'])(
 
 test('a user who restarts a master without persistence or replicas is told what is lost', async () => {
   const loss = async (t: TopologySnapshot) =>
-    (await lossByRestarting(fixture.monitor, t.nodes)).warnings.map((said) => render(said));
+    (await findLossesOfRestart(fixture.monitor, t.nodes)).warnings.map((said) => render(said));
   const withReplicas = await create('replication', 'redis:8.0', { persistence: 'none' });
   await put(headOf(withReplicas), 100);
   expect(await loss(withReplicas)).toEqual([]);
@@ -209,7 +209,7 @@ test('a master without persistence or replicas that gets its first keys after th
   const t = await create('cluster', 'redis:8.0', { persistence: 'none', replicasPerMaster: 0 });
   const [early, late] = [nthMaster(t, 0), nthMaster(t, 1)];
   await fillSlot(fixture, early, firstSlots(early, 1)[0] ?? 0, 100);
-  const { nodeIds: mayLoseData } = await lossByRestarting(fixture.monitor, [early, late]);
+  const { nodeIds: mayLoseData } = await findLossesOfRestart(fixture.monitor, [early, late]);
   expect(mayLoseData).toEqual([early.id]);
   await fillSlot(fixture, late, firstSlots(late, 1)[0] ?? 0, 100);
 

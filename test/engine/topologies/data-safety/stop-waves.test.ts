@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
-import { isUp } from '../../../../src/core/model/node-presence';
-import { containerOf } from '../../../../src/core/model/topology';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
+import { hasProcess } from '../../../../src/core/model/node-presence';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { readStartup } from '../../../../src/core/startup/read-startup';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../../fixtures/fixture';
@@ -20,15 +20,15 @@ test('a stop asks the nodes once for each wave, not for each node', async () => 
   );
   expect(query.mock.calls.length).toBeLessThan(t.nodes.length);
   query.mockRestore();
-  expect(fixture.get(t.id).nodes.filter(isUp)).toEqual([]);
+  expect(fixture.get(t.id).nodes.filter(hasProcess)).toEqual([]);
 });
 
 test('a configuration file is transferred again only if it has changed, even to the same size', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 0, persistence: 'aof' });
   const engine = await fixture.engine();
-  const { id } = containerOf(headOf(t));
+  const { id } = requireContainer(headOf(t));
   const sh = async (script: string) =>
-    expect((await exec(engine, id, ['sh', '-c', script])).exitCode).toBe(0);
+    expect((await execInContainer(engine, id, ['sh', '-c', script])).exitCode).toBe(0);
   await sh('touch -d 2020-01-01 /data/redis.conf');
   const first = await readStartup(engine, id);
   expect(first.persistence).toBe('aof');

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { containerOf, hostOf, topologyStructure } from '../../../../src/core/model/topology';
+import { hostOf, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { deleteBackups } from '../../../../src/topologies/backup/backup';
 import { succeed } from '../../../fixtures/command-line';
 import { docker } from '../../../fixtures/docker-command';
@@ -22,7 +22,7 @@ test('keys that a master would delete as it starts, because their slot is anothe
   // As when the target's replica has taken over, which knows nothing of the move.
   await fixture.run(target, 'CLUSTER', 'SETSLOT', '3300', 'STABLE');
   await Promise.all([source, target].map((one) => fixture.run(one, 'CLUSTER', 'SAVECONFIG')));
-  await docker('stop', ...t.nodes.map((one) => containerOf(one).id));
+  await docker('stop', ...t.nodes.map((one) => requireContainer(one).id));
   const ours = async () =>
     (await listBackups(await fixture.engine())).saved.filter(({ name }) => name.startsWith(t.name));
   onTestFinished(async () => void (await deleteBackups(fixture.monitor, await ours(), work())));

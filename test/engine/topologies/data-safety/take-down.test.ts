@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
 import { putFiles, readPlainFile } from '../../../../src/core/docker/files/files';
 import { readTakeDownRecords } from '../../../../src/core/docker/records/take-down-records';
-import { sentinelViews } from '../../../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../../../src/core/model/health/node-health';
 import { LockLost, LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { containerOf, observedRole, sentinelsMaster } from '../../../../src/core/model/topology';
+import { masterChosenBySentinels, observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
-import { ownConnection, type Remark } from '../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection, type Remark } from '../../../../src/topologies/nodes/node-handle';
 import { DataNotLoaded } from '../../../../src/topologies/start-stop/confirm-data';
 import {
   killNodes,
@@ -59,7 +59,7 @@ async function endsWith(t: TopologySnapshot, keys: number) {
   expect(await records(t)).toEqual([]);
 }
 
-const masterNow = async (t: TopologySnapshot) => sentinelsMaster(await monitor.query(t.id))?.name;
+const masterNow = async (t: TopologySnapshot) => masterChosenBySentinels(await monitor.query(t.id))?.name;
 
 /** Lets the next start take longer than the sentinels wait. */
 const slowStart = (name: string, seconds: number) =>
@@ -101,7 +101,7 @@ onServers('redis:8.8', (image) => {
     await startNodes(monitor, [headOf(t).id], work());
     await endsWith(t, 100);
     expect(await setting(behind, 'replica-priority')).toBe('7');
-    const file = await readPlainFile(await fixture.engine(), containerOf(behind).id, '/data/redis.conf');
+    const file = await readPlainFile(await fixture.engine(), requireContainer(behind).id, '/data/redis.conf');
     expect(String(file?.content)).toMatch(/^replica-priority 7$/m);
   });
 
@@ -113,7 +113,7 @@ onServers('redis:8.8', (image) => {
     await expect.poll(() => masterNow(t), { timeout: 30_000, interval: 20 }).toBe(replica(t).name);
     let seen: string[] = [];
     const atStart = faultAt(new RegExp(`^Starting ${headOf(t).name}$`), () => {
-      seen = sentinelViews(fixture.get(t.id)).map(({ view }) => `${view.masterPort} ${view.flags}`);
+      seen = allSentinelViews(fixture.get(t.id)).map(({ view }) => `${view.masterPort} ${view.flags}`);
     });
     await startNodes(monitor, [headOf(t).id], atStart);
     expect(seen).toEqual(sentinelsOf(t).map(() => `${replica(t).port} master`));
@@ -150,7 +150,7 @@ onEveryServer('redis:8.8', (image) => {
       await fixture.run(
         from,
         'MIGRATE',
-        containerOf(to).ip ?? '',
+        requireContainer(to).ip ?? '',
         `${to.port}`,
         '',
         '0',
@@ -179,7 +179,7 @@ onEveryServer('redis:8.8', (image) => {
         );
       }
       const input = Array.from({ length: 200 }, (_, i) => `GET ${tag}:${i + 1}\n`).join('');
-      const read = ['exec', '-i', containerOf(third).id, 'redis-cli', '-c', '-p', `${third.port}`];
+      const read = ['exec', '-i', requireContainer(third).id, 'redis-cli', '-c', '-p', `${third.port}`];
       expect(String(execFileSync('docker', read, { input })).match(/^\d+$/gm)).toHaveLength(200);
       expect(await records(t)).toEqual([]);
     },
@@ -197,7 +197,7 @@ onEveryServer('redis:8.8', (image) => {
       );
       let isBusy = true;
       const deleting = (async () => {
-        const own = ownConnection(monitor, head);
+        const own = openDedicatedConnection(monitor, head);
         for (let i = 0; isBusy; i++)
           await own
             .run(['DEL', `k:${i}`])
@@ -222,7 +222,7 @@ testRows<['aof' | 'rdb', string, string]>([
   const [engine, head] = [await fixture.engine(), headOf(t)];
   await fixture.run(head, 'SET', 'first', 'v');
   await fixture.run(head, 'SAVE');
-  const older = await readPlainFile(engine, containerOf(head).id, `${folder}/${path}`);
+  const older = await readPlainFile(engine, requireContainer(head).id, `${folder}/${path}`);
   if (!older) throw new Error('no file');
   await put(head, 100);
   let isStarting = false;
@@ -231,9 +231,9 @@ testRows<['aof' | 'rdb', string, string]>([
       isStarting = step.startsWith('Restarting');
     }),
     async proveLock() {
-      const state = execFileSync('docker', ['inspect', '-f', '{{.State.Status}}', containerOf(head).id]);
+      const state = execFileSync('docker', ['inspect', '-f', '{{.State.Status}}', requireContainer(head).id]);
       if (isStarting && String(state).trim() === 'exited')
-        await putFiles(engine, containerOf(head).id, folder, [{ ...older, path }]);
+        await putFiles(engine, requireContainer(head).id, folder, [{ ...older, path }]);
     },
   };
   await expect(restartNodes(monitor, [head.id], operation)).rejects.toThrow(DataNotLoaded);
@@ -297,8 +297,13 @@ test('a master is not started over a replica that somebody else let take over wi
   await stopNodes(monitor, [replica(t).id], work());
   await put(headOf(t), 100);
   await stopNodes(monitor, [headOf(t).id], work());
-  execFileSync('docker', ['start', containerOf(replica(t)).id]);
-  await fixture.see(t.id, 'the failover', 40_000, (now) => sentinelsMaster(now)?.id === replica(t).id);
+  execFileSync('docker', ['start', requireContainer(replica(t)).id]);
+  await fixture.see(
+    t.id,
+    'the failover',
+    40_000,
+    (now) => masterChosenBySentinels(now)?.id === replica(t).id,
+  );
   await expect(startNodes(monitor, [headOf(t).id], work())).rejects.toThrow(LossRefused);
   await startNodes(monitor, [headOf(t).id], { ...work(), acceptLoss: true });
   expect(await records(t)).toEqual([]);
@@ -307,7 +312,7 @@ test('a master is not started over a replica that somebody else let take over wi
 test('a stopped master that the sentinels have replaced accepts no write when it returns', async () => {
   const t = await create('sentinel', 'redis:8.0', quickFailover(1000));
   await stopNodes(monitor, [headOf(t).id], work());
-  await fixture.see(t.id, 'the failover', 30_000, sentinelsMaster);
+  await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels);
   await startNodes(monitor, [headOf(t).id], work());
   await expect
     .poll(() => fixture.run(headOf(t), 'SET', 'k', 'v').catch(String), { timeout: 3000 })
@@ -351,7 +356,7 @@ test.each([
   await put(head, 100);
   execFileSync('docker', [
     'exec',
-    containerOf(head).id,
+    requireContainer(head).id,
     'sh',
     '-c',
     'rm -f /data/dump.rdb; mkdir /data/dump.rdb',

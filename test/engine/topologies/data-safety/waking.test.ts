@@ -1,10 +1,10 @@
 // A master that comes back from a pause, while a client that never asks the sentinels keeps its connection.
 
 import { expect, onTestFinished, test } from 'vitest';
-import { fieldsOf } from '../../../../src/core/model/parse/sentinel';
+import { flatReplyToMap } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
-import { containerOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
 import { waitUntilVerified } from '../../../../src/topologies/start-stop/bring-up';
 import { succeed } from '../../../fixtures/command-line';
 import { Counter } from '../../../fixtures/counter';
@@ -26,7 +26,7 @@ async function counting(shape: 'sentinel' | 'cluster', changes: Partial<Spec>) {
   const t = await create(shape, IMAGE, changes);
   const master = headOf(t);
   const [replica = master] = replicasOf(t);
-  const counter = new Counter(() => containerOf(master).publishedPort ?? Number.NaN);
+  const counter = new Counter(() => requireContainer(master).publishedPort ?? Number.NaN);
   onTestFinished(async () => void (await counter.stop()));
   await expect.poll(() => counter.acknowledged).toBeGreaterThan(20);
   const isReplaced = () =>
@@ -49,7 +49,7 @@ testRows<['sentinel' | 'cluster', 'we' | 'Docker', string, Partial<Spec>]>([
   async (shape, who, command, changes) => {
     const { t, master, replica, counter, isReplaced } = await counting(shape, changes);
     if (who === 'we') await succeed('pause', t.name, master.name);
-    else await docker('pause', containerOf(master).id);
+    else await docker('pause', requireContainer(master).id);
     await isReplaced();
     const before = counter.acknowledged;
     await succeed(...command.split(' '), t.name);
@@ -67,7 +67,10 @@ testRows<['sentinel' | 'cluster']>([['sentinel'], forRelease(['cluster'])])(
   'a %s master that was not replaced takes writes again, whoever unpauses it',
   async (shape) => {
     const { t, master, counter } = await counting(shape, {});
-    for (const wake of [() => docker('unpause', containerOf(master).id), () => succeed('unpause', t.name)]) {
+    for (const wake of [
+      () => docker('unpause', requireContainer(master).id),
+      () => succeed('unpause', t.name),
+    ]) {
       await succeed('pause', t.name, master.name);
       const before = counter.acknowledged;
       await wake();
@@ -90,7 +93,7 @@ test('a replica that slept through writes is not elected while their master is s
   // A replica that was heard within five seconds may be chosen, and is then refused: see stalled-promotion.test.ts.
   const silenceMs = async (sentinel: NodeSnapshot) => {
     const [fields] = (await fixture.run(sentinel, 'SENTINEL', 'REPLICAS', t.name)) as unknown[];
-    return Number(fieldsOf(fields)?.get('last-ok-ping-reply'));
+    return Number(flatReplyToMap(fields)?.get('last-ok-ping-reply'));
   };
   for (const sentinel of sentinelNodes(t))
     await expect.poll(() => silenceMs(sentinel), { timeout: 15_000 }).toBeGreaterThan(5000);

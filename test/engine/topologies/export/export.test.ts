@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { ownLogin, type Secrets } from '../../../../src/core/model/secrets';
+import { adminLogin, type TopologySecrets } from '../../../../src/core/model/secrets';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
@@ -12,12 +12,12 @@ import type { ExportedFile } from '../../../../src/topologies/export/blueprint';
 import { type Blueprint, blueprintOf } from '../../../../src/topologies/export/blueprint';
 import { composeFiles } from '../../../../src/topologies/export/compose';
 import { shellScript } from '../../../../src/topologies/export/shell-script';
-import { announceFor } from '../../../../src/topologies/nodes/announce-endpoints';
+import { setAnnouncedEndpoints } from '../../../../src/topologies/nodes/announce-endpoints';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../../../src/topologies/nodes/wait';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
-import { serverVersionOf } from '../../../../src/topologies/servers/inspect-image';
-import { newAuthority } from '../../../../src/topologies/tls/authority';
+import { readServerVersion } from '../../../../src/topologies/servers/inspect-image';
+import { createAuthority } from '../../../../src/topologies/tls/authority';
 import { checkTopology } from '../../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../../fixtures/client-programs';
 import { docker } from '../../../fixtures/docker-command';
@@ -48,7 +48,7 @@ async function blueprint(
   image: string,
   auth: Auth,
   speech: Speech,
-): Promise<{ made: Blueprint; secrets: Secrets }> {
+): Promise<{ made: Blueprint; secrets: TopologySecrets }> {
   // One Sentinel topology of each form of export has a shared network.
   const forHost = shape === 'sentinel' &&
     auth === 'password' && { clients: 'host' as const, masterName: 'mymaster' };
@@ -57,9 +57,9 @@ async function blueprint(
   const topology = await fixture.create(spec, auth === 'users' ? {} : { password });
   const secrets = await fixture.monitor.credentials.secretsOf(topology.id);
   const engine = await fixture.engine();
-  const server = await serverVersionOf(engine, image, new AbortController().signal);
+  const server = await readServerVersion(engine, image, new AbortController().signal);
   // Changed after it was made: the export must say what the nodes say, not what was asked for.
-  if (shape === 'cluster') await announceFor(fixture.monitor, topology.id, 'host', work());
+  if (shape === 'cluster') await setAnnouncedEndpoints(fixture.monitor, topology.id, 'host', work());
   const made = blueprintOf(fixture.get(topology.id), { server, password: true });
   if (forHost) expect(new Set(made.nodes.map(({ address }) => address))).toEqual(new Set(['127.0.0.1']));
   await removeTopology(fixture.monitor, topology.id, work());
@@ -67,15 +67,15 @@ async function blueprint(
 }
 
 /** The proof of readiness that our own topologies get, on containers that carry none of our labels. */
-async function proven(made: Blueprint, secrets: Secrets, authority?: string): Promise<string[]> {
+async function proven(made: Blueprint, secrets: TopologySecrets, authority?: string): Promise<string[]> {
   const nodes = made.nodes.map((node): NodeHandle => {
     const connection = new NodeConnection({
       key: node.name,
       name: node.name,
-      published: { host: '127.0.0.1', port: node.published ?? 0 },
+      published: { host: '127.0.0.1', port: node.publishedPort ?? 0 },
       address: undefined,
       tunnel: () => Promise.reject(new Error('not wanted here')),
-      login: async () => ownLogin(secrets, node.role),
+      login: async () => adminLogin(secrets, node.role),
       tls: async () => (authority === undefined ? undefined : { authority, name: node.name }),
     });
     const shard = made.nodes
@@ -116,7 +116,7 @@ async function sendClientsHere(members: readonly NodeHandle[]): Promise<void> {
 }
 
 /** What of secrets must not be seen; the quoted words of our password, which every way of quoting leaves as they are. */
-const wordsOf = ({ users }: Secrets) => ['quoted', ...Object.values(users ?? {})];
+const wordsOf = ({ users }: TopologySecrets) => ['quoted', ...Object.values(users ?? {})];
 
 function write(files: readonly ExportedFile[]): string {
   mkdirSync(resultsDir, { recursive: true });
@@ -142,7 +142,7 @@ testRows<[Shape, string, Auth, Speech]>([
   async (shape, image, auth, speech) => {
     const { made, secrets } = await blueprint(shape, image, auth, speech);
     const issuer =
-      speech === 'TLS' ? newAuthority({ id: made.subnet, name: made.name }, Date.now()) : undefined;
+      speech === 'TLS' ? createAuthority({ id: made.subnet, name: made.name }, Date.now()) : undefined;
     const randomId = () => randomBytes(20).toString('hex');
     for (const file of composeFiles(made, undefined, randomId, issuer))
       for (const word of wordsOf(secrets)) expect(file.content).not.toContain(word);

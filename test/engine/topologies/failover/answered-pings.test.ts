@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
 import { pauseContainer, unpauseContainer } from '../../../../src/core/docker/containers/containers';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeConnection } from '../../../../src/core/redis/connection';
-import { provePingsAnswered } from '../../../../src/topologies/failover/cluster-failover';
+import { verifyPingsAnswered } from '../../../../src/topologies/failover/cluster-failover';
 import { nodeHandles } from '../../../../src/topologies/nodes/node-handle';
 import { Fixture } from '../../../fixtures/fixture';
 
@@ -20,9 +20,9 @@ test('a link that is listed as connected does not count until its ping is answer
   await expect
     .poll(() => sender.connection.run(['CLUSTER', 'NODES']), { timeout: 20_000 })
     .toMatch(new RegExp(`${id} \\S+ \\S+ - [1-9]\\d+ \\d+ \\d+ connected`));
-  expect((await provePingsAnswered([sender], [receiver], 0, NEVER)).evidence).toEqual([
+  expect((await verifyPingsAnswered([sender], [receiver], 0, NEVER_ABORTED)).evidence).toEqual([
     expect.stringContaining('no pong'),
   ]);
   await unpauseContainer(await fixture.engine(), silent.containerId);
-  expect((await provePingsAnswered([sender], [receiver], 20_000, NEVER)).outcome).toBe('passed');
+  expect((await verifyPingsAnswered([sender], [receiver], 20_000, NEVER_ABORTED)).outcome).toBe('passed');
 }, 90_000);

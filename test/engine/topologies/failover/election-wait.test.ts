@@ -2,9 +2,9 @@ import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
-import { rest } from '../../../../src/core/wait';
-import { promote } from '../../../../src/topologies/failover/promote';
+import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
+import { cancelableDelay } from '../../../../src/core/wait';
+import { runPromotion } from '../../../../src/topologies/failover/promote';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, work } from '../../../fixtures/fixture';
@@ -53,7 +53,11 @@ async function shardOn(image: string, extraConfig: string[] = []) {
 
 async function longestWriteMs(master: NodeSnapshot, forMs: number): Promise<number> {
   let longest = 0;
-  for (const end = performance.now() + forMs; performance.now() < end; await rest(50, work().signal)) {
+  for (
+    const end = performance.now() + forMs;
+    performance.now() < end;
+    await cancelableDelay(50, work().signal)
+  ) {
     const began = performance.now();
     await fixture.run(master, 'INCR', '{b}count');
     longest = Math.max(longest, performance.now() - began);
@@ -86,9 +90,9 @@ test('a forced failover waits for the voters too', { tags: ['release'] }, async 
   const { id, master, a, b, elect } = await shardOn('redis:8.0', ['cluster-replica-no-failover yes']);
   await elect(a);
   await elect(master);
-  await killContainer(await fixture.engine(), containerOf(master).id, 'SIGKILL');
+  await killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   await fixture.monitor.relist();
-  await promote(fixture.monitor, id, b.id, 'force', { ...work(), acceptLoss: true });
+  await runPromotion(fixture.monitor, id, b.id, 'force', { ...work(), acceptLoss: true });
   const { nodes } = await fixture.monitor.query(id);
   expect(nodes.filter((node) => node.id === b.id).map(observedRole)).toEqual(['master']);
 });

@@ -1,7 +1,7 @@
 // A cache is full most of its life. Whatever is done to it evicts some keys, which is reported, and no reason to refuse.
 
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
@@ -73,7 +73,14 @@ test.each(ATOMIC)(
     const [from, to] = [master(t, 0), master(t, 1)];
     await fill(to, 8000);
     const move = (slot: number, method: 'atomic' | 'keyByKey') =>
-      moveSlots(fixture.monitor, new Migrations(), t.id, [moveOf(from, to, [slot])], { method }, work());
+      moveSlots(
+        fixture.monitor,
+        new MigrationRegistry(),
+        t.id,
+        [moveOf(from, to, [slot])],
+        { method },
+        work(),
+      );
     for (const [slot, method] of (['atomic', 'keyByKey'] as const).entries()) {
       await fill(from, slot);
       const { remarks } = await move(slot, method);

@@ -6,10 +6,10 @@ import { topologyHealth } from '../../../../src/core/model/health/topology-healt
 import { parseInfo } from '../../../../src/core/model/parse/info';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
-import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
-import { promote } from '../../../../src/topologies/failover/promote';
-import { execute, runFailover } from '../../../../src/topologies/failover/run-failover';
+import { runPromotion } from '../../../../src/topologies/failover/promote';
+import { executeFailover, runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import {
   killNodes,
@@ -48,7 +48,7 @@ const failureOf = async (promise: Promise<unknown>): Promise<Failure> => {
 
 /** Drops every packet that comes from one node at another, as a network fault between the two would. */
 async function cutOff(at: NodeSnapshot, from: NodeSnapshot): Promise<{ undo(): Promise<void> }> {
-  const { State } = await (await fixture.engine()).docker.getContainer(containerOf(at).id).inspect();
+  const { State } = await (await fixture.engine()).docker.getContainer(requireContainer(at).id).inspect();
   const rule = (verb: string) =>
     run('nsenter', [
       '-t',
@@ -106,7 +106,7 @@ async function expectHandover(shape: Shape, image: string): Promise<void> {
   if (shape === 'sentinel') {
     // Once every sentinel has itself seen all nodes in their new roles, none has a reason for a second failover.
     const views = async () =>
-      (await fixture.monitor.askAll(t.id))?.nodes
+      (await fixture.monitor.queryNodes(t.id))?.nodes
         .flatMap(({ answer }) => (answer.kind === 'sentinel' ? answer.views : []))
         .map(({ masterPort, masterRunId, configEpoch, flags, replicas }) => ({
           masterPort,
@@ -160,7 +160,7 @@ test('replication: a server that can only refuse writes loses none either, and t
   if (plan.kind !== 'failover') throw new Error('a plan');
   const old = node(t, (n) => observedRole(n) === 'master');
   const seen = await underWrite(fixture.monitor, t.id, 300, () =>
-    execute(
+    executeFailover(
       { monitor: fixture.monitor, topology: fixture.get(t.id), operation: work() },
       { ...plan, pauseMethod: 'refuse' },
     ),
@@ -200,7 +200,7 @@ describeRows<[Shape]>([forRelease(['replication']), forRelease(['sentinel']), ['
       const before = node(t, (n) => n.id === topologyStructure(t).shards[0]?.master?.id);
       const chosen = lastReplica(t.id);
       const unchanged = async () => {
-        const now = await fixture.monitor.askAll(t.id);
+        const now = await fixture.monitor.queryNodes(t.id);
         expect(now && observedRole(node(now, (n) => n.id === before.id))).toBe('master');
         expect(now && observedRole(node(now, (n) => n.id === chosen.id))).toBe('replica');
         expect(String(await fixture.run(before, 'INFO', 'clients'))).toMatch(/blocked_clients:0/);
@@ -253,7 +253,7 @@ test('replication: the master is dead; a replica is promoted, and the master com
   const t = await fixture.create(await fixture.spec('replication', 'valkey/valkey:8.1'));
   const old = node(t, (n) => observedRole(n) === 'master');
   await killNodes(fixture.monitor, [old.id], work());
-  const now = await fixture.monitor.askAll(t.id);
+  const now = await fixture.monitor.queryNodes(t.id);
   if (!now) throw new Error('it is there');
   const chosen = lastReplica(t.id);
   const plan = planFailover(now, chosen.id);
@@ -261,7 +261,7 @@ test('replication: the master is dead; a replica is promoted, and the master com
   expect((await failureOf(runFailover(fixture.monitor, t.id, chosen.id, work()))).message).toContain(
     'unavailable',
   );
-  const result = await promote(fixture.monitor, t.id, chosen.id, 'promote', work());
+  const result = await runPromotion(fixture.monitor, t.id, chosen.id, 'promote', work());
   expect(result).toMatchObject({ to: chosen.name, from: old.name, lostBytes: undefined });
   await startNodes(fixture.monitor, [old.id], work());
   await fixture.see(t.id, 'healthy', 20_000, (s) => topologyHealth(s).level === 'ok');
@@ -276,8 +276,8 @@ test('sentinel: the master is dead and nobody has noticed; a replica is promoted
   const old = node(t, (n) => observedRole(n) === 'master');
   await killNodes(fixture.monitor, [old.id], work());
   const chosen = lastReplica(t.id);
-  await promote(fixture.monitor, t.id, chosen.id, 'promote', work());
-  const named = await fixture.monitor.askAll(t.id);
+  await runPromotion(fixture.monitor, t.id, chosen.id, 'promote', work());
+  const named = await fixture.monitor.queryNodes(t.id);
   const views = named?.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views : []));
   expect(views?.map((v) => v.masterPort)).toEqual([chosen.port, chosen.port, chosen.port]);
   await startNodes(fixture.monitor, [old.id], work());
@@ -311,18 +311,18 @@ test('cluster: the master is dead and FORCE is voted for; most are dead and only
   await killNodes(fixture.monitor, [one.master.id], work());
   const chosen = one.replicas[0];
   if (!chosen) throw new Error('a replica');
-  await fixture.monitor.askAll(t.id);
-  expect((await failureOf(promote(fixture.monitor, t.id, chosen.id, 'takeover', work()))).message).toContain(
-    chosen.name,
-  );
-  const forced = await promote(fixture.monitor, t.id, chosen.id, 'force', work());
+  await fixture.monitor.queryNodes(t.id);
+  expect(
+    (await failureOf(runPromotion(fixture.monitor, t.id, chosen.id, 'takeover', work()))).message,
+  ).toContain(chosen.name);
+  const forced = await runPromotion(fixture.monitor, t.id, chosen.id, 'force', work());
   expect(forced.to).toBe(chosen.name);
   await killNodes(fixture.monitor, [two.master.id, three.master.id], work());
   const next = two.replicas[0];
   if (!next) throw new Error('a replica');
-  const now = await fixture.monitor.askAll(t.id);
+  const now = await fixture.monitor.queryNodes(t.id);
   expect(now && planFailover(now, next.id)).toMatchObject({ promotions: [{ method: 'takeover' }] });
-  const taken = await promote(fixture.monitor, t.id, next.id, 'takeover', work());
+  const taken = await runPromotion(fixture.monitor, t.id, next.id, 'takeover', work());
   expect(taken.to).toBe(next.name);
   await removeTopology(fixture.monitor, t.id, work());
 });

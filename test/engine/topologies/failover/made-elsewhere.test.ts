@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
-import { promote } from '../../../../src/topologies/failover/promote';
+import { runPromotion } from '../../../../src/topologies/failover/promote';
 import { rejoinAsReplicas } from '../../../../src/topologies/failover/rejoin-as-replica';
 import { StepLog } from '../../../../src/topologies/failover/switch-roles';
 import { startNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -51,7 +51,7 @@ async function promoted(own: boolean) {
     return hand.node(master).container?.state === 'exited';
   });
   const { id } = hand.of(master);
-  const outcome = await promote(hand.monitor, id, hand.node(replica).id, 'promote', work());
+  const outcome = await runPromotion(hand.monitor, id, hand.node(replica).id, 'promote', work());
   return { id, master, replica, outcome };
 }
 
@@ -68,14 +68,20 @@ test('a stopped server is told to follow another in its own configuration file, 
   );
   const nodes = ids.map((id, i) => {
     const node = observed(i, { kind: 'notRunning', since: 0 });
-    return { ...node, container: { ...containerOf(node), id, state: 'exited' as const } };
+    return { ...node, container: { ...requireContainer(node), id, state: 'exited' as const } };
   });
   const master = { id: 'm', name: 'm', ip: '127.0.0.1', port: 1 };
   await hand.monitor.connect();
   const steps = new StepLog(work(), testLog);
   const topology = { ...topologyOf('replication', nodes), origin: 'discovered' as const };
-  const { untold } = await rejoinAsReplicas(hand.monitor, topology, nodes.map(nodeRef), master, steps);
-  expect(untold.map((ref) => ref.name)).toEqual([nodes[1]?.name]);
+  const { unreconfigured } = await rejoinAsReplicas(
+    hand.monitor,
+    topology,
+    nodes.map(nodeRef),
+    master,
+    steps,
+  );
+  expect(unreconfigured.map((ref) => ref.name)).toEqual([nodes[1]?.name]);
   await hand.docker('start', told);
   await hand.until('it follows', async () => {
     const said = await hand.cli('told', '-h', await hand.ip('told'), '-p', String(port), 'ROLE');
@@ -89,11 +95,11 @@ test(
   DOCKER,
   async () => {
     const { id, master, outcome } = await promoted(true);
-    expect(outcome.untold).toBeUndefined();
+    expect(outcome.unreconfiguredMaster).toBeUndefined();
     await hand.docker('start', hand.name(master));
     await hand.until('it follows', async () => {
       await hand.monitor.refresh();
-      await hand.monitor.askAll(id);
+      await hand.monitor.queryNodes(id);
       return observedRole(hand.node(master)) === 'replica' || hand.inShort(hand.of(master)).join();
     });
   },
@@ -104,9 +110,9 @@ test(
   DOCKER,
   async () => {
     const { id, master, outcome } = await promoted(false);
-    expect(outcome.untold).toBe(hand.node(master).name);
+    expect(outcome.unreconfiguredMaster).toBe(hand.node(master).name);
     expect(await startNodes(hand.monitor, [hand.node(master).id], work())).toEqual([]);
-    await hand.monitor.askAll(id);
+    await hand.monitor.queryNodes(id);
     expect(observedRole(hand.node(master))).toBe('replica');
   },
 );

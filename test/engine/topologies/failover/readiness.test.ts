@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { keysOf } from '../../../../src/core/model/topology';
-import { failoverOutcome } from '../../../../src/topologies/failover/failover';
+import { keyCountOf } from '../../../../src/core/model/topology';
+import { describeFailoverOutcome } from '../../../../src/topologies/failover/failover';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
@@ -24,7 +24,7 @@ beforeAll(async () => {
     "for i = 1, 6000 do redis.call('SET', i, string.rep('x', 1000)) end",
     '0',
   );
-  await fixture.see(id, 'replicated', 10_000, (now) => now.nodes.every((n) => keysOf(n) === 6000));
+  await fixture.see(id, 'replicated', 10_000, (now) => now.nodes.every((n) => keyCountOf(n) === 6000));
 });
 
 test.for([
@@ -55,7 +55,7 @@ test('an accepted eviction is reported instead of "nothing was lost"', async () 
   await fixture.run(nodes.replica, 'CONFIG', 'SET', 'maxmemory', '5mb', 'maxmemory-policy', 'allkeys-lru');
   const outcome = await runFailover(fixture.monitor, id, undefined, { ...work(), acceptLoss: true });
   expect(outcome.evictedKeys).toBeGreaterThan(1000);
-  const message = render(failoverOutcome(outcome));
+  const message = render(describeFailoverOutcome(outcome));
   expect(message).toMatch(/evicted [\d,]+ keys.*differs from .* in: maxmemory, maxmemory-policy/);
   expect(message).not.toContain('nothing was lost');
 });

@@ -64,10 +64,10 @@ async function expectListed(shape: Shape, image: string) {
     expect(await lab.run(sentinel, 'SENTINEL', 'REPLICAS', name)).toHaveLength(replicas.length);
 
   await window.monitor.relist();
-  window.monitor.attention('test', id);
+  window.monitor.setViewing('test', id);
   const liveCount = () => window.get(id).nodes.find((node) => node.id === master.id)?.soleWrites;
   await expect.poll(liveCount).toEqual({ least: ledger.length, most: ledger.length });
-  window.monitor.attention('test', undefined);
+  window.monitor.setViewing('test', undefined);
 
   await succeed('heal', name);
   const { losses, atStake } = await json('lost-writes', name);

@@ -3,7 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, observedRole, replicationOf, sentinelNodes } from '../../../../src/core/model/topology';
+import {
+  observedRole,
+  replicationOf,
+  requireContainer,
+  sentinelNodes,
+} from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
 import { forRelease, onServers, testRows } from '../../../fixtures/variants';
 import { run } from '../../../lab/run';
@@ -12,10 +17,10 @@ import { bystander, clientOf, json, QUICK, unwatched } from './split';
 const lab = bystander();
 
 const docker = (verb: string, node: NodeSnapshot) =>
-  run('docker', [verb, containerOf(node).id], { timeoutMs: 60_000 });
+  run('docker', [verb, requireContainer(node).id], { timeoutMs: 60_000 });
 
 const follow = (node: NodeSnapshot, master: NodeSnapshot) =>
-  lab.run(node, 'REPLICAOF', containerOf(master).ip ?? '', String(master.port));
+  lab.run(node, 'REPLICAOF', requireContainer(master).ip ?? '', String(master.port));
 
 const seeMaster = (id: string, node: NodeSnapshot) =>
   lab.see(id, `${node.name} as master`, 30_000, ({ nodes }) =>

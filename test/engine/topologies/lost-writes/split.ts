@@ -3,7 +3,7 @@ import { afterAll, onTestFinished } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf, observedRole, replicationOf } from '../../../../src/core/model/topology';
+import { observedRole, replicationOf, requireContainer } from '../../../../src/core/model/topology';
 import { deleteBackups } from '../../../../src/topologies/backup/backup';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { succeed } from '../../../fixtures/command-line';
@@ -29,7 +29,9 @@ export function bystander(): Fixture {
 export const json = async (...args: string[]) => JSON.parse(await succeed(...args, '--json'));
 
 export function clientOf(node: NodeSnapshot): Redis {
-  const redis = new Redis(containerOf(node).publishedPort ?? 0, '127.0.0.1', { maxRetriesPerRequest: 0 });
+  const redis = new Redis(requireContainer(node).publishedPort ?? 0, '127.0.0.1', {
+    maxRetriesPerRequest: 0,
+  });
   // A demotion closes the connection. The commands that it interrupts are rejected too.
   redis.on('error', () => {});
   onTestFinished(() => redis.disconnect());

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_IMAGE } from '../../../../src/core/model/images/official-images';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
 import { bystander, json, unwatched } from './split';
 
@@ -18,7 +18,7 @@ test('the writes of an old master are listed, and status names their loss', { ta
     { command: 'SET', keys: ['order:1'], database: 0 },
     { command: 'INCR', keys: ['visits'], database: 0 },
   ]);
-  await lab.run(master, 'REPLICAOF', containerOf(heir).ip ?? '', String(heir.port));
+  await lab.run(master, 'REPLICAOF', requireContainer(heir).ip ?? '', String(heir.port));
   await demotion();
   expect(await succeed('status', name)).toContain(`${master.name} discarded writes that it had acknowledged`);
 });

@@ -1,8 +1,8 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
 import type { Shape } from '../../../../src/core/model/spec';
-import { containerOf, sentinelNodes } from '../../../../src/core/model/topology';
-import { reconnect } from '../../../../src/topologies/partition/cut';
+import { requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
+import { removePartition } from '../../../../src/topologies/partition/cut';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { work } from '../../../fixtures/fixture';
 import { onServers } from '../../../fixtures/variants';
@@ -22,9 +22,9 @@ async function splitBrain(shape: Shape, image: string, writes: number) {
   if (shape !== 'cluster') await heir();
   for (let i = 0; i < writes; i++) await client.set(`${TAG}order:${i}`, 'paid');
   const promoted = await heir();
-  if (shape === 'cluster') await reconnect(lab.monitor, id, work());
+  if (shape === 'cluster') await removePartition(lab.monitor, id, work());
   if (shape === 'replication')
-    await lab.run(master, 'REPLICAOF', containerOf(promoted).ip ?? '', String(promoted.port));
+    await lab.run(master, 'REPLICAOF', requireContainer(promoted).ip ?? '', String(promoted.port));
   await demotion();
   expect(await lab.run(promoted, 'EXISTS', `${TAG}order:0`)).toBe(0);
   return scene;
@@ -57,7 +57,9 @@ onServers('redis:8.8', (image) => {
 
 test('a loss is still found after the whole topology has restarted', async () => {
   const { name, topology } = await splitBrain('replication', 'redis:8.8', 200);
-  await run('docker', ['stop', ...topology.nodes.map((node) => containerOf(node).id)], { timeoutMs: 60_000 });
+  await run('docker', ['stop', ...topology.nodes.map((node) => requireContainer(node).id)], {
+    timeoutMs: 60_000,
+  });
   await succeed('start', name, '--accept-loss');
   expect((await json('lost-writes', name)).losses).toHaveLength(1);
 });

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
 import { docker } from '../../../fixtures/docker-command';
 import { ModuleData, ownerOf } from './module-data';
@@ -8,7 +8,7 @@ const data = new ModuleData('cluster', { nodeTimeoutMs: 5000 });
 
 test('queries by label see all shards after Docker has restarted a node, and `up` has run', async () => {
   const t = await data.fill();
-  await docker('restart', containerOf(ownerOf(t, '{b}')).name);
+  await docker('restart', requireContainer(ownerOf(t, '{b}')).name);
   await succeed('up', t.name);
   await data.expectSame();
 });

@@ -5,12 +5,12 @@ import {
   removeContainer,
   stopContainer,
 } from '../../../../src/core/docker/containers/containers';
-import { sameOptions } from '../../../../src/core/docker/containers/replace-container';
+import { cloneCreateOptions } from '../../../../src/core/docker/containers/replace-container';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { composeFiles } from '../../../../src/topologies/export/compose';
-import { blueprintNow } from '../../../../src/topologies/export/export';
+import { readBlueprint } from '../../../../src/topologies/export/export';
 import { shellScript } from '../../../../src/topologies/export/shell-script';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes, restartNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
@@ -39,13 +39,15 @@ afterAll(async () => {
 }, 60_000);
 
 const dataNodes = (t: TopologySnapshot) => t.nodes.filter((n) => n.intended !== 'sentinel');
-const containers = (nodes: readonly NodeSnapshot[]) => nodes.map((n) => containerOf(n).name);
+const containers = (nodes: readonly NodeSnapshot[]) => nodes.map((n) => requireContainer(n).name);
 
 /** As sentinels and failovers let servers do; the file names the module then. */
 async function rewrite(nodes: readonly NodeSnapshot[]): Promise<void> {
   for (const n of nodes) {
     expect(await fixture.run(n, 'CONFIG', 'REWRITE')).toBe('OK');
-    expect(await docker('exec', containerOf(n).name, 'cat', '/data/redis.conf')).toMatch(/^loadmodule /m);
+    expect(await docker('exec', requireContainer(n).name, 'cat', '/data/redis.conf')).toMatch(
+      /^loadmodule /m,
+    );
   }
 }
 
@@ -112,7 +114,11 @@ async function madeBefore({ container }: NodeSnapshot): Promise<void> {
   const now = await inspectContainer(engine, container?.id ?? '');
   await stopContainer(engine, container?.id ?? '');
   await removeContainer(engine, container?.id ?? '', undefined, true);
-  const wish = { ...sameOptions(now, {}), name: container?.name, Entrypoint: ['docker-entrypoint.sh'] };
+  const wish = {
+    ...cloneCreateOptions(now, {}),
+    name: container?.name,
+    Entrypoint: ['docker-entrypoint.sh'],
+  };
   await engine.docker.createContainer(wish);
   await fixture.monitor.relist();
 }
@@ -138,7 +144,7 @@ test('a node of version 1.0.0 is started from here, and by anybody once it is re
   const repair = { kind: 'loadModulesOnce', nodes };
   const found = (await repairer.wrong(cluster)).find((f) => f.rule === 'modules-twice');
   expect(found).toMatchObject({ severity: 'warning', nodes, remedy: { repair } });
-  await docker('restart', containerOf(node()).name);
+  await docker('restart', requireContainer(node()).name);
   await fixture.see(cluster, 'it has ended', 20_000, () => node().container?.state === 'exited');
   const ended = (await repairer.wrong(cluster)).find((f) => f.rule === 'modules-twice');
   expect(ended).toMatchObject({
@@ -153,7 +159,7 @@ test('a node of version 1.0.0 is started from here, and by anybody once it is re
   await rewrite([node()]);
   await repairer.repair(cluster, { kind: 'loadModulesOnce', nodes });
   await rewrite([node()]);
-  await docker('restart', containerOf(node()).name);
+  await docker('restart', requireContainer(node()).name);
   await well(cluster);
   expect(await repairer.rules(cluster)).not.toContain('modules-twice');
 });
@@ -204,7 +210,7 @@ test('a server made by hand has the finding, unless its file alone loads the mod
 
 test('exported servers start again', { tags: ['docker', 'release'] }, async () => {
   const { id } = await fixture.create(await fixture.spec('replication', image, { image, replicas: 1 }));
-  const blueprint = await blueprintNow(fixture.monitor, id, work().signal);
+  const blueprint = await readBlueprint(fixture.monitor, id, work().signal);
   await removeTopology(fixture.monitor, id, work());
   const [{ name = '', port = 0 } = {}] = blueprint.nodes;
   const survives = async (container: string) => {

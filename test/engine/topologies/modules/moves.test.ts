@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
@@ -47,7 +47,7 @@ test.each([
   const t = await data.fill();
   const [owner, other] = ends(t);
   const move = (from: NodeSnapshot, to: NodeSnapshot, acceptLoss: boolean) =>
-    moveSlots(data.monitor, new Migrations(), t.id, [moveOf(from, to, [Number(SLOT)])], options, {
+    moveSlots(data.monitor, new MigrationRegistry(), t.id, [moveOf(from, to, [Number(SLOT)])], options, {
       ...work(),
       acceptLoss,
     });

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
 import { docker } from '../../../fixtures/docker-command';
 import { quickFailover } from '../../../fixtures/fixture';
@@ -31,7 +31,7 @@ describe.each(['cluster', 'sentinel'] as const)('the keys, rules and labels of m
     await succeed('start', name, '--wait');
     await data.expectSame();
     await succeed('stop', name);
-    await docker('rm', ...nodes.map((n) => containerOf(n).name));
+    await docker('rm', ...nodes.map((n) => requireContainer(n).name));
     await succeed('up', name);
     await data.expectSame();
   });

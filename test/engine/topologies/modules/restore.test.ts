@@ -1,19 +1,19 @@
 import { afterAll, expect, test } from 'vitest';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import type { Backup } from '../../../../src/core/model/backup';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { dataMasters } from '../../../../src/topologies/backup/data-masters';
-import { withLoaded } from '../../../../src/topologies/backup/restore/loaded-server';
+import { findDataMasters } from '../../../../src/topologies/backup/data-masters';
+import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
 import { resetMaster } from '../../../../src/topologies/backup/restore/module-data';
-import { loadedModules } from '../../../../src/topologies/backup/restore/modules';
+import { readLoadedModules } from '../../../../src/topologies/backup/restore/modules';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
-import { openTarget } from '../../../../src/topologies/backup/restore/restore-target';
+import { openRestoreTarget } from '../../../../src/topologies/backup/restore/restore-target';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { Unavailable } from '../../../lab/unavailable';
 import { loadFunctions } from '../backup/every-kind';
@@ -130,12 +130,12 @@ test('a snapshot without keys reaches the master, its replica and its AOF', asyn
   const backup = await backUp(t);
   await run(master, 'FUNCTION FLUSH');
   const engine = await fixture.engine();
-  const to = openTarget(fixture.monitor, await dataMasters(fixture.monitor, t.id));
-  await withLoaded(
+  const to = openRestoreTarget(fixture.monitor, await findDataMasters(fixture.monitor, t.id));
+  await withLoadedServers(
     engine,
-    { image: IMAGE, modules: await loadedModules(to.masters[0]) },
+    { image: IMAGE, modules: await readLoadedModules(to.masters[0]) },
     backup,
-    NEVER,
+    NEVER_ABORTED,
     async (from) => {
       for (const server of from)
         await resetMaster({ monitor: fixture.monitor, operation: work() }, to.masters[0], {
@@ -150,6 +150,12 @@ test('a snapshot without keys reaches the master, its replica and its AOF', asyn
     expect(await run(at, 'DBSIZE')).toBe(0);
   }
   expect(
-    (await exec(engine, containerOf(master).id, ['sh', '-c', 'cat /data/appendonlydir/*.base.rdb'])).stdout,
+    (
+      await execInContainer(engine, requireContainer(master).id, [
+        'sh',
+        '-c',
+        'cat /data/appendonlydir/*.base.rdb',
+      ])
+    ).stdout,
   ).toContain('twice');
 });

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { once } from 'node:events';
 import { afterAll, expect } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { succeed } from '../../../fixtures/command-line';
 import { expireWork } from '../../../fixtures/expire-work';
@@ -59,8 +59,8 @@ testRows<['containers' | 'host']>(PLACES)(
       expect((await killAt('heal', step, t)).partition?.nodes, step).toEqual([old.id]);
     await lab.heal(t.id);
     expect(lab.get(t.id).partition).toBeUndefined();
-    const backups = lab.monitor.store.saved.filter(({ topology }) => topology.id === t.id);
-    expect(await lab.savedValue(existing(backups.at(-1)).name, t)).toBe(7);
+    const backups = lab.monitor.store.backups.filter(({ topology }) => topology.id === t.id);
+    expect(await lab.savedValue(requireExisting(backups.at(-1)).name, t)).toBe(7);
     const client = connect(old);
     await expect.poll(() => client.get(KEY).catch(String), { timeout: 20_000 }).toBeNull();
   },

@@ -2,11 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
-import { withLoaded } from '../../../../src/topologies/backup/restore/loaded-server';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
+import { withLoadedServers } from '../../../../src/topologies/backup/restore/loaded-server';
 import {
   type HealOutcome,
   proposeHeal,
@@ -29,7 +29,7 @@ export const QUICK: Readonly<Record<Shape, Partial<Spec>>> = {
 
 /** A client with one connection to a published port, which it never opens again. */
 export function connect(node: NodeSnapshot, access: RedisOptions = {}): Redis {
-  const redis = new Redis(existing(containerOf(node).publishedPort), '127.0.0.1', {
+  const redis = new Redis(requireExisting(requireContainer(node).publishedPort), '127.0.0.1', {
     ...access,
     enableReadyCheck: false,
     retryStrategy: () => null,
@@ -113,13 +113,13 @@ export class PartitionLab extends AppFixture {
   /** The value of {@link KEY} in a backup, as a server loads it. */
   async savedValue(name: string | undefined, { spec }: TopologySnapshot): Promise<number> {
     const engine = await this.engine();
-    const backup = existing((await listBackups(engine)).saved.find((one) => one.name === name));
-    return withLoaded(
+    const backup = requireExisting((await listBackups(engine)).saved.find((one) => one.name === name));
+    return withLoadedServers(
       engine,
-      { image: existing(spec).image, modules: [] },
+      { image: requireExisting(spec).image, modules: [] },
       backup,
       work().signal,
-      async ([server]) => Number(await existing(server).connection.run(['GET', KEY])),
+      async ([server]) => Number(await requireExisting(server).connection.run(['GET', KEY])),
     );
   }
 }

@@ -3,16 +3,16 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { afterAll, expect, test } from 'vitest';
 import { writePartitionCopy } from '../../../../src/core/docker/records/partition-copy';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import {
-  containerOf,
+  masterChosenBySentinels,
   observedRole,
+  requireContainer,
   sentinelNodes,
-  sentinelsMaster,
-  viewsOf,
+  sentinelViewsOf,
 } from '../../../../src/core/model/topology';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { expireWork } from '../../../fixtures/expire-work';
@@ -28,7 +28,8 @@ afterAll(() => stage.dispose(), 60_000);
 
 const docker = (...args: string[]): Promise<string> => run('docker', args, { timeoutMs: 60_000 });
 
-const containers = (...nodes: readonly NodeSnapshot[]): string[] => nodes.map((node) => containerOf(node).id);
+const containers = (...nodes: readonly NodeSnapshot[]): string[] =>
+  nodes.map((node) => requireContainer(node).id);
 
 /** Does to one topology what `docker volume prune --all` does to all. */
 async function prune({ id }: TopologySnapshot): Promise<void> {
@@ -47,7 +48,7 @@ const infoOf = (node: NodeSnapshot): Promise<string> =>
 /** Until then, the sentinels would give up a failover whose new master is killed. */
 const untilNamed = (t: TopologySnapshot, heir: NodeSnapshot): Promise<unknown> =>
   lab.see(t.id, 'the end of the failover', 20_000, ({ nodes }) =>
-    nodes.flatMap(viewsOf).every(({ masterPort }) => masterPort === heir.port),
+    nodes.flatMap(sentinelViewsOf).every(({ masterPort }) => masterPort === heir.port),
   );
 
 /** The old master has acknowledged 7, and the new one 8. */
@@ -56,7 +57,7 @@ async function splitBrain(t: TopologySnapshot): Promise<{ old: NodeSnapshot; hei
   await lab.partition(t.id, old);
   await connect(old).set(KEY, 7);
   if (t.shape === 'cluster')
-    await connect(existing(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await connect(requireExisting(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
   const heir = await lab.untilReplaced(t);
   await expect.poll(() => connect(heir).set(KEY, 8).catch(String), { timeout: 10_000 }).toBe('OK');
   await untilNamed(t, heir);
@@ -94,22 +95,29 @@ testRows<['aof' | 'none']>([['aof'], forRelease(['none'])])(
   async (persistence) => {
     const t = await lab.up('sentinel', 'redis:7.0', { replicas: 2, sentinels: 1, quorum: 1, persistence });
     const [old, [heir, other]] = [headOf(t), replicasOf(t)];
-    const sentinel = connect(existing(sentinelNodes(t)[0]));
+    const sentinel = connect(requireExisting(sentinelNodes(t)[0]));
     const replicas = () => sentinel.call('SENTINEL', 'REPLICAS', t.name).then(String);
     await sentinel.call('SENTINEL', 'SET', t.name, 'failover-timeout', '60000');
     await connect(old).pipeline().set('before', 1).wait(2, 10_000).exec();
     // With a wrong password, this replica keeps the sentinel in the last state of its failover.
-    await connect(existing(other)).call('CONFIG', 'SET', 'replica-priority', '0', 'masterauth', 'wrong');
+    await connect(requireExisting(other)).call(
+      'CONFIG',
+      'SET',
+      'replica-priority',
+      '0',
+      'masterauth',
+      'wrong',
+    );
     await lab.partition(t.id, old);
     await connect(old).set(KEY, 7);
     await expect.poll(replicas, { timeout: 30_000 }).toContain('reconf_inprog');
-    await docker('kill', ...containers(existing(heir)));
+    await docker('kill', ...containers(requireExisting(heir)));
     await expect.poll(replicas, { timeout: 30_000 }).toMatch(/s_down,slave,(disconnected,)?promoted/);
-    await connect(existing(other)).call('CONFIG', 'SET', 'replica-priority', '100', 'masterauth', '');
+    await connect(requireExisting(other)).call('CONFIG', 'SET', 'replica-priority', '100', 'masterauth', '');
 
     const { started, backups } = await lab.heal(t.id);
     expect(started).toEqual([heir?.name]);
-    const master = connect(existing(sentinelsMaster(await lab.monitor.query(t.id))));
+    const master = connect(requireExisting(masterChosenBySentinels(await lab.monitor.query(t.id))));
     expect(await master.incr('before')).toBe(2);
     expect(await master.wait(2, 30_000)).toBe(2);
     const backup = backups.find(({ node }) => node === old.name)?.backup;
@@ -211,7 +219,7 @@ testRows<[number]>([[0], [40]])(
 
 test('after a prune, a window and a new process still know of the partition, and heal ends it', async () => {
   const t = await lab.up('replication', 'redis:7.0', { replicas: 1 });
-  const replica = existing(replicasOf(t)[0]);
+  const replica = requireExisting(replicasOf(t)[0]);
   await lab.partition(t.id, replica);
   const before = lab.get(t.id).partition;
   await prune(t);
@@ -235,7 +243,7 @@ testRows<['containers' | 'host', string]>([
     const t = await lab.up('sentinel', image, { clients, replicas: 1, sentinels: 1, quorum: 1 });
     const { old, heir } = await splitBrain(t);
     await prune(t);
-    const all = t.nodes.map((node) => ({ id: containerOf(node).id, index: node.index }));
+    const all = t.nodes.map((node) => ({ id: requireContainer(node).id, index: node.index }));
     await writePartitionCopy(await lab.engine(), all, undefined);
     expect(await succeed('heal', t.name, '--dry-run')).toContain(`Reconnect ${old.name}`);
     const { backups } = JSON.parse(await succeed('heal', t.name, '--json'));

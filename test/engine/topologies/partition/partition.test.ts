@@ -3,15 +3,15 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { startTopology } from '../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../src/cli/library/start-topology';
 import { readPartitionRecord } from '../../../../src/core/docker/records/partition-records';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
-import { containerOf, hostOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
-import { waitReady } from '../../../../src/topologies/create/bring-up';
+import { hostOf, observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
+import { waitUntilReady } from '../../../../src/topologies/create/bring-up';
 import { removeCut } from '../../../../src/topologies/partition/cut';
 import { proposeHeal } from '../../../../src/topologies/partition/partition';
 import { accessAs } from '../../../fixtures/checked-data';
@@ -35,7 +35,7 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
   const old = headOf(t);
   const access = await accessAs(lab, t.id, 'admin');
   const writer = new Writer(old, access);
-  const beyond = connect(existing(replicasOf(t)[0]), access);
+  const beyond = connect(requireExisting(replicasOf(t)[0]), access);
   await expect.poll(() => writer.last).toBeGreaterThan(10);
   await lab.partition(t.id, old);
   expect(lab.get(t.id).partition).toEqual({ nodes: [old.id], since: expect.any(Number) });
@@ -64,7 +64,7 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
   expect(lab.get(t.id).partition).toBeUndefined();
   expect(backups.map(({ node }) => node)).toEqual([old.name]);
   expect(await lab.savedValue(backups[0]?.backup, t)).toBe(await writer.stop());
-  await waitReady(lab.app, lab.get(t.id), work());
+  await waitUntilReady(lab.app, lab.get(t.id), work());
   expect(await read()).toBeLessThanOrEqual(atCut + 1);
 }
 
@@ -95,7 +95,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
   const t = await lab.up('replication', 'redis:7.0');
   const [cut, kept] = replicasOf(t).map((node) => ({ node, client: connect(node) }));
   const master = connect(headOf(t));
-  const { node, client } = existing(cut);
+  const { node, client } = requireExisting(cut);
   await master.set(KEY, 'before');
   await master.wait(2, 5000);
   const { plans } = JSON.parse(await succeed('partition', t.name, node.name, '--dry-run', '--json'));
@@ -128,7 +128,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
 
 test('a master that is cut off hears nothing of a takeover, although its links have not timed out', async () => {
   const t = await lab.up('cluster', 'redis:7.0', { clients: 'containers', nodeTimeoutMs: 30_000 });
-  const [old, heir] = [headOf(t), existing(replicasOf(t)[0])];
+  const [old, heir] = [headOf(t), requireExisting(replicasOf(t)[0])];
   await lab.partition(t.id, old);
   await connect(heir).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
   await lab.untilReplaced(t);
@@ -143,7 +143,7 @@ test('healing names the loss of a master that the user has demoted while it was 
   await lab.partition(t.id, old);
   await connect(old).set(KEY, 7);
   const heir = await lab.untilReplaced(t);
-  await connect(old).replicaof(existing(hostOf(heir)), heir.port);
+  await connect(old).replicaof(requireExisting(hostOf(heir)), heir.port);
   const { backups, losses } = await lab.heal(t.id);
   expect(losses.map(({ lostData }) => lostData)).toMatchObject([
     { node: old.id, backup: backups[0]?.backup },
@@ -153,8 +153,8 @@ test('healing names the loss of a master that the user has demoted while it was 
 
 test('nodes that are cut off together reach each other, and follow the new master after healing', async () => {
   const t = await lab.up('sentinel', 'redis:7.0');
-  const [old, companion] = [headOf(t), existing(replicasOf(t)[0])];
-  await lab.partition(t.id, old, companion, existing(sentinelNodes(t)[0]));
+  const [old, companion] = [headOf(t), requireExisting(replicasOf(t)[0])];
+  await lab.partition(t.id, old, companion, requireExisting(sentinelNodes(t)[0]));
   const client = connect(old);
   await client.set(KEY, 7);
   expect(await client.wait(2, 1000)).toBe(1);
@@ -199,17 +199,17 @@ testRows<[Shape, number]>([
 
 test('a restart ends the cut of a node, and a frozen node keeps the partition from being healed', async () => {
   const t = await lab.up('replication', 'redis:7.0');
-  const [first, second] = [existing(replicasOf(t)[0]), existing(replicasOf(t)[1])];
+  const [first, second] = [requireExisting(replicasOf(t)[0]), requireExisting(replicasOf(t)[1])];
   await lab.partition(t.id, first, second);
-  await docker('restart', containerOf(first).id);
+  await docker('restart', requireContainer(first).id);
   await lab.see(t.id, 'one node less', 10_000, ({ partition }) => String(partition?.nodes) === second.id);
-  await docker('pause', containerOf(second).id);
+  await docker('pause', requireContainer(second).id);
   await lab.monitor.relist();
   await expect(lab.heal(t.id)).rejects.toThrow(`${second.name} is not responding, so data`);
-  await docker('unpause', containerOf(second).id);
-  await docker('restart', containerOf(second).id);
+  await docker('unpause', requireContainer(second).id);
+  await docker('restart', requireContainer(second).id);
   await lab.see(t.id, 'no partition', 10_000, ({ partition }) => !partition);
-  await waitReady(lab.app, lab.get(t.id), work());
+  await waitUntilReady(lab.app, lab.get(t.id), work());
   await lab.partition(t.id, headOf(t));
   expect(lab.get(t.id).partition?.nodes).toEqual([headOf(t).id]);
 }, 120_000);
@@ -218,12 +218,12 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
   const t = await lab.up('sentinel', 'redis:8.8', { clients: 'host', downAfterMs: 60_000 });
   const master = headOf(t);
   const restart = async (): Promise<void> => {
-    await docker('restart', '-t', '1', containerOf(master).id);
+    await docker('restart', '-t', '1', requireContainer(master).id);
     await lab.monitor.relist();
     await lab.see(t.id, 'the master', 20_000, (now) => now.nodes.every(observedRole));
   };
   const linked = (): Promise<number> => connect(master).wait(2, 3000);
-  await expect(lab.partition(t.id, existing(replicasOf(t)[0]))).rejects.toThrow(
+  await expect(lab.partition(t.id, requireExisting(replicasOf(t)[0]))).rejects.toThrow(
     'only its master can be cut off',
   );
   await lab.partition(t.id, master);
@@ -236,9 +236,9 @@ test('in a shared network, a cut that CONFIG REWRITE has saved stays visible, an
 }, 120_000);
 
 test('the test library cuts off a replica and heals that', { tags: ['core'] }, async () => {
-  await using topology = await startTopology({ replicas: 1 });
+  await using topology = await startTopologyInProcess({ replicas: 1 });
   const [master] = await topology.status();
-  const client = new Redis(existing(master?.port), '127.0.0.1');
+  const client = new Redis(requireExisting(master?.port), '127.0.0.1');
   onTestFinished(() => client.disconnect());
   await topology.partition('replica');
   await client.set(KEY, 1);
@@ -250,7 +250,11 @@ test('the test library cuts off a replica and heals that', { tags: ['core'] }, a
 });
 
 test('the test library, which keeps no backup, heals a master at stake only if the loss is accepted', async () => {
-  await using topology = await startTopology({ image: 'redis:7.0', shape: 'sentinel', clients: 'host' });
+  await using topology = await startTopologyInProcess({
+    image: 'redis:7.0',
+    shape: 'sentinel',
+    clients: 'host',
+  });
   await topology.partition('master');
   await expect(topology.heal()).rejects.toThrow('the test library keeps no backup');
   await topology.heal({ acceptLoss: true });
@@ -258,20 +262,25 @@ test('the test library, which keeps no backup, heals a master at stake only if t
 
 test('healing goes on if a replica copies its master during its backup, which only an unfinished heal allows', async () => {
   const t = await lab.up('replication', 'redis:7.0', { replicas: 1 });
-  const [master, node] = [headOf(t), existing(replicasOf(t)[0])];
+  const [master, node] = [headOf(t), requireExisting(replicasOf(t)[0])];
   await lab.partition(t.id, node);
   const client = connect(node);
   await client.replicaof('NO', 'ONE');
   await client.set(KEY, 7);
   // It cannot copy while it sends a password.
   await client.config('SET', 'masterauth', 'none');
-  await client.replicaof(existing(hostOf(master)), master.port);
-  await removeCut(lab.monitor, t.id, existing(await readPartitionRecord(await lab.engine(), t)), work());
+  await client.replicaof(requireExisting(hostOf(master)), master.port);
+  await removeCut(
+    lab.monitor,
+    t.id,
+    requireExisting(await readPartitionRecord(await lab.engine(), t)),
+    work(),
+  );
   const cli = `redis-cli -p ${node.port}`;
   const copy = `${cli} CONFIG SET masterauth ''; until ${cli} INFO | grep -q link_status:up; do sleep 0.1; done`;
   const step = (what: Text): void => {
     if (render(what).includes('Copying the data'))
-      execFileSync('docker', ['exec', containerOf(node).id, 'sh', '-c', copy], { timeout: 30_000 });
+      execFileSync('docker', ['exec', requireContainer(node).id, 'sh', '-c', copy], { timeout: 30_000 });
   };
   const { backups, remarks } = await lab.heal(t.id, { ...work(), step });
   expect([backups, remarks.map((one) => render(one))]).toEqual([
@@ -282,7 +291,7 @@ test('healing goes on if a replica copies its master during its backup, which on
 
 test('without “ip” and Perl, nothing is cut or recorded', async () => {
   const t = await lab.up('replication', 'redis:8.8', { replicas: 1 });
-  await docker('exec', '-u', '0', containerOf(headOf(t)).id, 'rm', '/usr/bin/perl');
+  await docker('exec', '-u', '0', requireContainer(headOf(t)).id, 'rm', '/usr/bin/perl');
   await expect(lab.partition(t.id, headOf(t))).rejects.toThrow('has neither “ip” nor Perl');
   expect((await lab.leftovers(t.id)).join()).not.toContain('partition');
 });

@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, assert, expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
-import { Cancelled, existing } from '../../../../src/core/model/failure';
+import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
-import { containerOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
-import { waitReady } from '../../../../src/topologies/create/bring-up';
-import { reconnect } from '../../../../src/topologies/partition/cut';
+import { observedRole, requireContainer, sentinelNodes } from '../../../../src/core/model/topology';
+import { waitUntilReady } from '../../../../src/topologies/create/bring-up';
+import { removePartition } from '../../../../src/topologies/partition/cut';
 import { runHeal } from '../../../../src/topologies/partition/run-heal';
 import { expireWork } from '../../../fixtures/expire-work';
 import { work } from '../../../fixtures/fixture';
@@ -31,7 +31,7 @@ const STILL_MS = 10_000;
 async function expectKept(t: TopologySnapshot, writer: Writer): Promise<void> {
   const now = await lab.monitor.query(t.id, { relist: true });
   expect(now.partition).toBeUndefined();
-  await waitReady(lab.app, now, work());
+  await waitUntilReady(lab.app, now, work());
   const last = await writer.stop();
   const shard = [headOf(t), ...replicasOf(t)].map(({ id }) => id);
   const master = await lab.masterAmong(t.id, shard);
@@ -64,12 +64,12 @@ testRows<[Shape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 
     const writer = new Writer(headOf(t));
     await lab.partition(t.id, headOf(t));
     if (shape === 'cluster')
-      await connect(existing(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+      await connect(requireExisting(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
     if (when === 'after') await lab.untilReplaced(t);
     const other = await stage.startOther('frozen-heal', step, t.name);
     onTestFinished(() => void other.kill('SIGKILL'));
     const exit = once(other, 'exit');
-    expect(String(await Promise.race([once(existing(other.stdout ?? undefined), 'data'), exit]))).toBe(
+    expect(String(await Promise.race([once(requireExisting(other.stdout ?? undefined), 'data'), exit]))).toBe(
       'stopping\n',
     );
     await sleep(STILL_MS);
@@ -81,7 +81,7 @@ testRows<[Shape, 'containers' | 'host', 'after' | 'before', string, 'SIGCONT' | 
       await sleep(200);
       expect(writer.last).toBe(waiting);
       // Drills and exercises only reconnect, which must not make the pause be forgotten.
-      await reconnect(lab.monitor, t.id, work());
+      await removePartition(lab.monitor, t.id, work());
       await lab.heal(t.id);
     }
     await expectKept(t, writer);
@@ -134,7 +134,7 @@ test('a canceled heal resumes writes; after a killed one, they wait for a heal e
   await expireWork(t.id);
   const waiting = writer.last;
   await cancel();
-  await run('docker', ['restart', '-t', '1', ...cut.map((node) => containerOf(node).id)], {
+  await run('docker', ['restart', '-t', '1', ...cut.map((node) => requireContainer(node).id)], {
     timeoutMs: 60_000,
   });
   expect((await lab.monitor.query(t.id, { relist: true })).partition?.isUnfinished).toBe(true);
@@ -148,7 +148,7 @@ test('a canceled heal resumes writes; after a killed one, they wait for a heal e
 
 test('a master stays paused while a frozen sentinel may still doubt it', { tags: ['release'] }, async () => {
   const t = await lab.up('sentinel', 'redis:7.0', { downAfterMs: 120_000 });
-  const { id } = containerOf(existing(sentinelNodes(t)[0]));
+  const { id } = requireContainer(requireExisting(sentinelNodes(t)[0]));
   const send = (signal: string): Promise<string> =>
     run('docker', ['kill', '-s', signal, id], { timeoutMs: 60_000 });
   const writer = new Writer(headOf(t));
@@ -156,7 +156,7 @@ test('a master stays paused while a frozen sentinel may still doubt it', { tags:
   await send('STOP');
   const refusal = await lab.heal(t.id).catch((error: unknown) => error);
   assert(refusal instanceof LossRefused);
-  expect(render(existing(refusal.next))).toContain(`Writes on ${headOf(t).name} stay paused`);
+  expect(render(requireExisting(refusal.next))).toContain(`Writes on ${headOf(t).name} stay paused`);
   const waiting = writer.last;
   await send('CONT');
   await sleep(200);

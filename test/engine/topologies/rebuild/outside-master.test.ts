@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { removeContainer } from '../../../../src/core/docker/containers/containers';
-import { editFile } from '../../../../src/core/docker/containers/start-server';
-import { readFile } from '../../../../src/core/docker/files/files';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { editContainerFile } from '../../../../src/core/docker/containers/start-server';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { rebuildTopology } from '../../../../src/topologies/rebuild/rebuild-topology';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { node, work } from '../../../fixtures/fixture';
@@ -17,21 +17,22 @@ test('a rebuild does not redirect the replica of an outside server that has the 
   // The nodes are not started again, so nothing connects to this address.
   const outside = `replicaof 192.0.2.9 ${port}`;
   const follow = (content: string) => content.replace(/^replicaof .*/m, outside);
-  await editFile(
+  await editContainerFile(
     engine,
-    containerOf(node(t, (n) => n.index === 2)).id,
+    requireContainer(node(t, (n) => n.index === 2)).id,
     '/data/redis.conf',
     follow,
     work().signal,
   );
-  for (const one of t.nodes) await removeContainer(engine, containerOf(one).id);
+  for (const one of t.nodes) await removeContainer(engine, requireContainer(one).id);
   await fixture.monitor.relist();
 
   await rebuildTopology({ monitor: fixture.monitor, topology: fixture.get(t.id), operation: work() });
 
-  const [master, ...replicas] = fixture.get(t.id).nodes.map(containerOf);
+  const [master, ...replicas] = fixture.get(t.id).nodes.map(requireContainer);
   const followed = replicas.map(
-    async ({ id }) => /^replicaof .*/m.exec(String(await readFile(engine, id, '/data/redis.conf')))?.[0],
+    async ({ id }) =>
+      /^replicaof .*/m.exec(String(await readContainerFile(engine, id, '/data/redis.conf')))?.[0],
   );
   expect(await Promise.all(followed)).toEqual([`replicaof ${master?.ip} ${port}`, outside]);
 });

@@ -2,19 +2,19 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { removeContainer } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { LABEL, writeTopologyLabels } from '../../../../src/core/docker/labels';
-import { networkAddresses, removeNetwork } from '../../../../src/core/docker/networks/networks';
+import { readNetworkAddresses, removeNetwork } from '../../../../src/core/docker/networks/networks';
 import { createVolume, removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
-import { keysOf, observedRole } from '../../../../src/core/model/topology';
+import { keyCountOf, observedRole } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import { bringUp } from '../../../../src/topologies/create/bring-up';
 import { createTopology } from '../../../../src/topologies/create/create-topology';
-import { secretsFor } from '../../../../src/topologies/create/new-secrets';
+import { createSecrets } from '../../../../src/topologies/create/new-secrets';
 import { nodeSpecs } from '../../../../src/topologies/create/plan-topology';
 import { NODE_CERTIFICATE } from '../../../../src/topologies/create/tls';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
@@ -36,11 +36,11 @@ async function create(shape: Shape, changes: Partial<Spec> = {}, earlier = false
   const [id, engine] = [randomUUID(), await fixture.engine()];
   onTestFinished(() => removeByLabel(engine, id));
   const labels = writeTopologyLabels({ topology: id, name: spec.name });
-  fixture.monitor.beginMaking(id, {});
+  fixture.monitor.beginCreating(id, {});
   for (const { container } of earlier ? nodeSpecs(spec) : [])
     await createVolume(engine, { name: `${container}-${id.slice(0, 8)}`, labels });
   await fixture.monitor.relist();
-  await createTopology(fixture.monitor, spec, secretsFor(spec), work(), { id });
+  await createTopology(fixture.monitor, spec, createSecrets(spec), work(), { id });
   await write(id, 'k');
   return fixture.get(id);
 }
@@ -61,7 +61,7 @@ async function write(id: string, prefix: string): Promise<void> {
 }
 
 const keys = async (id: string): Promise<number> =>
-  (await masters(id)).reduce((sum, n) => sum + keysOf(n), 0);
+  (await masters(id)).reduce((sum, n) => sum + keyCountOf(n), 0);
 
 /** What `docker container prune` does, to one topology. */
 async function pruneContainers(id: string): Promise<void> {
@@ -75,7 +75,7 @@ async function pruneContainers(id: string): Promise<void> {
 /** Removes a topology's network, and lets another network take its subnet. */
 async function pruneNetwork({ name }: TopologySnapshot): Promise<void> {
   const engine = await fixture.engine();
-  const { subnet } = await networkAddresses(engine, name);
+  const { subnet } = await readNetworkAddresses(engine, name);
   await removeNetwork(engine, name);
   const other = await engine.docker.createNetwork({
     Name: uniqueName('t-other'),
@@ -147,7 +147,7 @@ describeRows<[string, boolean]>([['this version', false], forRelease(['an earlie
       const places = ({ nodes }: TopologySnapshot) => nodes.map((n) => [n.name, n.intended, n.shard, n.port]);
       expect(now && places(now)).toEqual(places(t));
       for (const { container } of t.spec?.tls ? fixture.get(t.id).nodes : []) {
-        const certificate = await readFile(
+        const certificate = await readContainerFile(
           await fixture.engine(),
           container?.id ?? '',
           `/data/${NODE_CERTIFICATE}`,

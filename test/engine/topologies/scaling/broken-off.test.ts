@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { removeContainer, startContainer } from '../../../../src/core/docker/containers/containers';
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
 import { createMonitor } from '../../../../src/features';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -16,7 +16,7 @@ import {
   prepareAddition,
   removeAddition,
 } from '../../../../src/topologies/scaling/add-nodes';
-import { planRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
@@ -67,7 +67,7 @@ test('an addition that fails because the master has died keeps the copy of its d
   await fixture.run(old, 'SET', 'k', 'v');
   const plan = await prepareAddition(fixture.monitor, t.id, { kind: 'replica', of: old.id });
   const dying = work((step) => {
-    if (step.includes('Checking')) execFileSync('docker', ['kill', containerOf(old).id]);
+    if (step.includes('Checking')) execFileSync('docker', ['kill', requireContainer(old).id]);
   });
   await expect(addNodes(fixture.monitor, plan, dying)).rejects.toThrow('may have the only copy');
   const [added] = fixture.get(t.id).joining ?? [];
@@ -146,7 +146,7 @@ test('a window that dies while adding leaves what another can finish, or remove'
 test('the node with the mark of completeness goes, and the topology stays complete for every window', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
   const first = node(t, (n) => n.index === 0);
-  await removeNode(fixture.monitor, new Migrations(), t.id, first.id, 'failover', work());
+  await removeNode(fixture.monitor, new MigrationRegistry(), t.id, first.id, 'failover', work());
   const monitor = await later();
   expect(monitor.store.get(t.id)).toMatchObject({ state: 'complete', spec: { replicas: 1 } });
   monitor.dispose();
@@ -155,38 +155,38 @@ test('the node with the mark of completeness goes, and the topology stays comple
   const now = fixture.get(t.id);
   const dead = node(now, (n) => observedRole(n) === 'replica');
   await killNodes(fixture.monitor, [dead.id], work());
-  await fixture.monitor.askAll(t.id);
-  await removeNode(fixture.monitor, new Migrations(), t.id, dead.id, 'leave', work());
+  await fixture.monitor.queryNodes(t.id);
+  await removeNode(fixture.monitor, new MigrationRegistry(), t.id, dead.id, 'leave', work());
   const [last] = fixture.get(t.id).nodes;
-  const refused = planRemoval(fixture.get(t.id), last?.id ?? '');
+  const refused = planNodeRemoval(fixture.get(t.id), last?.id ?? '');
   expect(refused.kind === 'cannot' && render(refused.why)).toContain('no replica can take over');
   await removeTopology(fixture.monitor, t.id, work());
 });
 
 test('cluster: a removal that is cancelled after draining goes on when it is asked for again', async () => {
   const t = await fixture.create(await fixture.spec('cluster', 'valkey/valkey:9.1'));
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   const gone = node(t, (n) => observedRole(n) === 'master');
   const stopping = work((step, cancel) => step.includes('follows') && cancel());
   await expect(
     removeNode(fixture.monitor, migrations, t.id, gone.id, 'repoint', stopping),
   ).rejects.toBeInstanceOf(Cancelled);
   await fixture.see(t.id, 'all slots are served', 10_000, (s) => topologyHealth(s).level === 'ok');
-  const again = planRemoval(fixture.get(t.id), gone.id);
+  const again = planNodeRemoval(fixture.get(t.id), gone.id);
   if (again.kind !== 'ways') throw new Error(render(again.why));
   expect(again.plans[0]?.moves).toEqual([]);
   await removeNode(fixture.monitor, migrations, t.id, gone.id, again.plans[0]?.way ?? 'leave', work());
   await passes(fixture.monitor, t.id);
-  expect((await fixture.leftovers(t.id)).join()).not.toContain(containerOf(gone).name);
+  expect((await fixture.leftovers(t.id)).join()).not.toContain(requireContainer(gone).name);
 
   // A sentence of why, not a guess: the dead master's slots are nobody else's.
   const owner = node(fixture.get(t.id), (n) => observedRole(n) === 'master' && n.shard === 1);
   const engine = await fixture.engine();
   await killNodes(fixture.monitor, [owner.id], work());
-  await fixture.monitor.askAll(t.id);
-  const dead = planRemoval(fixture.get(t.id), owner.id);
+  await fixture.monitor.queryNodes(t.id);
+  const dead = planNodeRemoval(fixture.get(t.id), owner.id);
   expect(dead.kind === 'cannot' && render(dead.why)).toContain('owns slots');
-  await startContainer(engine, containerOf(owner).id);
+  await startContainer(engine, requireContainer(owner).id);
   await removeTopology(fixture.monitor, t.id, work());
   expect(await fixture.leftovers(t.id)).toEqual([]);
 });

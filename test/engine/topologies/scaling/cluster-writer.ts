@@ -29,7 +29,7 @@ export async function whileWriting(fixture: Fixture, id: string, act: () => Prom
   } finally {
     written = await writer.stop();
   }
-  const now = await fixture.monitor.askAll(id);
+  const now = await fixture.monitor.queryNodes(id);
   if (!now) throw new Error('it is gone');
   return {
     acknowledged: written.acknowledged - before,

@@ -1,13 +1,13 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { Cancelled, existing } from '../../../../src/core/model/failure';
+import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
 import type { OperationContext } from '../../../../src/core/model/operation-context';
 import { parseInfo } from '../../../../src/core/model/parse/info';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { membersOf, topologyStructure } from '../../../../src/core/model/topology';
+import { shardNodesOf, topologyStructure } from '../../../../src/core/model/topology';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
-import { waitReady } from '../../../../src/topologies/create/bring-up';
-import type { RemovalWay } from '../../../../src/topologies/scaling/plan-removal';
+import { waitUntilReady } from '../../../../src/topologies/create/bring-up';
+import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { work } from '../../../fixtures/fixture';
@@ -19,10 +19,10 @@ const lab = new AppFixture();
 const { app } = lab;
 
 const shardsOf = (id: string): NodeSnapshot[][] =>
-  topologyStructure(lab.get(id)).shards.map((shard) => [...membersOf(shard)]);
+  topologyStructure(lab.get(id)).shards.map((shard) => [...shardNodesOf(shard)]);
 
-const removeLastShard = (id: string, way: RemovalWay, operation: OperationContext = work()) =>
-  existing(proposeNodeRemovals(app, lab.get(id), shardsOf(id).at(-1)?.[0]?.name ?? '', way)[0]).run(
+const removeLastShard = (id: string, way: RemovalStrategy, operation: OperationContext = work()) =>
+  requireExisting(proposeNodeRemovals(app, lab.get(id), shardsOf(id).at(-1)?.[0]?.name ?? '', way)[0]).run(
     operation,
   );
 
@@ -62,8 +62,8 @@ onEveryServer('redis:8.0', (image) => {
     const topology = await lab.create(await lab.spec('cluster', image, { masters: 4, nodeTimeoutMs: 2000 }));
     const { id } = topology;
     await fill(lab.monitor, topology, 1);
-    const shard = existing(shardsOf(id).at(-1));
-    const [master, replica] = [existing(shard[0]), existing(shard[1])];
+    const shard = requireExisting(shardsOf(id).at(-1));
+    const [master, replica] = [requireExisting(shard[0]), requireExisting(shard[1])];
     await lab.run(replica, 'CONFIG', 'SET', SETTING, 'no');
     const canceling = new AbortController();
     onTestFinished(app.migrations.onChange(() => canceling.abort()));
@@ -80,8 +80,8 @@ onEveryServer('redis:8.0', (image) => {
         (one) => one.master?.id === replica.id && one.replicas[0]?.id === master.id,
       ),
     );
-    await waitReady(app, lab.get(id), work());
-    await existing(proposeNodeRemovals(app, lab.get(id), replica.name, 'together')[0]).run(work());
+    await waitUntilReady(app, lab.get(id), work());
+    await requireExisting(proposeNodeRemovals(app, lab.get(id), replica.name, 'together')[0]).run(work());
     expect(await harm(lab, id, 1)).toEqual(UNHARMED);
   });
 });

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { killContainer } from '../../../../src/core/docker/containers/containers';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
@@ -21,11 +21,11 @@ async function add(id: string, request: AdditionRequest): Promise<NodeSnapshot> 
   const plan = await prepareAddition(fixture.monitor, id, request);
   const remarks = await addNodes(fixture.monitor, plan, work());
   expect(remarks.map((remark) => render(remark))).toEqual([]);
-  return node(fixture.get(id), ({ name }) => name === plan.places[0]?.name);
+  return node(fixture.get(id), ({ name }) => name === plan.newNodes[0]?.name);
 }
 
 const saved = async ({ container }: NodeSnapshot, file: string): Promise<string> =>
-  String(await readFile(await fixture.engine(), container?.id ?? '', `/data/${file}`));
+  String(await readContainerFile(await fixture.engine(), container?.id ?? '', `/data/${file}`));
 
 // These versions differ in how they list settings and users.
 testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
@@ -76,7 +76,7 @@ testRows([['redis:7.0'], forRelease(['valkey/valkey:9.1'])])(
     await fixture.run(first, 'ACL', 'SETUSER', 'viewer', 'on', '>pw', '+ping');
     const second = await add(t.id, { kind: 'sentinels', count: 1, quorum: 2 });
     // This makes the second one monitor the master anew, which must not reset its options.
-    await removeNode(fixture.monitor, new Migrations(), t.id, first.id, 'leave', work());
+    await removeNode(fixture.monitor, new MigrationRegistry(), t.id, first.id, 'leave', work());
     const file = await saved(second, 'sentinel.conf');
     for (const line of [
       'resolve-hostnames yes',
@@ -100,9 +100,12 @@ test('a new cluster replica is like its own master, and is kept once it has the 
   const replica = await add(t.id, { kind: 'replica', of: master.id });
   expect(await fixture.run(replica, 'CONFIG', 'GET', 'maxmemory-policy')).toContain('volatile-ttl');
 
-  await killContainer(await fixture.engine(), containerOf(master).id, 'SIGKILL');
+  await killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   const remove = (acceptLoss: boolean) =>
-    removeNode(fixture.monitor, new Migrations(), t.id, replica.id, 'leave', { ...work(), acceptLoss });
+    removeNode(fixture.monitor, new MigrationRegistry(), t.id, replica.id, 'leave', {
+      ...work(),
+      acceptLoss,
+    });
   await expect(remove(false)).rejects.toThrow('the last copy of its 100 keys');
   expect(await fixture.run(replica, 'DBSIZE')).toBe(100);
   expect((await remove(true)).map((remark) => render(remark)).join()).toContain('were not checked');
@@ -112,9 +115,9 @@ test('a new cluster replica is like its own master, and is kept once it has the 
 test('a replica is kept if its master dies while it is being removed', async () => {
   const t = await fixture.create(await fixture.spec('replication', 'redis:8.0', { replicas: 1 }));
   const [master, replica] = [node(t, (n) => n.index === 0), node(t, (n) => n.index === 1)];
-  const proveLock = async () => killContainer(await fixture.engine(), containerOf(master).id, 'SIGKILL');
+  const proveLock = async () => killContainer(await fixture.engine(), requireContainer(master).id, 'SIGKILL');
   await expect(
-    removeNode(fixture.monitor, new Migrations(), t.id, replica.id, 'leave', { ...work(), proveLock }),
+    removeNode(fixture.monitor, new MigrationRegistry(), t.id, replica.id, 'leave', { ...work(), proveLock }),
   ).rejects.toThrow('was stopped but not removed');
   expect(fixture.get(t.id).nodes).toHaveLength(2);
 });

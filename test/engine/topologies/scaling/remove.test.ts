@@ -1,17 +1,17 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { describeShape } from '../../../../src/core/model/health/describe';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer, topologyStructure } from '../../../../src/core/model/topology';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
-import type { RemovalWay } from '../../../../src/topologies/scaling/plan-removal';
+import type { RemovalStrategy } from '../../../../src/topologies/scaling/plan-removal';
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
-import { planMoves, resolveRequest } from '../../../../src/topologies/slots/plans/plan-migration';
+import { planMoves, resolveMigrationRequest } from '../../../../src/topologies/slots/plans/plan-migration';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -21,10 +21,10 @@ import { onEveryServer } from '../../../fixtures/variants';
 import { whileWriting } from './cluster-writer';
 
 const fixture = new Fixture();
-const migrations = new Migrations();
+const migrations = new MigrationRegistry();
 afterAll(() => fixture.dispose());
 
-const remove = (id: string, gone: NodeSnapshot, way: RemovalWay) =>
+const remove = (id: string, gone: NodeSnapshot, way: RemovalStrategy) =>
   removeNode(fixture.monitor, migrations, id, gone.id, way, work());
 
 /** It is what is said, it is well, every check of Verify passes, and nobody knows who went. */
@@ -37,7 +37,7 @@ async function demand(id: string, shape: string, gone: readonly NodeSnapshot[]):
   for (const { ip, port } of gone.map(nodeRef)) expect(said).not.toContain(`"ip":"${ip}","port":${port}`);
   const left = (await fixture.leftovers(id)).join('\n');
   for (const n of gone) {
-    expect(left).not.toContain(containerOf(n).name);
+    expect(left).not.toContain(requireContainer(n).name);
     expect(left).not.toContain(n.container?.volumeName);
   }
 }
@@ -57,7 +57,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
         work(),
       );
       const grown = await fixture.monitor.query(t.id);
-      const plan = planMoves(grown, resolveRequest(grown, { how: 'rebalance' }));
+      const plan = planMoves(grown, resolveMigrationRequest(grown, { how: 'rebalance' }));
       if (plan.kind !== 'move') throw new Error('slots to move');
       const spread = await moveSlots(fixture.monitor, migrations, t.id, plan.moves, {}, work());
       expect(spread.outcome).toBe('done');

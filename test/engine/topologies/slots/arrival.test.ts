@@ -1,15 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
-import { failureSentence } from '../../../../src/core/model/failure';
+import { formatFailure } from '../../../../src/core/model/failure';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
-import type { MoveMethod } from '../../../../src/core/model/slots/migration-progress';
+import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { node, work } from '../../../fixtures/fixture';
@@ -30,10 +30,10 @@ async function filled(image: Server, changes: Partial<Spec> = { replicasPerMaste
   await fill(fixture.monitor, t, KEYS);
   const [from, to] = [master(t, 0), master(t, 1)];
   const slots = firstSlots(from, SLOTS);
-  const move = (method?: MoveMethod, some = slots) =>
+  const move = (method?: MigrationMethod, some = slots) =>
     moveSlots(
       fixture.monitor,
-      new Migrations(),
+      new MigrationRegistry(),
       t.id,
       [moveOf(from, to, some)],
       method ? { method } : {},
@@ -53,7 +53,7 @@ testRows<[Server]>([['redis:8.6'], forRelease(['redis:8.0']), forRelease(['valke
   '%s: no slot moves to a master that rejects writes',
   async (image) => {
     const { t, from, to, move, moved } = await filled(image);
-    const refusal = (method?: MoveMethod) => move(method).catch(failureSentence);
+    const refusal = (method?: MigrationMethod) => move(method).catch(formatFailure);
     await needReplicas(to, 1);
     for (const method of [undefined, 'atomic', 'keyByKey'] as const)
       expect(await refusal(method)).toMatch(
@@ -70,7 +70,7 @@ testRows<[Server]>([['redis:8.6'], forRelease(['redis:8.0']), forRelease(['valke
     await fixture.run(to, 'ACL', 'SETUSER', 'default', '+@all');
 
     // A snapshot cannot replace a folder.
-    execFileSync('docker', ['exec', containerOf(to).id, 'sh', '-c', 'rm -f dump.rdb; mkdir dump.rdb']);
+    execFileSync('docker', ['exec', requireContainer(to).id, 'sh', '-c', 'rm -f dump.rdb; mkdir dump.rdb']);
     await fixture.run(to, 'CONFIG', 'SET', 'save', '3600 1');
     await fixture.run(to, 'BGSAVE');
     await expect.poll(() => fixture.run(to, 'INFO', 'persistence')).toContain('rdb_last_bgsave_status:err');
@@ -146,8 +146,8 @@ test('a target that begins to reject keys that move one by one loses none, and t
 }, async () => {
   const { t, to, move } = await filled('redis:8.0');
   around(/SETSLOT 100 MIGRATING/, async () => void (await needReplicas(to, 1)));
-  expect(await move().catch(failureSentence)).toMatch(/NOREPLICAS.*slots are still open/);
-  const finish = () => finishMigration(fixture.monitor, new Migrations(), t.id, work());
+  expect(await move().catch(formatFailure)).toMatch(/NOREPLICAS.*slots are still open/);
+  const finish = () => finishMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
   await expect(finish()).rejects.toThrow(`${to.name} rejects writes`);
   await needReplicas(to, 0);
   await finish();
@@ -169,7 +169,7 @@ testRows<[string, RegExp, number]>([
   },
 );
 
-testRows<[Server, MoveMethod]>([
+testRows<[Server, MigrationMethod]>([
   ['redis:8.6', 'atomic'],
   forRelease(['redis:8.6', 'keyByKey']),
   forRelease(['valkey/valkey:9.1', 'atomic']),
@@ -218,7 +218,7 @@ test('an undo returns the keys of a target that has forgotten that it was import
     'MIGRATING',
     `${await fixture.run(to, 'CLUSTER', 'MYID')}`,
   );
-  await undoMigration(fixture.monitor, new Migrations(), t.id, work());
+  await undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
   expect(await fixture.run(from, 'GET', key)).toBe('v');
 });
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { eachSlot } from '../../../../src/core/model/slot-ranges';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
@@ -36,7 +36,7 @@ testRows(ATOMIC_ROWS)(
     const client = new SteadyClient(t, slots, PASSWORD);
     await client.start();
     const moves = [moveOf(a, b, slots.slice(0, 500)), moveOf(a, c, slots.slice(500))];
-    const result = await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, work());
+    const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
     const met = await client.stop();
     expect(result).toMatchObject({
       outcome: 'done',
@@ -52,7 +52,7 @@ testRows(ATOMIC_ROWS)(
 
     // Held before the servers were told anything; once they have been, cancelling leaves each batch on one side.
     const more = firstSlots(master(fixture.get(t.id), 1), 4000);
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const moving = moveSlots(fixture.monitor, migrations, t.id, [moveOf(b, c, more)], {}, work());
     await seen(migrations, t.id, () => true);
     migrations.pause(t.id);
@@ -115,7 +115,7 @@ test.each([
     });
     onTestFinished(() => stalling.mockRestore());
     const moves = [moveOf(from, to, firstSlots(from, 5461))];
-    const result = await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, work());
+    const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
     expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 5461, remarks: [] });
     await removeTopology(fixture.monitor, t.id, work());
   },
@@ -132,7 +132,7 @@ test('an import that has failed is cancelled before its slots move key by key', 
   await fixture.run(third, 'CLUSTER', 'MIGRATION', 'IMPORT', '1000', '2000');
   await expect.poll(() => fixture.run(from, 'CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).toHaveLength(1);
   const moves = [moveOf(from, to, firstSlots(from, 50))];
-  const result = await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, work());
+  const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
   expect(result).toMatchObject({ outcome: 'done', method: 'keyByKey', slotsMoved: 50 });
   await fixture.run(third, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ALL');
   await expect.poll(() => harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
@@ -146,7 +146,7 @@ test('slots can be moved key by key after their atomic migration was canceled', 
   await fill(fixture.monitor, t, KEYS);
   const [from, to] = [master(t, 0), master(t, 1)];
   const moves = [moveOf(from, to, firstSlots(from, 50))];
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   await fixture.run(from, 'CONFIG', 'SET', 'rdb-key-save-delay', '100000');
   const moving = moveSlots(fixture.monitor, migrations, t.id, moves, {}, work());
   await expect.poll(() => fixture.run(from, 'CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).toHaveLength(1);
@@ -165,7 +165,7 @@ test('what a server refuses is moved key by key, with its words', async () => {
   const [from, to] = [master(t, 0), master(t, 1)];
   expect(await fixture.run(to, 'ACL', 'SETUSER', 'default', '-cluster|migration')).toBe('OK');
   const moves = [moveOf(from, to, firstSlots(from, 50))];
-  const result = await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, work());
+  const result = await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, work());
   expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50 });
   expect(result.remarks.map((remark) => render(remark))).toEqual([
     expect.stringMatching(/aborted the atomic migration \(NOPERM .*\): continuing key by key$/),

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Failure } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -24,7 +24,7 @@ onEveryServer('redis:7.0', (image) => {
     const move = (of: readonly number[]) =>
       moveSlots(
         fixture.monitor,
-        new Migrations(),
+        new MigrationRegistry(),
         t.id,
         [moveOf(from, to, of)],
         { method: 'keyByKey' },

@@ -13,9 +13,9 @@ export async function debug(
 ): Promise<void> {
   const nodes = new MigrationNodes(fixture.monitor, t);
   try {
-    const { inside, control } = nodes.of(at.id);
+    const { localConnection, control } = nodes.of(at.id);
     const batch = commands.map((words) => ['DEBUG', ...words]);
-    for (const reply of await (inside ?? control).batch(batch, 30_000))
+    for (const reply of await (localConnection ?? control).batch(batch, 30_000))
       if (reply instanceof Error) throw reply;
   } finally {
     nodes.close();

@@ -1,5 +1,5 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
@@ -152,7 +152,7 @@ onEveryServer('redis:8.0', (image) => {
       await loading;
     };
     const moves = [{ from: from.id, to: to.id, slots: ownSlots(from) }];
-    await moveSlots(fixture.monitor, new Migrations(), t.id, moves, {}, { ...work(), proveLock });
+    await moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, {}, { ...work(), proveLock });
     expect(await call(t, 'late')).toBe('键');
   });
 });

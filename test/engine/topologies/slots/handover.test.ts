@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, masterOf } from '../../../../src/core/model/topology';
+import { masterOf, requireContainer } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { WritesAtRisk } from '../../../../src/topologies/slots/handover-guard';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
@@ -26,7 +26,7 @@ async function withOneSlot(image: Server, changes: Partial<Spec>) {
   const t = await create('cluster', image, changes);
   const [from, to] = [master(t, 0), master(t, 1)];
   const tag = await fillSlot(fixture, from, SLOT, 100);
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   const move = () => moveSlots(fixture.monitor, migrations, t.id, [moveOf(from, to, [SLOT])], {}, work());
 
   /** Writes a key as a client does, who waits while writes are paused. @returns whether the source accepted it */
@@ -71,12 +71,12 @@ test('Redis: a target that freezes as it takes over loses no write, and is not r
   await expect
     .poll(async () => (await fixture.monitor.connectionTo(from.id)).run(['PING'], 250).catch(() => 'asleep'))
     .toBe('asleep');
-  await docker('pause', containerOf(to).id);
+  await docker('pause', requireContainer(to).id);
   await asleep;
   await reaches(from, TASKS, 'stream-eof');
   const writing = write();
   await sleep(FROZEN_MS);
-  await docker('unpause', containerOf(to).id);
+  await docker('unpause', requireContainer(to).id);
   const result = await moving;
   expect(result).toMatchObject({ outcome: 'done', method: 'atomic', slotsMoved: 1 });
   expect(result.remarks.map((remark) => render(remark))).toEqual([expect.stringContaining('were paused')]);
@@ -101,11 +101,11 @@ testRows<[string]>([forRelease(['goes on']), forRelease(['is canceled'])])(
     around(/^CLUSTER MIGRATESLOTS/, async (send) => {
       await send();
       await reaches(from, EXPORTS, 'failover-granted');
-      await docker('pause', containerOf(to).id);
+      await docker('pause', requireContainer(to).id);
       if (course === 'is canceled') migrations.cancel(t.id);
       writing = write();
       frozen = Promise.race([writing, sleep(FROZEN_MS, 'still waits')]).finally(() =>
-        docker('unpause', containerOf(to).id),
+        docker('unpause', requireContainer(to).id),
       );
     });
     const [moved] = await Promise.allSettled([move()]);

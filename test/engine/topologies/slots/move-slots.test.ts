@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { estimateMigration } from '../../../../src/topologies/slots/estimate';
@@ -45,7 +45,7 @@ onEveryServer('valkey/valkey:9.1', (image) => {
     await client.start();
     const result = await moveSlots(
       fixture.monitor,
-      new Migrations(),
+      new MigrationRegistry(),
       t.id,
       moves,
       { method: 'keyByKey' },
@@ -74,10 +74,10 @@ async function brakes(id: string): Promise<void> {
   const t = fixture.get(id);
   const [from, to] = [master(t, 2), master(t, 0)];
   const slots = firstSlots(from, 3000);
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   const states = new Set<string>();
   migrations.onChange(() => {
-    states.add(migrations.of(id)?.state ?? 'none');
+    states.add(migrations.progressOf(id)?.state ?? 'none');
   });
   const moving = moveSlots(
     fixture.monitor,
@@ -91,7 +91,7 @@ async function brakes(id: string): Promise<void> {
   migrations.pause(id);
   const held = await seen(migrations, id, (p) => p.state === 'paused' && p.current.length === 0);
   await new Promise((r) => setTimeout(r, 600));
-  expect(migrations.of(id)?.slotsDone).toBe(held.slotsDone);
+  expect(migrations.progressOf(id)?.slotsDone).toBe(held.slotsDone);
   expect(await harm(fixture, id, KEYS)).toEqual(UNHARMED);
   migrations.continue(id);
   await seen(migrations, id, (p) => p.slotsDone > held.slotsDone);
@@ -116,7 +116,7 @@ test('keys in numbered databases are not left behind: the move is refused, or wh
   expect(await inOne(from, 'SET', `${tag}:one`, 'v')).toBe('OK');
   const moves = [moveOf(from, to, [slot])];
   const move = (method?: 'keyByKey') =>
-    moveSlots(fixture.monitor, new Migrations(), t.id, moves, method ? { method } : {}, work());
+    moveSlots(fixture.monitor, new MigrationRegistry(), t.id, moves, method ? { method } : {}, work());
   await expect(move('keyByKey')).rejects.toThrow('database 1');
   expect(await inOne(from, 'DBSIZE')).toBe(1);
   await move();

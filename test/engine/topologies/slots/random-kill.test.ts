@@ -38,7 +38,7 @@ testRows<[image: string, rounds: number, seed: number, leastHit: number]>([
     // A mover that is never hit proves nothing.
     expect(killed.hit).toBeGreaterThanOrEqual(leastHit);
     expect(met.wrong).toEqual([]);
-    const after = await fixture.monitor.askAll(t.id);
+    const after = await fixture.monitor.queryNodes(t.id);
     expect(after && (await client.lost(fixture.monitor, after))).toBe(0);
     await removeTopology(fixture.monitor, t.id, work());
   },

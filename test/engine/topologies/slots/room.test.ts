@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
-import { failureSentence } from '../../../../src/core/model/failure';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
+import { formatFailure } from '../../../../src/core/model/failure';
 import { LossRefused, type OperationContext } from '../../../../src/core/model/operation-context';
-import type { MoveMethod } from '../../../../src/core/model/slots/migration-progress';
+import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { readMemory } from '../../../../src/topologies/nodes/node-state';
@@ -30,8 +30,15 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
     let to: NodeSnapshot;
     let slot = 0;
 
-    const move = (method: MoveMethod, operation: OperationContext = work(), which = slot) =>
-      moveSlots(fixture.monitor, new Migrations(), id, [moveOf(from, to, [which])], { method }, operation);
+    const move = (method: MigrationMethod, operation: OperationContext = work(), which = slot) =>
+      moveSlots(
+        fixture.monitor,
+        new MigrationRegistry(),
+        id,
+        [moveOf(from, to, [which])],
+        { method },
+        operation,
+      );
     const counts = () =>
       Promise.all([from, to].map((at) => fixture.run(at, 'CLUSTER', 'COUNTKEYSINSLOT', `${slot}`)));
     const leaveRoom = async (bytes: number, at = to) => {
@@ -77,7 +84,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
     test('is refused when the source is drained to be removed', async () => {
       await leaveRoom(3 * MB, master(fixture.get(id), 2));
       await expect(
-        removeNode(fixture.monitor, new Migrations(), id, from.id, 'together', work()),
+        removeNode(fixture.monitor, new MigrationRegistry(), id, from.id, 'together', work()),
       ).rejects.toThrow(LossRefused);
       expect(await counts()).toEqual([KEYS, 0]);
     });
@@ -110,7 +117,7 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
       // Valkey evicts only the target's own keys for an import, and then aborts it.
       await fixture.run(to, 'EVAL', FILL, '1', `{${tags()[8000]}}`, '500');
       const outcome = await move('atomic', { ...work(), proveLock: () => leaveRoom(3 * MB) }).catch(
-        failureSentence,
+        formatFailure,
       );
       expect(outcome).toMatch(new RegExp(`${to.name} evicted [\\d,]+ keys`));
     });
@@ -141,11 +148,11 @@ describeRows([['redis:8.6'], forRelease(['valkey/valkey:9.1'])])(
         '0',
         '5000',
       );
-      await expect(finishMigration(fixture.monitor, new Migrations(), id, work())).rejects.toThrow(
+      await expect(finishMigration(fixture.monitor, new MigrationRegistry(), id, work())).rejects.toThrow(
         LossRefused,
       );
       expect(await counts()).toEqual([KEYS - 1, 1]);
-      await undoMigration(fixture.monitor, new Migrations(), id, work());
+      await undoMigration(fixture.monitor, new MigrationRegistry(), id, work());
       expect(await counts()).toEqual([KEYS, 0]);
     });
   },

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
-import type { MoveMethod } from '../../../../src/core/model/slots/migration-progress';
+import type { MigrationMethod } from '../../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { ConnectionLost, NoReply } from '../../../../src/core/redis/reply';
@@ -19,13 +19,13 @@ const { fixture, create } = topologiesPerTest();
 const KEYS = 2;
 const SLOTS = 600;
 
-async function prepare(image: Server, method: MoveMethod) {
+async function prepare(image: Server, method: MigrationMethod) {
   // The servers are to notice nothing.
   const t = await create('cluster', image, { nodeTimeoutMs: 60_000 });
   await fill(fixture.monitor, t, KEYS);
   const [from, to] = [master(t, 0), master(t, 1)];
   const slots = firstSlots(from, SLOTS);
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   const move = () =>
     moveSlots(fixture.monitor, migrations, t.id, [moveOf(from, to, slots)], { method }, work());
   return { t, from, to, slots, move };
@@ -43,7 +43,7 @@ async function hangUp({ id }: NodeSnapshot): Promise<void> {
   await other.batch(kills, 30_000).finally(() => other.close());
 }
 
-testRows<[Server, MoveMethod, RegExp]>([
+testRows<[Server, MigrationMethod, RegExp]>([
   ['redis:8.0', 'keyByKey', /SETSLOT 100 MIGRATING/],
   ['redis:8.6', 'atomic', /MIGRATION IMPORT/],
   forRelease(['valkey/valkey:9.1', 'keyByKey', /SETSLOT 100 MIGRATING/]),

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Failure } from '../../../../src/core/model/failure';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
@@ -8,7 +8,7 @@ import { observedRole } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { finishMigration, undoMigration } from '../../../../src/topologies/slots/close-migration';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
-import { SLOTS_AT_ONCE, SWIFT } from '../../../../src/topologies/slots/plans/migration-method';
+import { FAST_PACE, MAX_SLOTS_PER_BATCH } from '../../../../src/topologies/slots/plans/migration-method';
 import { unfinishedSlots } from '../../../../src/topologies/slots/plans/open-migration';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, node, work } from '../../../fixtures/fixture';
@@ -26,7 +26,7 @@ afterAll(() => {
 
 const KEYS = 4;
 /** Keys of the slots that are open at a time. */
-const UNDER_WAY = SWIFT.batches * SLOTS_AT_ONCE * KEYS;
+const UNDER_WAY = FAST_PACE.concurrentBatches * MAX_SLOTS_PER_BATCH * KEYS;
 
 /**
  * Finishes a migration whose target was replaced and is back. Valkey 8 lets the target stay master for slots that its
@@ -34,7 +34,7 @@ const UNDER_WAY = SWIFT.batches * SLOTS_AT_ONCE * KEYS;
  */
 async function finishOrRepair(id: string, image: string): Promise<void> {
   try {
-    const finish = () => finishMigration(fixture.monitor, new Migrations(), id, work());
+    const finish = () => finishMigration(fixture.monitor, new MigrationRegistry(), id, work());
     const { outcome, remarks } = await finish();
     expect(outcome).toBe('done');
     // If the old target takes long to connect as a replica, the result asks for a second attempt.
@@ -72,7 +72,7 @@ onEveryServer('redis:8.0', (image) => {
       await leave(fixture.monitor, t.id, slots, from, to);
       const open = unfinishedSlots(fixture.get(t.id)).map((u) => u.slot);
       expect(open).toEqual(expect.arrayContaining([slots[0], slots[1], slots[2], slots[4]]));
-      const result = await close(fixture.monitor, new Migrations(), t.id, work());
+      const result = await close(fixture.monitor, new MigrationRegistry(), t.id, work());
       expect(result.outcome).toBe('done');
       // The source may hear by itself, a moment later, that the target owns a slot.
       expect(result.slotsMoved).toBeGreaterThanOrEqual(4);
@@ -99,7 +99,7 @@ onEveryServer('redis:8.0', (image) => {
     const way = [to.container?.ip ?? '', String(to.port), key, '0', '5000', 'COPY'];
     await fixture.run(from, 'MIGRATE', ...way);
     await fixture.run(from, 'SET', key, 'changed');
-    const undone = undoMigration(fixture.monitor, new Migrations(), t.id, work());
+    const undone = undoMigration(fixture.monitor, new MigrationRegistry(), t.id, work());
     await expect(undone).rejects.toThrow('different values');
     expect(await fixture.run(from, 'GET', key)).toBe('changed');
     await removeTopology(fixture.monitor, t.id, work());
@@ -111,7 +111,7 @@ onEveryServer('redis:8.0', (image) => {
     const t = await fixture.create(await fixture.spec('cluster', image, { nodeTimeoutMs: 2000 }));
     await fill(fixture.monitor, t, KEYS);
     const [from, to] = [master(t, 0), master(t, 1)];
-    const migrations = new Migrations();
+    const migrations = new MigrationRegistry();
     const slots = firstSlots(from, 5000);
     const moving = moveSlots(
       fixture.monitor,
@@ -168,7 +168,7 @@ onEveryServer('redis:8.0', (image) => {
     const slots = firstSlots(from, 5);
     await leave(fixture.monitor, t.id, slots, from, to);
     const given = String(slots[3]);
-    await fixture.monitor.askAll(t.id);
+    await fixture.monitor.queryNodes(t.id);
     await fixture.see(
       t.id,
       'everything is replicated, and the source has given the slot up',
@@ -204,7 +204,7 @@ test('a replica that misses the closing of a slot is named, and a second attempt
   await fixture.run(to, 'CLIENT', 'KILL', 'TYPE', 'replica');
   const { id } = t;
   const replica = node(t, (n) => n.shard === to.shard && n.id !== to.id);
-  const undo = () => undoMigration(fixture.monitor, new Migrations(), id, work());
+  const undo = () => undoMigration(fixture.monitor, new MigrationRegistry(), id, work());
 
   const { remarks, slotsMoved } = await undo();
   expect(remarks.map((remark) => render(remark))).toEqual([
@@ -231,7 +231,7 @@ test('a slot is finished on a target that only starts to respond while the other
   await fixture.run(to, 'CLUSTER', 'SETSLOT', String(slot), 'IMPORTING', source);
   await fixture.run(to, 'CLIENT', 'PAUSE', '6000', 'ALL');
 
-  expect(await finishMigration(fixture.monitor, new Migrations(), t.id, work())).toMatchObject({
+  expect(await finishMigration(fixture.monitor, new MigrationRegistry(), t.id, work())).toMatchObject({
     slotsMoved: 1,
   });
   expect(withOpenSlots(fixture.get(t.id))).toEqual([]);

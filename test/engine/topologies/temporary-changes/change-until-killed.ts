@@ -1,9 +1,12 @@
 import { homedir } from 'node:os';
 import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { createMonitor } from '../../../../src/features';
-import { reading } from '../../../../src/topologies/compare-data/compare-contents';
-import { changeSettings, noteRestart } from '../../../../src/topologies/temporary-changes/note-changes';
+import { withReadAccess } from '../../../../src/topologies/compare-data/compare-contents';
+import {
+  changeSettingsTemporarily,
+  noteRestart,
+} from '../../../../src/topologies/temporary-changes/note-changes';
 import { testLog } from '../../../lab/test-log';
 
 /** Begins a temporary change of a node, prints a line, and waits until the test kills it. */
@@ -14,14 +17,14 @@ async function main(): Promise<void> {
     log: testLog,
   });
   await monitor.refresh();
-  const node = existing((await monitor.query(topologyId)).nodes.find(({ id }) => id === nodeId));
+  const node = requireExisting((await monitor.query(topologyId)).nodes.find(({ id }) => id === nodeId));
   const wait = (): Promise<never> => {
     process.stdout.write('changed\n');
     return new Promise(() => setInterval(() => {}, 1000));
   };
-  if (change === 'compare') await reading(monitor, node, wait);
+  if (change === 'compare') await withReadAccess(monitor, node, wait);
   else if (change === 'restart') await noteRestart(monitor, node);
-  else await changeSettings(monitor, [node], { 'maxmemory-policy': 'noeviction', maxmemory: '1' });
+  else await changeSettingsTemporarily(monitor, [node], { 'maxmemory-policy': 'noeviction', maxmemory: '1' });
   await wait();
 }
 

@@ -3,19 +3,23 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { killContainer, startContainer } from '../../../../src/core/docker/containers/containers';
-import { removeNeverStarted } from '../../../../src/core/docker/containers/helper-container';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { removeUnstartedHelpersOfVolume } from '../../../../src/core/docker/containers/helper-container';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { readChangeNotes } from '../../../../src/core/docker/records/change-notes';
-import { createVolume, listVolumesWith, removeVolume } from '../../../../src/core/docker/volumes/volumes';
+import {
+  createVolume,
+  listVolumesWithLabel,
+  removeVolume,
+} from '../../../../src/core/docker/volumes/volumes';
 import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
-import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
-import { ignoring, isFailure } from '../../../../src/core/model/failure';
+import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
+import { ignoreErrors, isFailure } from '../../../../src/core/model/failure';
 import type { ChangeNote } from '../../../../src/core/model/observed/change-note';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { lockoutCommands, newLoader } from '../../../../src/topologies/backup/lockout/lockout';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { createLoaderUser, lockoutCommands } from '../../../../src/topologies/backup/lockout/lockout';
 import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { cli, start, succeed } from '../../../fixtures/command-line';
 import { node } from '../../../fixtures/fixture';
@@ -57,8 +61,8 @@ async function begin(t: TopologySnapshot, at: NodeSnapshot, change: string): Pro
 /** As `docker volume prune --all` does, but only with the volumes of this topology. */
 async function pruneVolumes({ id }: TopologySnapshot): Promise<void> {
   const engine = await fixture.engine();
-  for (const { name } of await listVolumesWith(engine, `${LABEL.topology}=${id}`))
-    await removeVolume(engine, name).catch(ignoring(isFailure));
+  for (const { name } of await listVolumesWithLabel(engine, `${LABEL.topology}=${id}`))
+    await removeVolume(engine, name).catch(ignoreErrors(isFailure));
 }
 
 async function single(): Promise<{ t: TopologySnapshot; server: NodeSnapshot }> {
@@ -107,7 +111,7 @@ test('settings stay while their process lives; afterwards, a window sets back th
   expect(said).toEqual([expect.stringMatching(/previous values again: maxmemory\.$/)]);
   expect(await setting(server, 'maxmemory')).toBe('0');
   expect(await setting(server, 'maxmemory-policy')).toBe('volatile-ttl');
-  const file = await readFile(await fixture.engine(), containerOf(server).id, DATA_CONF);
+  const file = await readContainerFile(await fixture.engine(), requireContainer(server).id, DATA_CONF_PATH);
   expect(String(file)).not.toMatch(/^maxmemory 1$/m);
   expect(await fixture.leftovers(t.id)).not.toContainEqual(expect.stringContaining('-changes-'));
 });
@@ -118,7 +122,7 @@ describe('a node that was killed by a process that was killed too', () => {
     await run(server, 'CONFIG SET notify-keyspace-events Ex timeout 70 masterauth top-secret');
     await run(server, 'ACL SETUSER shop on >top-secret ~shop:* +@read');
     await kill(await begin(t, server, 'restart'));
-    await killContainer(await fixture.engine(), containerOf(server).id, 'SIGKILL');
+    await killContainer(await fixture.engine(), requireContainer(server).id, 'SIGKILL');
     return { t, server };
   }
 
@@ -131,7 +135,7 @@ describe('a node that was killed by a process that was killed too', () => {
     const [note] = await notesOf(t);
     expect(JSON.stringify(note)).not.toMatch(/top-secret|[\da-f]{64}"\]|shop/);
     // As `docker container prune` does.
-    await removeNeverStarted(await fixture.engine(), note?.volume ?? '');
+    await removeUnstartedHelpersOfVolume(await fixture.engine(), note?.volume ?? '');
     await succeed('start', t.name);
     await fixture.monitor.relist();
     expect(await setting(server, 'timeout')).toBe('70');
@@ -144,7 +148,7 @@ describe('a node that was killed by a process that was killed too', () => {
 
   test('keeps what the user has set since starting it with Docker, and “status” names what may be missing', async () => {
     const { t, server } = await killedWithSettings();
-    await startContainer(await fixture.engine(), containerOf(server).id);
+    await startContainer(await fixture.engine(), requireContainer(server).id);
     await fixture.monitor.relist();
     await expect.poll(() => run(server, 'CONFIG SET timeout 5'), { timeout: 20_000 }).toBe('OK');
     expect(await status(t)).toMatch(
@@ -157,7 +161,7 @@ describe('a node that was killed by a process that was killed too', () => {
 
 test('the lockout and the compression that a killed restore of release 2.0.0 has left are undone', async () => {
   const { t, server } = await single();
-  const { user, passwordHash } = newLoader();
+  const { user, passwordHash } = createLoaderUser();
   const users = new Map([['default', ['on', 'nopass', '~*', '+@all']]]);
   const commands = lockoutCommands(users, { name: user, passwordHash, like: 'default' }, ['-@write']);
   for (const command of commands.flat()) await fixture.run(server, ...command);

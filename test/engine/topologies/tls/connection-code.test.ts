@@ -1,4 +1,4 @@
-import { CA_VARIABLE, PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
+import { CA_FILE_VARIABLE, PASSWORD_VARIABLE } from '../../../../src/core/model/client-environment';
 import type { Shape } from '../../../../src/core/model/spec';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { work } from '../../../fixtures/fixture';
@@ -18,8 +18,8 @@ testRows<[Shape, string]>([
   async (shape, image) => {
     const spec = await fixture.spec(shape, image, { auth: 'password', tls: true });
     const { id } = await fixture.create(spec, { password: AWKWARD });
-    const ca = scratch.file(`${shape}.crt`, (await fixture.monitor.credentials.authorityOf(id)) ?? '');
-    await runCopiedCode(clients, id, { [PASSWORD_VARIABLE]: AWKWARD, [CA_VARIABLE]: ca });
+    const ca = scratch.file(`${shape}.crt`, (await fixture.monitor.credentials.caCertificateOf(id)) ?? '');
+    await runCopiedCode(clients, id, { [PASSWORD_VARIABLE]: AWKWARD, [CA_FILE_VARIABLE]: ca });
     await removeTopology(fixture.monitor, id, work());
   },
   120_000,

@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:tls';
 import { afterAll, expect, test } from 'vitest';
-import { putFiles, readFile } from '../../../../src/core/docker/files/files';
+import { putFiles, readContainerFile } from '../../../../src/core/docker/files/files';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { tlsFiles } from '../../../../src/topologies/create/tls';
-import { authority } from '../../../../src/topologies/tls/authority';
+import { loadAuthority } from '../../../../src/topologies/tls/authority';
 import { Fixture } from '../../../fixtures/fixture';
 import { Repairer } from '../../../fixtures/repairer';
 
@@ -22,11 +22,11 @@ const OWNER = { mode: 0o600, uid: 999, gid: 999 };
 async function spoil({ container, name }: NodeSnapshot): Promise<void> {
   const engine = await fixture.engine();
   const kept = async (file: string) =>
-    String(await readFile(engine, container?.id ?? '', `/data/tls/${file}`));
+    String(await readContainerFile(engine, container?.id ?? '', `/data/tls/${file}`));
   const [certificate, key] = [await kept('ca.crt'), await kept('ca.key')];
   const longAgo = Date.now() - 3652 * DAY_MS + 20 * DAY_MS;
   const whom = { container: container?.name ?? '', name, address: '10.9.9.9', index: -1 };
-  const files = tlsFiles(whom, authority(certificate, key, longAgo));
+  const files = tlsFiles(whom, loadAuthority(certificate, key, longAgo));
   await putFiles(
     engine,
     container?.id ?? '',
@@ -79,7 +79,7 @@ test('certificates that end, or are for other addresses, are found and renewed: 
     expect(certificate.checkIP(nodes[i]?.container?.ip ?? '')).toBeDefined();
   }
   // The data nodes have not been restarted, and the link between them holds.
-  expect((await fixture.monitor.askAll(id))?.nodes.map((n) => n.answer.kind)).toEqual([
+  expect((await fixture.monitor.queryNodes(id))?.nodes.map((n) => n.answer.kind)).toEqual([
     'data',
     'data',
     'sentinel',

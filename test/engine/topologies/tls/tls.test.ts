@@ -1,11 +1,11 @@
 import { chmodSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { inspectContainer } from '../../../../src/core/docker/containers/containers';
-import { readFile } from '../../../../src/core/docker/files/files';
+import { readContainerFile } from '../../../../src/core/docker/files/files';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, observedRole } from '../../../../src/core/model/topology';
+import { observedRole, requireContainer } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { runFailover } from '../../../../src/topologies/failover/run-failover';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
@@ -13,7 +13,7 @@ import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/ad
 import { removeNode } from '../../../../src/topologies/scaling/remove-node';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { killNodes, startNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { newAuthority } from '../../../../src/topologies/tls/authority';
+import { createAuthority } from '../../../../src/topologies/tls/authority';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../../fixtures/client-programs';
 import { FAILOVER_TIMEOUT_MS, Fixture, node, work } from '../../../fixtures/fixture';
@@ -43,7 +43,7 @@ const cli = ({ port }: NodeSnapshot, ...args: string[]) =>
   }).catch((error: Error) => error.message);
 
 async function trustedBy(id: string): Promise<string> {
-  return scratch.file(`${id}.crt`, (await fixture.monitor.credentials.authorityOf(id)) ?? '');
+  return scratch.file(`${id}.crt`, (await fixture.monitor.credentials.caCertificateOf(id)) ?? '');
 }
 
 onServers('valkey/valkey:9.1', (image) => {
@@ -63,7 +63,7 @@ onServers('valkey/valkey:9.1', (image) => {
       const moves = [moveOf(master(fixture.get(t.id), from), master(fixture.get(t.id), to), slots)];
       const moved = await moveSlots(
         fixture.monitor,
-        new Migrations(),
+        new MigrationRegistry(),
         t.id,
         moves,
         method ? { method } : {},
@@ -78,7 +78,7 @@ onServers('valkey/valkey:9.1', (image) => {
     // The node that keeps the authority's key goes; who comes later gets a certificate all the same.
     await removeNode(
       fixture.monitor,
-      new Migrations(),
+      new MigrationRegistry(),
       t.id,
       node(fixture.get(t.id), (n) => n.index === 0).id,
       'leave',
@@ -148,7 +148,7 @@ onServers('valkey/valkey:9.1', (image) => {
 /** Who gets in through a node's published port, and what is to be seen of its keys. */
 async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> {
   const ca = await trustedBy(t.id);
-  const stranger = newAuthority({ id: 'another', name: 'other' }, Date.now());
+  const stranger = createAuthority({ id: 'another', name: 'other' }, Date.now());
   const wrong = scratch.file('wrong.crt', stranger.certificate);
   expect(await cli(door, '--tls', '--cacert', ca, 'PING')).toBe('PONG\n');
   expect(await cli(door, 'PING')).not.toContain('PONG');
@@ -158,8 +158,8 @@ async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> 
   const target = fixture.monitor.targetTo(door.id);
   if (!target) throw new Error('no way to it');
   for (const identity of [
-    { authority: stranger.certificate, name: containerOf(door).name },
-    { authority: (await fixture.monitor.credentials.authorityOf(t.id)) ?? '', name: 'somebody-else' },
+    { authority: stranger.certificate, name: requireContainer(door).name },
+    { authority: (await fixture.monitor.credentials.caCertificateOf(t.id)) ?? '', name: 'somebody-else' },
   ]) {
     const connection = new NodeConnection({ ...target, tls: async () => identity });
     await expect(connection.run(['PING'])).rejects.toThrow(/TLS: .*(certificate|altnames)/);
@@ -170,8 +170,10 @@ async function entrance(t: TopologySnapshot, door: NodeSnapshot): Promise<void> 
   inside.close();
 
   const engine = await fixture.engine();
-  const shown = JSON.stringify(await inspectContainer(engine, containerOf(door).id));
-  const key = (await readFile(engine, containerOf(door).id, '/data/tls/node.key'))?.toString('utf8') ?? '';
+  const shown = JSON.stringify(await inspectContainer(engine, requireContainer(door).id));
+  const key =
+    (await readContainerFile(engine, requireContainer(door).id, '/data/tls/node.key'))?.toString('utf8') ??
+    '';
   expect(key).toContain('PRIVATE KEY');
   expect(shown).not.toContain('PRIVATE KEY');
   expect(shown).not.toContain(key.split('\n')[1]);
@@ -197,9 +199,11 @@ test('another window knows the authority without having made it; a topology with
     await other.dispose();
   }
   const plain = await fixture.create(await fixture.spec('replication', 'redis:8.0'));
-  expect(await fixture.monitor.credentials.authorityOf(plain.id)).toBeUndefined();
+  expect(await fixture.monitor.credentials.caCertificateOf(plain.id)).toBeUndefined();
   const engine = await fixture.engine();
-  expect(await readFile(engine, plain.nodes[0]?.container?.id ?? '', '/data/tls/ca.crt')).toBeUndefined();
+  expect(
+    await readContainerFile(engine, plain.nodes[0]?.container?.id ?? '', '/data/tls/ca.crt'),
+  ).toBeUndefined();
 });
 
 const WITHIN = { timeoutMs: 30_000 };

@@ -1,16 +1,16 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { selfPeer } from '../../../../src/core/model/cluster-facts';
-import { DEFAULT_TRAFFIC, SAMPLE_PREFIX, SENDER_KEY } from '../../../../src/core/model/sample-traffic';
+import { DEFAULT_TRAFFIC, SAMPLE_KEY_PREFIX, SENDER_KEY } from '../../../../src/core/model/sample-traffic';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, ServerFacts } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf, masterOf, observedRole } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { masterOf, observedRole, requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { createBackup, discardBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
-import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../../../src/topologies/nodes/node-handle';
 import { readMemory } from '../../../../src/topologies/nodes/node-state';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
@@ -26,7 +26,7 @@ import { cli, type Started, start, succeed } from '../../../fixtures/command-lin
 import { Fixture, node, work } from '../../../fixtures/fixture';
 
 const fixture = new Fixture();
-const app = applicationOn(fixture.monitor, 'test', '0');
+const app = createEngineApplication(fixture.monitor, 'test', '0');
 const WAIT = { timeout: 60_000 };
 let id: string;
 
@@ -39,7 +39,7 @@ afterAll(async () => {
 function useTopology(shape: Shape, image: string, changes: Partial<Spec> = {}): void {
   beforeAll(async () => {
     ({ id } = await fixture.create(await fixture.spec(shape, image, changes)));
-    fixture.monitor.attention('test', id);
+    fixture.monitor.setViewing('test', id);
   });
   afterAll(async () => {
     if (fixture.monitor.store.get(id)) await removeTopology(fixture.monitor, id, work());
@@ -78,7 +78,7 @@ async function expectUnused(): Promise<void> {
   const otherWindow = new Fixture(undefined, { intervalMs: () => 250 });
   onTestFinished(() => otherWindow.dispose());
   await otherWindow.engine();
-  otherWindow.monitor.attention('test', id);
+  otherWindow.monitor.setViewing('test', id);
   // Creating a topology ends with a test write.
   await nextRound();
   for (let round = 0; round < 5; round++) {
@@ -107,7 +107,7 @@ describe('replication', () => {
   test('traffic shows in the snapshot, and removing it leaves every other key', {
     tags: ['core'],
   }, async () => {
-    const own = ['mine', `${SAMPLE_PREFIX}mine`];
+    const own = ['mine', `${SAMPLE_KEY_PREFIX}mine`];
     for (const key of own) await fixture.run(master(), 'SET', key, '1');
     const running = await begin();
     expect(await keys()).toHaveLength(1002);
@@ -210,7 +210,7 @@ describe('Sentinel with TLS and users', () => {
     'a client that sends %s is counted once',
     { tags: ['release'] },
     async (line) => {
-      const client = ownConnection(fixture.monitor, master(), 'shop');
+      const client = openDedicatedConnection(fixture.monitor, master(), 'shop');
       onTestFinished(() => client.close());
       await client.run(['PING']);
       await expect.poll(() => [total('connectedClients'), total('opsPerSecond')], WAIT).toEqual([1, 0]);
@@ -288,7 +288,7 @@ describe('cluster', () => {
     const dead = hotMaster();
     const replica = node(topology(), (one) => masterOf(one, topology()) === dead);
     await expect.poll(() => fixture.run(replica, 'DBSIZE'), WAIT).toBe(await fixture.run(dead, 'DBSIZE'));
-    await (await fixture.engine()).docker.getContainer(containerOf(dead).id).kill();
+    await (await fixture.engine()).docker.getContainer(requireContainer(dead).id).kill();
     await expect.poll(() => running.counts.failed, WAIT).toBeGreaterThan(0);
     await goesOn(running);
     await fixture.run(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER');

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
-import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
-import { existing } from '../../../../src/core/model/failure';
+import { DATA_CONF_PATH } from '../../../../src/core/model/config/node-paths';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { applicationOn } from '../../../../src/features';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { createEngineApplication } from '../../../../src/features';
 import { waitForServer } from '../../../../src/topologies/create/configure-replication';
 import { nodeHandles } from '../../../../src/topologies/nodes/node-handle';
-import { actOnNodes, type NodeActionName } from '../../../../src/topologies/start-stop/node-actions';
+import { type NodeActionName, runNodeAction } from '../../../../src/topologies/start-stop/node-actions';
 import { confirmStarted } from '../../../../src/topologies/verify/node-states';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, pollTopology, work } from '../../../fixtures/fixture';
@@ -17,7 +17,7 @@ import { master } from '../../../fixtures/slot-moves';
 import { topologiesPerTest } from '../../../fixtures/topologies-per-test';
 
 const { fixture, create } = topologiesPerTest();
-const app = applicationOn(new Fixture().monitor, 'the test', '1.0.0');
+const app = createEngineApplication(new Fixture().monitor, 'the test', '1.0.0');
 afterAll(() => app.close());
 
 async function onReplica(
@@ -27,7 +27,7 @@ async function onReplica(
 ): Promise<string[]> {
   await pollTopology(app.monitor, topology.id);
   const replica = node(topology, ({ intended }) => intended === 'replica');
-  return (await actOnNodes(app, action, [{ node: replica, topology }], operation)).map(({ what }) =>
+  return (await runNodeAction(app, action, [{ node: replica, topology }], operation)).map(({ what }) =>
     render(what),
   );
 }
@@ -44,7 +44,7 @@ test('a server that exits at once is not reported as restarted or started', { ta
     t.nodes[1]?.container?.id ?? '',
     'sh',
     '-c',
-    `echo nonsense >> ${DATA_CONF}`,
+    `echo nonsense >> ${DATA_CONF_PATH}`,
   ]);
   for (const action of ['restart', 'start'] as const)
     await expect(onReplica(t, action)).rejects.toThrow(/exited right after it was started.*Bad directive/);
@@ -53,11 +53,11 @@ test('a server that exits at once is not reported as restarted or started', { ta
 test('a server that is killed after its start is not explained by its log', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 0 });
   const only = headOf(t);
-  execFileSync('docker', ['kill', containerOf(only).id]);
+  execFileSync('docker', ['kill', requireContainer(only).id]);
   const [handle] = await nodeHandles(fixture.monitor, t);
   const killed = { why: 'it was killed (exit code 137)', next: undefined };
   await expect(confirmStarted(fixture.monitor, [only.id], work())).rejects.toMatchObject(killed);
-  await expect(waitForServer(existing(handle), work().signal)).rejects.toMatchObject(killed);
+  await expect(waitForServer(requireExisting(handle), work().signal)).rejects.toMatchObject(killed);
 });
 
 test('actions on a healthy node have no remarks, and a stop says if the server died instead of saving', async () => {
@@ -102,7 +102,7 @@ test('Verify fails if a slot is partly migrated', async () => {
 
 test('Verify fails if a node has just lost its network', { tags: ['docker'] }, async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
-  const { id, networkName = '' } = containerOf(headOf(t));
+  const { id, networkName = '' } = requireContainer(headOf(t));
   execFileSync('docker', ['network', 'disconnect', networkName, id]);
   expect(await failedChecks(t)).toContainEqual(expect.stringContaining(`disconnected from ${networkName}`));
 });
@@ -110,7 +110,7 @@ test('Verify fails if a node has just lost its network', { tags: ['docker'] }, a
 test('Verify fails if containers were removed, and says nothing about replicas that it did not see', async () => {
   const t = await create('replication', 'redis:8.0', { replicas: 1 });
   const remove = (role: string) =>
-    execFileSync('docker', ['rm', '-f', containerOf(node(t, ({ intended }) => intended === role)).id]);
+    execFileSync('docker', ['rm', '-f', requireContainer(node(t, ({ intended }) => intended === role)).id]);
   const outcomes = async () =>
     (await verifyTopology(fixture.monitor, t.id, work(), false)).map(
       ({ outcome, what }) => `${outcome}: ${render(what)}`,

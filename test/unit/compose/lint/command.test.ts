@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { GITHUB_FORMAT } from '../../../../src/cli/compose/lint-lines';
+import { GITHUB_LINT_FORMAT } from '../../../../src/cli/compose/lint-lines';
 import { BROKEN, Folder, replicaOf, THE_REST, WORKING } from './folder';
 import { compose, server } from './project';
 
@@ -176,10 +176,10 @@ describe('--format github', () => {
   });
 
   test('escapes what the runner would take for its own', () => {
-    expect(GITHUB_FORMAT.unreadable({ file: '5%:x', message: '%0A, a: b' })).toMatch(
+    expect(GITHUB_LINT_FORMAT.unreadable({ file: '5%:x', message: '%0A, a: b' })).toMatch(
       /5%25%3Ax::5%25:x: error: %250A, a: b$/,
     );
-    expect(GITHUB_FORMAT.plain('a\n::error::b ##[error]c')).toBe('a ::error::b ## [error]c');
+    expect(GITHUB_LINT_FORMAT.plain('a\n::error::b ##[error]c')).toBe('a ::error::b ## [error]c');
   });
 });
 

@@ -43,9 +43,9 @@ describe('a fix from the files, for a project that runs', () => {
   const LOST = compose({ master: saving('master', ''), r1: saving('r1', '--replicaof localhost 6379') });
   const isAllowed = (saved: string, nodes: Parameters<typeof nextStart>[1], typed = saved): boolean => {
     const next = nextStart({ 'compose.yaml': saved }, nodes);
-    const fix = linterOf(typed).attempt('all').fix;
+    const fix = linterOf(typed).planFix('all').fix;
     if (!fix) throw new Error('there is no fix');
-    return new RunningProject('t', { next, findings: [] }).allows(fix);
+    return new RunningProject('t', { next, findings: [] }).allowsFix(fix);
   };
 
   test('is offered if the patch has it too, also on unsaved text', () => {
@@ -61,8 +61,8 @@ describe('a fix from the files, for a project that runs', () => {
   test('is withheld from such a replica also if the files have changed since the start', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
     const changed = { ...next, obstacle: text('changed') };
-    const fix = linterOf(LOST).attempt('all').fix;
-    expect(fix && new RunningProject('t', { next: changed, findings: [] }).allows(fix)).toBe(false);
+    const fix = linterOf(LOST).planFix('all').fix;
+    expect(fix && new RunningProject('t', { next: changed, findings: [] }).allowsFix(fix)).toBe(false);
   });
 
   test('is withheld if the servers have another master than the files', () => {
@@ -76,7 +76,7 @@ describe('a fix from the files, for a project that runs', () => {
 
   test('says why it is withheld', () => {
     const next = nextStart({ 'compose.yaml': LOST }, { master: 'master', r1: 'unlinked' });
-    const fix = linterOf(LOST).attempt('all').fix;
+    const fix = linterOf(LOST).planFix('all').fix;
     const why = fix && new RunningProject('t', { next, findings: [] }).objectionTo(fix);
     expect(why && render(why)).toMatch(/not fixed.*containers.*data of its own/);
   });
@@ -103,10 +103,10 @@ describe('a fix from the files, for a project that runs', () => {
       },
       { doLookupsBlock: 'unknown' },
     );
-    const fix = linterOf(files, { ignore: ['hostname-lookup'] }).attempt('all').fix;
+    const fix = linterOf(files, { ignore: ['hostname-lookup'] }).planFix('all').fix;
     expect(next.patch?.diff).toMatch(/^\+.*replicaof \d/m);
     expect(fix?.diff).toContain('replicaof master');
-    expect(fix && new RunningProject('t', { next, findings: [] }).allows(fix)).toBe(true);
+    expect(fix && new RunningProject('t', { next, findings: [] }).allowsFix(fix)).toBe(true);
   });
 
   test('is explained by the patch’s edits', () => {
@@ -127,7 +127,7 @@ describe('the comment that accepts a problem', () => {
     const lint = new ProjectLint(choice, { log: silentLog });
     const [problem] = lint.result.problems;
     if (!problem) throw new Error('there is no problem');
-    return lint.accepting(problem)?.[0]?.after;
+    return lint.filesIgnoring(problem)?.[0]?.after;
   };
 
   test('stands above each service that has it, and not in the command that they share', () => {

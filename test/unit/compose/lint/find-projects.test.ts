@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isComposeName } from '../../../../src/compose/lint/project-of-file';
+import { isComposeFileName } from '../../../../src/compose/lint/project-of-file';
 import { BROKEN, Folder, THE_REST, WORKING } from './folder';
 import { compose, type Files, server } from './project';
 
@@ -12,7 +12,7 @@ const extending = (file: string): string =>
 test('the usual names of Compose files are known, and no others', () => {
   const usual = ['compose.yaml', 'docker-compose.prod.yml', 'redis-compose.yml', 'redis.compose.yaml'];
   const others = ['decompose.yml', 'compose.json', 'values.yaml', 'compose.yaml.bak', 'composer.yml'];
-  expect([...usual, ...others].filter(isComposeName)).toEqual(usual);
+  expect([...usual, ...others].filter(isComposeFileName)).toEqual(usual);
 });
 
 test.each<[string, Files, string[], string[]]>([

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
-import type { PlainLint } from '../../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../../src/compose/lint/plain-lint';
 import { type Result, runInProcess } from '../../../engine/cli/states/in-process';
 import { compose, server } from './project';
 
@@ -57,7 +57,7 @@ export class Folder {
     return this.run('lint', ...args);
   }
 
-  async json(...args: string[]): Promise<PlainLint> {
+  async json(...args: string[]): Promise<LintJson> {
     return JSON.parse((await this.lint('--json', ...args)).stdout);
   }
 }

@@ -97,8 +97,8 @@ describe.each([
     const { file, line, column } = problem.place;
     expect([problem.severity, render(problem.what)]).toEqual(['error', expect.stringContaining(name)]);
     expect(files[file.slice('/p/'.length)]?.split('\n')[line - 1]?.[column - 1]).toBe(char);
-    expect(linter.attempt(problem).fix?.fixed).toContain(problem);
-    expect(linter.attempt('safe').fix).toBeUndefined();
+    expect(linter.planFix(problem).fix?.fixed).toContain(problem);
+    expect(linter.planFix('safe').fix).toBeUndefined();
     expect(fixed(files)).toEqual(fixed(meant));
   });
 });

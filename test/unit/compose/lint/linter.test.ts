@@ -23,7 +23,7 @@ test.each(['\r\n', '\r'])('lines that end in %j are counted', (end) => {
 
 test('each problem has a fix of its own, which names the change', () => {
   const linter = linterOf(TWO_FAULTS);
-  const fixes = linter.result.problems.map((one) => linter.attempt(one).fix);
+  const fixes = linter.result.problems.map((one) => linter.planFix(one).fix);
   expect(
     fixes.map(
       (fix) => fix && [render(fix.title), fix.fixed.length, fix.result.problems.map(({ rule }) => rule)],
@@ -36,7 +36,7 @@ test('each problem has a fix of its own, which names the change', () => {
 
 test('no result and no diff shows a password, also where it stands for a host', () => {
   const linter = linterOf(TWO_FAULTS.replace('127.0.0.1', 's3cret-word'));
-  const { files, ...fix } = linter.attempt('all').fix ?? {};
+  const { files, ...fix } = linter.planFix('all').fix ?? {};
   expect(files?.[0]?.after).toContain('--masterauth s3cret-word');
   expect(JSON.stringify([linter.result, fix])).not.toContain('s3cret-word');
 });
@@ -48,7 +48,7 @@ test('a fix gives its reason also for an edit that only another one has shown to
   };
   expect(
     linterOf(files)
-      .attempt('all')
+      .planFix('all')
       .fix?.fixed.map(({ rule }) => rule),
   ).toEqual(['missing-file', 'master-address']);
 });
@@ -57,7 +57,7 @@ test('a fix that connects a replica with a volume warns of its keys', () => {
   const files = compose({ master: 'volumes: [./m:/data]', replica: [LOST, 'volumes: [./r:/data]'] });
   expect(
     linterOf(files)
-      .attempt('all')
+      .planFix('all')
       .fix?.cautions.map((one) => render(one)),
   ).toEqual([expect.stringMatching(/^If replica has saved keys of its own, it loses them/)]);
 });
@@ -66,7 +66,7 @@ test('a fix that replaces the address which sentinels give to clients says so', 
   const monitor =
     'command: sh -c "echo sentinel monitor main 192.168.1.20 6379 1 >/tmp/s.conf; redis-sentinel /tmp/s.conf"';
   const files = compose({ master: 'network_mode: host', watch: ['network_mode: host', monitor] });
-  const cautions = linterOf(files).attempt('all').fix?.cautions ?? [];
+  const cautions = linterOf(files).planFix('all').fix?.cautions ?? [];
   expect(cautions.map((one) => render(one))).toContainEqual(
     expect.stringMatching(/^This replaces 192.168.1.20. If clients/),
   );

@@ -79,7 +79,7 @@ describe.each(SECTIONS.filter(({ rule }) => !SERVERS[rule]))('$rule', ({ rule, k
   test('the wrong example has the problem, and the kind of fix that the page names', () => {
     const linter = linterOf(filesOf(diff, '-'));
     const isFixedBy = (scope: 'safe' | 'all') =>
-      linter.attempt(scope).fix?.fixed.some((one) => one.rule === rule);
+      linter.planFix(scope).fix?.fixed.some((one) => one.rule === rule);
     expect(linter.result.problems.map((one) => one.rule)).toContain(rule);
     expect(isFixedBy('safe') ? 'Safe fix' : isFixedBy('all') ? 'Offered fix' : 'By hand').toBe(kind);
   });

@@ -28,7 +28,7 @@ export function linterOf(files: Files | string, { ignore = [], variables = {} }:
     filesNamed: (name: string) => paths.filter((path) => posix.basename(path) === name),
     mayWrite: (file: string) => file.startsWith('/p/'),
     modifiedAt: () => 0,
-    nameOf: (file: string) => posix.relative('/p', file),
+    displayNameOf: (file: string) => posix.relative('/p', file),
   } as const;
   const labels = {
     name: 'p',
@@ -54,7 +54,7 @@ export const gaps = (files: Files | string): string[] =>
 
 /** All files after every fix. */
 export function fixed(files: Files | string, options?: Options): Files {
-  const changed = linterOf(files, options).attempt('all').fix?.files ?? [];
+  const changed = linterOf(files, options).planFix('all').fix?.files ?? [];
   return {
     ...(typeof files === 'string' ? { 'compose.yaml': files } : files),
     ...Object.fromEntries(changed.map(({ name, after }) => [name, after])),

@@ -83,7 +83,7 @@ test.each([
 
 test.each(Object.entries(WORKING_PROJECTS))('a working project has no safe fix: %s', (_, { files }) => {
   const own = Object.entries(files).map(([name, content]) => [name, content.replaceAll('NET.', '10.215.0.')]);
-  expect(linterOf(Object.fromEntries(own)).attempt('safe').fix).toBeUndefined();
+  expect(linterOf(Object.fromEntries(own)).planFix('safe').fix).toBeUndefined();
 });
 
 test('the fix of a sentinel’s file says that it runs as root', () => {
@@ -158,7 +158,7 @@ test('the masters of two topologies are advised, and get, different addresses', 
   const linter = linterOf(compose({ ...watched('one'), ...watched('two') }));
   const addressesIn = (said: unknown) => new Set(JSON.stringify(said).match(/ipv4_address: [\d.]+/g));
   expect(addressesIn(linter.result.problems).size).toBe(2);
-  expect(addressesIn(linter.attempt('all').fix?.diff)).toEqual(addressesIn(linter.result.problems));
+  expect(addressesIn(linter.planFix('all').fix?.diff)).toEqual(addressesIn(linter.result.problems));
 });
 
 test('the command that is suggested for an offered fix adds no subnet', async () => {

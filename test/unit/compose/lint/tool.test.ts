@@ -1,20 +1,23 @@
 import { expect, test } from 'vitest';
 import { lintTool } from '../../../../src/api/compose/lint-tool';
-import type { PlainLint } from '../../../../src/compose/lint/plain-lint';
+import type { LintJson } from '../../../../src/compose/lint/plain-lint';
 import type { Application } from '../../../../src/core/application';
 import { silentLog } from '../../../../src/core/model/log';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { BROKEN, Folder, WORKING } from './folder';
 
 /** The application has no engine. */
-async function call(input: object, isTrusted = true): Promise<PlainLint> {
+async function call(input: object, isTrusted = true): Promise<LintJson> {
   const app = {
     log: silentLog,
     monitor: { hasEngine: async () => false },
     isTrusted: () => isTrusted,
   } as Application;
   return JSON.parse(
-    await lintTool.act(app, input, { operation: { signal: NEVER, step() {} }, decide: async () => 'leave' }),
+    await lintTool.invoke(app, input, {
+      operation: { signal: NEVER_ABORTED, step() {} },
+      decide: async () => 'leave',
+    }),
   );
 }
 

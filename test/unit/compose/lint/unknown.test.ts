@@ -31,13 +31,13 @@ test.each(Object.entries(WORKING_PROJECTS))(
       Object.entries(project.files).map(([name, content]) => [name, content.replaceAll('NET.', '10.215.0.')]),
     );
     const known = ['warning missing-value', ...rulesIn(files)];
-    const hasFix = linterOf(files).attempt('all').fix !== undefined;
+    const hasFix = linterOf(files).planFix('all').fix !== undefined;
     const variants = withEachWordUnset(files['compose.yaml'] ?? '');
     expect(variants.length).toBeGreaterThan(0);
     const wrong = variants.flatMap((content) => {
       const changed = { ...files, 'compose.yaml': content };
       const added = rulesIn(changed).filter((one) => !known.includes(one));
-      return added.length > 0 || (!hasFix && linterOf(changed).attempt('all').fix)
+      return added.length > 0 || (!hasFix && linterOf(changed).planFix('all').fix)
         ? `${added}: ${/.*UNSET.*/.exec(content)}`
         : [];
     });

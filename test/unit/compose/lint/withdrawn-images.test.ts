@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serversAtStake } from '../../../../src/compose/servers-at-stake';
+import { findServersAtStake } from '../../../../src/compose/servers-at-stake';
 import { render } from '../../../../src/core/model/text';
 import { compose, type Files, fixed, found, linterOf } from './project';
 
@@ -22,9 +22,9 @@ test.each([
   expect([warning, other]).toMatchObject([{ severity: 'warning', fixIsSafe: false }, undefined]);
   expect(warning && render(warning.what)).toMatch(/gets no updates.*bitnami\.md/);
   const copy = image.replace('bitnami/', 'bitnamilegacy/');
-  const fix = warning && linterOf(using(image)).attempt('all').fix;
+  const fix = warning && linterOf(using(image)).planFix('all').fix;
   expect(fix?.files[0]?.after).toContain(`image: ${copy}\n`);
-  expect(linterOf(using(image)).attempt('safe').fix).toBeUndefined();
+  expect(linterOf(using(image)).planFix('safe').fix).toBeUndefined();
 });
 
 test.each([
@@ -69,10 +69,10 @@ test.each<[string, Files, string]>([
   expect(`${warning?.place.file}:${warning?.place.line}`).toBe(`/p/${place}`);
   expect(fixed(files)).toEqual(JSON.parse(JSON.stringify(files).replaceAll('bitnami/', 'bitnamilegacy/')));
 
-  const quickFix = warning && linter.attempt(warning).fix;
+  const quickFix = warning && linter.planFix(warning).fix;
   expect(quickFix?.result.problems).toEqual([]);
   expect(quickFix && render(quickFix.title)).toBe('Change “bitnami/redis:7.4” to “bitnamilegacy/redis:7.4”');
-  const atStake = quickFix && serversAtStake(linter.setup, linter.setupAfter(quickFix));
+  const atStake = quickFix && findServersAtStake(linter.setup, linter.setupAfter(quickFix));
   expect(atStake?.map(({ service }) => service)).toEqual(['a', 'b']);
 });
 
@@ -87,7 +87,7 @@ test('a variable that another image uses too keeps its value', () => {
 test('an image from the shell is reported, but no file is changed', () => {
   const linter = linterOf(using('$IMAGE'), { variables: { IMAGE: 'bitnami/redis:7.4' } });
   expect(linter.result.problems).toMatchObject([{ rule: 'withdrawn-image' }]);
-  expect(linter.attempt('all').fix).toBeUndefined();
+  expect(linter.planFix('all').fix).toBeUndefined();
 });
 
 test('of a service that is built, the base image counts', () => {

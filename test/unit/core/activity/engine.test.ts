@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Timeline } from '../../../../src/core/activity/timeline';
-import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/timeline-event';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/timeline-event';
 import { observed } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
@@ -8,14 +8,14 @@ import { read } from './recorded';
 function after(
   ...events: readonly (string | { action: string; exitCode?: number; at?: number })[]
 ): string[] {
-  const timeline = new Timeline();
+  const timeline = new ActivityLog();
   const node = observed(0, { kind: 'pending' });
   for (const [i, given] of events.entries()) {
     const event = typeof given === 'string' ? { action: given } : given;
-    const note = engineTimelineEvent(
+    const note = engineActivityEvent(
       { at: i * 1000, ...event },
       node,
-      timeline.lastOf(aboutContainer(node.id))?.state,
+      timeline.lastContainerEvent(containerSubjectOf(node.id))?.state,
     );
     if (note) timeline.add(note);
   }

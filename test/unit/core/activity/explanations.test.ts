@@ -1,21 +1,24 @@
 import { describe, expect, test } from 'vitest';
 import { ChangeDetector } from '../../../../src/core/activity/change-detector';
 import { explainChoice, explainVotes } from '../../../../src/core/activity/sentinel-elections';
-import type { TimelineEvent, Witness } from '../../../../src/core/activity/timeline-event';
-import type { Answer, SentinelReplica } from '../../../../src/core/model/snapshot';
+import type { ActivityEvent, ExplainSources } from '../../../../src/core/activity/timeline-event';
+import type { NodeAnswer, SentinelReplica } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
-const witness = (logs: Readonly<Record<string, readonly string[] | undefined>>, at = 1500): Witness => ({
-  logOf: async (id) => logs[id]?.map((message) => ({ level: 'notice', at, message })),
-  settingOf: async () => undefined,
-  latest: () => undefined,
+const witness = (
+  logs: Readonly<Record<string, readonly string[] | undefined>>,
+  at = 1500,
+): ExplainSources => ({
+  readLog: async (id) => logs[id]?.map((message) => ({ level: 'notice', at, message })),
+  readSetting: async () => undefined,
+  latestSnapshot: () => undefined,
 });
 
-const linesOf = (events: readonly TimelineEvent[]): string[] =>
+const linesOf = (events: readonly ActivityEvent[]): string[] =>
   events.flatMap(({ what, details = [] }) => [what, ...details].map((one) => render(one)));
 
-const counting = (answer: Answer, full: number, receivedBytes = 0): Answer =>
+const counting = (answer: NodeAnswer, full: number, receivedBytes = 0): NodeAnswer =>
   answer.kind === 'data'
     ? { ...answer, server: { ...answer.server, syncs: { full, partial: 0, receivedBytes } } }
     : answer;
@@ -29,7 +32,7 @@ async function resynchronized(log: readonly string[] | undefined, at?: number): 
       observed(1, counting(replica(0), 0, round * 2048)),
     ];
     const snapshot = topology('replication', nodes);
-    return nodes.flatMap((node) => detector.see(snapshot, node, 1000 * (round + 1), () => false));
+    return nodes.flatMap((node) => detector.onAnswer(snapshot, node, 1000 * (round + 1), () => false));
   });
   const logs = log ? { 't/n0': log, 't/n1': ['MASTER <-> REPLICA sync: Finished with success'] } : {};
   const told = await Promise.all(events.map((event) => event.explain?.(event, witness(logs, at)) ?? event));
@@ -148,12 +151,15 @@ describe('the choice of a replica', () => {
 
 test('a sentinel is told to have got only its own votes of this epoch, and none if it was ordered to lead', async () => {
   const peer = { ip: '', port: 0, runId: '', flags: [], lastHelloMs: 0 };
-  const leader = observed(3, { ...sentinel({ otherSentinels: [peer, peer] }), myId: 'me' } as Answer);
+  const leader = observed(3, { ...sentinel({ otherSentinels: [peer, peer] }), myId: 'me' } as NodeAnswer);
   const line = '+elected-leader master t 10.0.0.2 6379';
   const began = ['+new-epoch 2', '+try-failover master t 10.0.0.2 6379', '+vote-for-leader me 2'];
   const told = async (...log: string[]): Promise<string[]> =>
     linesOf(
-      await explainVotes(leader)({ ...BARE, logged: { node: '', line, since: 0 } }, witness({ 't/n3': log })),
+      await explainVotes(leader)(
+        { ...BARE, logMatcher: { node: '', line, since: 0 } },
+        witness({ 't/n3': log }),
+      ),
     );
   expect((await told('b voted for me 1', ...began, 'a voted for me 2', 'b voted for b 2', line))[0]).toBe(
     'leads the failover, with 2 of 3 votes',

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
-import { UNDER_WAY } from '../../../../src/core/activity/grouped-events';
-import { Timeline } from '../../../../src/core/activity/timeline';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
 import {
+  type ActivityEvent,
   type EngineAction,
-  engineTimelineEvent,
-  type TimelineEvent,
+  engineActivityEvent,
 } from '../../../../src/core/activity/timeline-event';
 import { render, type Text, text } from '../../../../src/core/model/text';
-import { eventsFrom } from '../../../../webview-ui/state/events';
+import { sortEntries } from '../../../../webview-ui/state/events';
 
 const id = (n: number) => `t/n${n}`;
 const words = (entry: { what: Text }) => render(entry.what);
-const shown = (timeline: Timeline) => timeline.latest(50).map(words);
-const newest = (timeline: Timeline): TimelineEntry => {
+const shown = (timeline: ActivityLog) => timeline.latest(50).map(words);
+const newest = (timeline: ActivityLog): ActivityEntry => {
   const [entry] = timeline.latest(1);
   if (!entry) throw new Error('nothing was told');
   return entry;
@@ -21,14 +21,14 @@ const newest = (timeline: Timeline): TimelineEntry => {
 
 /** The engine tells of node n at a time, ms. */
 function tell(
-  timeline: Timeline,
+  timeline: ActivityLog,
   action: string,
   n: number,
   at: number,
   shard: number | undefined = 0,
 ): void {
-  const before = timeline.lastOf(`container ${id(n)}`)?.state;
-  const event = engineTimelineEvent({ action, at }, { id: id(n), name: `n${n}`, shard }, before);
+  const before = timeline.lastContainerEvent(`container ${id(n)}`)?.state;
+  const event = engineActivityEvent({ action, at }, { id: id(n), name: `n${n}`, shard }, before);
   if (event) timeline.add(event);
 }
 
@@ -36,27 +36,27 @@ const operation = (
   at: number,
   gathers: readonly EngineAction[],
   nodes: readonly number[],
-): TimelineEvent => ({
+): ActivityEvent => ({
   at,
   kind: 'operation',
   severity: 'info',
   what: text('Stopping'),
   nodes: nodes.map(id),
   about: 'operation 1',
-  state: UNDER_WAY,
-  gathers,
+  state: IN_PROGRESS_STATE,
+  stepActions: gathers,
 });
 
-const ended = (at: number, before: TimelineEvent): TimelineEvent => ({
+const ended = (at: number, before: ActivityEvent): ActivityEvent => ({
   ...before,
   at,
   what: text('Stopped'),
   state: 'told',
-  insteadOf: [UNDER_WAY],
+  replacesStates: [IN_PROGRESS_STATE],
 });
 
 /** A failover of the shard's master, which is the node of its number. */
-const failoverBegins = (at: number, shard: number): TimelineEvent => ({
+const failoverBegins = (at: number, shard: number): ActivityEvent => ({
   at,
   kind: 'sentinel',
   severity: 'info',
@@ -69,7 +69,7 @@ const failoverBegins = (at: number, shard: number): TimelineEvent => ({
 
 describe('what happens to several nodes together', () => {
   test('is one entry that unfolds into each, with the time from the first', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     for (let n = 0; n < 6; n++) tell(timeline, 'start', n, 1000 + n * 400);
     const entry = newest(timeline);
     expect(shown(timeline)).toEqual(['6 nodes started']);
@@ -81,7 +81,7 @@ describe('what happens to several nodes together', () => {
   });
 
   test('is told as it ended: the signal that stops a server is no entry of its own', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     for (let n = 0; n < 3; n++) tell(timeline, 'kill', n, 1000 + n);
     expect(shown(timeline)).toEqual(['3 nodes were sent a signal']);
     for (let n = 0; n < 3; n++) tell(timeline, 'die', n, 1100 + n);
@@ -92,7 +92,7 @@ describe('what happens to several nodes together', () => {
   });
 
   test('is not together after a pause, and a node that starts twice does not count twice', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     tell(timeline, 'start', 0, 1000);
     tell(timeline, 'start', 1, 4500);
     expect(shown(timeline)).toEqual(['n0 started', 'n1 started']);
@@ -102,7 +102,7 @@ describe('what happens to several nodes together', () => {
   });
 
   test('gives up what led to a failover; the others stay', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     for (let n = 0; n < 3; n++) tell(timeline, 'pause', n, 1000, n);
     const before = newest(timeline).id;
     timeline.add(failoverBegins(2000, 1));
@@ -114,7 +114,7 @@ describe('what happens to several nodes together', () => {
 
 describe('an operation', () => {
   test('has what the engine tells of its nodes as steps, also the last word after its end', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     const begun = operation(1000, ['end'], [0, 1]);
     timeline.add(begun);
     expect(shown(timeline)).toEqual(['Stopping']);
@@ -131,7 +131,7 @@ describe('an operation', () => {
   });
 
   test('takes neither other nodes, nor other happenings, nor what comes long after', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     const begun = operation(1000, ['end'], [0]);
     timeline.add(begun);
     tell(timeline, 'pause', 0, 1100);
@@ -142,18 +142,18 @@ describe('an operation', () => {
   });
 
   test('is filed when it ends, however much has happened meanwhile', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     const begun = operation(1000, ['end'], [0]);
     timeline.add(begun);
     for (let n = 0; n < 150; n++) tell(timeline, n % 2 ? 'unpause' : 'pause', 1, 2000 + n * 4000);
     timeline.add(ended(900_000, begun));
     expect(newest(timeline)).toMatchObject({ what: text('Stopped'), at: 1000, resultAt: 900_000 });
     expect(timeline.latest(200).map(words)).not.toContain('Stopping');
-    expect(eventsFrom(timeline.latest(200))[0]).toBe(newest(timeline));
+    expect(sortEntries(timeline.latest(200))[0]).toBe(newest(timeline));
   });
 
   test('keeps what it did when that led to a failover', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     timeline.add(operation(1000, ['end'], [0]));
     tell(timeline, 'die', 0, 1100);
     timeline.add(failoverBegins(3000, 0));
@@ -164,8 +164,8 @@ describe('an operation', () => {
 });
 
 test('what nodes report after each start is part of it; later, it is told by itself', () => {
-  const timeline = new Timeline();
-  const reported = (at: number, about: string): TimelineEvent => ({
+  const timeline = new ActivityLog();
+  const reported = (at: number, about: string): ActivityEvent => ({
     at,
     kind: 'role',
     severity: 'good',

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { UNDER_WAY } from '../../../../src/core/activity/grouped-events';
-import { uniteEntries } from '../../../../src/core/activity/kept-entry';
-import { Timeline } from '../../../../src/core/activity/timeline';
-import type { TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
+import { mergeEntries } from '../../../../src/core/activity/kept-entry';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
 import { render, text } from '../../../../src/core/model/text';
-import { entryAlone, isKeptEntry } from '../../../../src/core/stored/activity';
+import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
 
 /** What the engine tells every window, a little later here and there. */
-const stopped = (node: string, at = 1000): TimelineEvent => ({
+const stopped = (node: string, at = 1000): ActivityEvent => ({
   at,
   kind: 'engine',
   severity: 'warning',
@@ -18,7 +18,7 @@ const stopped = (node: string, at = 1000): TimelineEvent => ({
   happening: 'end',
 });
 
-const operation = (what: string, change: Partial<TimelineEvent> = {}): TimelineEvent => ({
+const operation = (what: string, change: Partial<ActivityEvent> = {}): ActivityEvent => ({
   at: 900,
   kind: 'operation',
   severity: 'info',
@@ -30,60 +30,60 @@ const operation = (what: string, change: Partial<TimelineEvent> = {}): TimelineE
 });
 
 /** The timelines of two windows. */
-const two = (): [Timeline, Timeline] => [new Timeline('.x'), new Timeline('.y')];
-const said = (timeline: Timeline) => timeline.latest(50).map((entry) => render(entry.what));
+const two = (): [ActivityLog, ActivityLog] => [new ActivityLog('.x'), new ActivityLog('.y')];
+const said = (timeline: ActivityLog) => timeline.latest(50).map((entry) => render(entry.what));
 
 test('what both windows have observed is there once, as each has it', () => {
   const [one, other] = two();
   one.add(stopped('a'));
   other.add(stopped('a', 3000));
   const own = other.latest(1);
-  expect(other.join(one.kept())).toBe(false);
+  expect(other.merge(one.sharedEntries())).toBe(false);
   expect(other.latest(50)).toEqual(own);
   one.add(stopped('a', 60_000));
-  expect(other.join(one.kept())).toBe(true);
+  expect(other.merge(one.sharedEntries())).toBe(true);
   expect(said(other)).toEqual(['a stopped', 'a stopped']);
 });
 
 test('what was a step of another window’s operation is there only as that, and pages are told', () => {
   const [one, other] = two();
-  const begun = operation('Stopping', { state: UNDER_WAY, gathers: ['end'] });
+  const begun = operation('Stopping', { state: IN_PROGRESS_STATE, stepActions: ['end'] });
   one.add(begun);
   one.add(stopped('a'));
   other.add(stopped('a'));
-  expect(one.kept(), 'it has not ended').toEqual([]);
-  one.add({ ...begun, at: 1200, what: text('Stopped'), state: 'told', insteadOf: [UNDER_WAY] });
+  expect(one.sharedEntries(), 'it has not ended').toEqual([]);
+  one.add({ ...begun, at: 1200, what: text('Stopped'), state: 'told', replacesStates: [IN_PROGRESS_STATE] });
   const [own] = other.latest(1);
   const { revision } = other;
-  other.join(one.kept());
+  other.merge(one.sharedEntries());
   expect(other.latest(50)).toEqual(one.latest(50));
-  expect(other.since(revision)).toEqual({ changed: one.latest(1), removed: [own?.id] });
+  expect(other.changesSince(revision)).toEqual({ changed: one.latest(1), removed: [own?.id] });
   // The state of the container is still known.
-  expect(other.lastOf('container t/a')?.state).toBe('stopped');
+  expect(other.lastContainerEvent('container t/a')?.state).toBe('stopped');
 });
 
 test('a failover goes on in its own window; another one takes over the latest version', () => {
   const [one, other] = two();
   const part = { shard: 0, role: 'begin', old: 't/a' } as const;
   one.add({ ...stopped('a'), kind: 'sentinel', part });
-  const early = one.kept();
-  other.join(early);
+  const early = one.sharedEntries();
+  other.merge(early);
   one.add({
     ...stopped('b', 2000),
     kind: 'sentinel',
     part: { shard: 0, role: 'promotion', node: 't/b', old: 't/a' },
   });
-  const late = one.kept();
-  other.join(late);
+  const late = one.sharedEntries();
+  other.merge(late);
   expect(said(other)).toEqual(['a → b: failed over within 1.0 s']);
-  expect(other.join(early)).toBe(false);
-  expect(uniteEntries(early, late)).toEqual(late);
-  expect(uniteEntries(late, early)).toEqual(late);
+  expect(other.merge(early)).toBe(false);
+  expect(mergeEntries(early, late)).toEqual(late);
+  expect(mergeEntries(late, early)).toEqual(late);
 });
 
 test('a failover that a window sees only after the command line has shared it is there once', () => {
   const [commandLine, editor] = two();
-  const promoted = (node: string, old: string, at: number): TimelineEvent => ({
+  const promoted = (node: string, old: string, at: number): ActivityEvent => ({
     at,
     kind: 'role',
     severity: 'info',
@@ -98,7 +98,7 @@ test('a failover that a window sees only after the command line has shared it is
   );
   commandLine.add(promoted('b', 'a', 1000));
   commandLine.add(operation('b is now master', { at: 1100, part: { shard: 0, role: 'result' } }));
-  editor.join(commandLine.kept());
+  editor.merge(commandLine.sharedEntries());
   editor.add(promoted('b', 'a', 1500));
   expect(said(editor)).toEqual(['b is now master']);
   // Someone else fails over and back at once.
@@ -111,21 +111,21 @@ test('two operations are two entries, even if they say the same; so are entries 
   const [one, other] = two();
   one.add(operation('Done'));
   other.add(operation('Done'));
-  other.join(one.kept());
+  other.merge(one.sharedEntries());
   expect(said(other)).toEqual(['Done', 'Done']);
   const [entry] = one.latest(1);
   if (!entry) throw new Error('no entry');
-  other.join([entryAlone({ ...entry, id: 'old', at: 1 })]);
+  other.merge([toSharedEntry({ ...entry, id: 'old', at: 1 })]);
   expect(other.latest(50)[0]?.id).toBe('old');
   expect(other.latest(50).length).toBe(3);
 });
 
 test('an entry survives storage; anything else is refused', () => {
-  const timeline = new Timeline();
+  const timeline = new ActivityLog();
   timeline.add(stopped('a'));
-  const [good] = JSON.parse(JSON.stringify(timeline.kept()));
-  expect(good).toEqual(timeline.kept()[0]);
-  expect(isKeptEntry(good)).toBe(true);
+  const [good] = JSON.parse(JSON.stringify(timeline.sharedEntries()));
+  expect(good).toEqual(timeline.sharedEntries()[0]);
+  expect(isSharedEntry(good)).toBe(true);
   for (const bad of [
     null,
     'x',
@@ -135,5 +135,5 @@ test('an entry survives storage; anything else is refused', () => {
     { ...good, observed: 'x' },
     { ...good, unique: undefined },
   ])
-    expect(isKeptEntry(bad), JSON.stringify(bad)).toBe(false);
+    expect(isSharedEntry(bad), JSON.stringify(bad)).toBe(false);
 });

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { KEPT_MS } from '../../../../src/core/activity/timeline';
-import { Timelines } from '../../../../src/core/activity/timelines';
+import { MAX_ENTRY_AGE_MS } from '../../../../src/core/activity/timeline';
+import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import { silentLog } from '../../../../src/core/model/log';
 import type { DataLoss } from '../../../../src/core/model/losses/data-loss';
 import type { InterruptedDrill } from '../../../../src/core/model/observed/interrupted-drill';
 import { render, text } from '../../../../src/core/model/text';
 import { Store } from '../../../../src/core/monitor/store';
-import { isKeptEntry } from '../../../../src/core/stored/activity';
+import { isSharedEntry } from '../../../../src/core/stored/activity';
 import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { sentinelDrill } from '../../../page/snapshots/drill';
@@ -20,14 +20,14 @@ const nodes = [observed(0, replica(1)), observed(1, master())];
 
 function startProcess() {
   const store = new Store();
-  const timelines = new Timelines({
+  const timelines = new ActivityLogs({
     store,
     log: silentLog,
     now: Date.now,
-    isLookedAt: () => true,
+    isViewed: () => true,
     targetTo: () => undefined,
-    askAll: async () => undefined,
-    onAttention: () => () => {},
+    queryNodes: async () => undefined,
+    onViewersChange: () => () => {},
   });
   store.setTopologies([topology('replication', nodes)]);
   const losses = () => timelines.latest('t', 100).filter(({ loss }) => loss);
@@ -42,9 +42,9 @@ function startProcess() {
       ),
     poll() {
       store.setNodes('t', nodes);
-      return timelines.dated();
+      return timelines.whenIdle();
     },
-    stored: () => unpackRecords(packRecords(timelines.kept('t')) ?? '', isKeptEntry) ?? [],
+    stored: () => unpackRecords(packRecords(timelines.sharedEntries('t')) ?? '', isSharedEntry) ?? [],
   };
 }
 
@@ -66,9 +66,9 @@ test('processes that know different things of a loss end with one entry that has
   expect(command.said()).toEqual([
     'new: n0 discarded writes that it had acknowledged; the backup "kept" has its data',
   ]);
-  command.timelines.join('t', window.stored());
+  command.timelines.merge('t', window.stored());
   await command.poll();
-  window.timelines.join('t', command.stored());
+  window.timelines.merge('t', command.stored());
   const whole = ['new: n0 discarded 40 writes that it had acknowledged; the backup "kept" has its data'];
   expect([window.said(), command.said()]).toEqual([whole, whole]);
 });
@@ -77,11 +77,11 @@ test('a dismissed loss stays dismissed when a process finds it again days later,
   const first = startProcess();
   await first.timelines.addLoss('t', discarded({ bytes: 2000 }));
   first.dismiss();
-  vi.advanceTimersByTime(3 * KEPT_MS);
-  first.timelines.note('t', { severity: 'info', what: text('later'), nodes: [] });
+  vi.advanceTimersByTime(3 * MAX_ENTRY_AGE_MS);
+  first.timelines.addEvent('t', { severity: 'info', what: text('later'), nodes: [] });
   const second = startProcess();
   await second.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));
-  second.timelines.join('t', first.stored());
+  second.timelines.merge('t', first.stored());
   await second.poll();
   expect(second.said()).toEqual(['seen: n0 discarded 40 writes that it had acknowledged']);
 });
@@ -106,7 +106,7 @@ test('a loss that release 2.0 has entered is not entered again', async () => {
     nodes: ['t/n0'],
     loss: 'seen',
   } as const;
-  timelines.join('t', [{ entry, revision: 1, observed: [], unique: false }]);
+  timelines.merge('t', [{ entry, revision: 1, observed: [], unique: false }]);
   await timelines.addLoss('t', discarded({ bytes: 2000 }));
   expect(said()).toEqual(['seen: old']);
 });
@@ -125,7 +125,8 @@ async function lossInDrill(loss: DataLoss, lost: number | 'canceled'): Promise<s
     writes: { acknowledged: [], failed: [2] },
   }));
   const drill = { ...sentinelDrill, at: NOW - 9000, felt };
-  if (lost !== 'canceled') timelines.note('t', { severity: 'good', what: text('drill'), nodes: [], drill });
+  if (lost !== 'canceled')
+    timelines.addEvent('t', { severity: 'good', what: text('drill'), nodes: [], drill });
   vi.advanceTimersByTime(30_000);
   await poll();
   return said();

@@ -1,18 +1,19 @@
 import { expect, test } from 'vitest';
 import { lossEntry } from '../../../../src/core/activity/loss-entry';
-import { Timeline } from '../../../../src/core/activity/timeline';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
 import type { FailoverPart } from '../../../../src/core/activity/timeline-event';
 import { text } from '../../../../src/core/model/text';
-import { entryAlone, isKeptEntry } from '../../../../src/core/stored/activity';
+import { isSharedEntry, toSharedEntry } from '../../../../src/core/stored/activity';
 import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
 
-const stored = (timeline: Timeline) => unpackRecords(packRecords(timeline.kept()) ?? '', isKeptEntry) ?? [];
+const stored = (timeline: ActivityLog) =>
+  unpackRecords(packRecords(timeline.sharedEntries()) ?? '', isSharedEntry) ?? [];
 
-const marks = (timeline: Timeline) => timeline.latest(10).map(({ loss }) => loss);
+const marks = (timeline: ActivityLog) => timeline.latest(10).map(({ loss }) => loss);
 
 test('a loss that one window has seen waits in the next, and stays dismissed in all', () => {
-  const first = new Timeline('.a');
-  const second = new Timeline('.b');
+  const first = new ActivityLog('.a');
+  const second = new ActivityLog('.b');
   const loss = {
     kind: 'restartedEmpty',
     node: 't/n0',
@@ -21,17 +22,17 @@ test('a loss that one window has seen waits in the next, and stays dismissed in 
     keys: 5,
     isEverywhere: true,
   } as const;
-  first.join([entryAlone(lossEntry(loss, 'replication'))]);
-  second.join(stored(first));
+  first.merge([toSharedEntry(lossEntry(loss, 'replication'))]);
+  second.merge(stored(first));
   expect(marks(second)).toEqual(['new']);
   second.dismiss(second.latest(1).map(({ id }) => id));
-  second.join(stored(first));
-  first.join(stored(second));
+  second.merge(stored(first));
+  first.merge(stored(second));
   expect([marks(first), marks(second)]).toEqual([['seen'], ['seen']]);
 });
 
 test('a failover counts as requested only if nobody had suspected the master', () => {
-  const timeline = new Timeline();
+  const timeline = new ActivityLog();
   const add = (at: number, part: FailoverPart): void =>
     timeline.add({
       at,
@@ -43,10 +44,10 @@ test('a failover counts as requested only if nobody had suspected the master', (
       state: '',
       part,
     });
-  expect(timeline.wasRequested('t/n0')).toBe(false);
+  expect(timeline.wasFailoverRequested('t/n0')).toBe(false);
   add(1000, { role: 'begin', shard: 0, old: 't/n0' });
-  expect(timeline.wasRequested('t/n0')).toBe(true);
+  expect(timeline.wasFailoverRequested('t/n0')).toBe(true);
   add(100_000, { role: 'suspicion', shard: 0, node: 't/n0' });
   add(101_000, { role: 'begin', shard: 0, old: 't/n0' });
-  expect(timeline.wasRequested('t/n0')).toBe(false);
+  expect(timeline.wasFailoverRequested('t/n0')).toBe(false);
 });

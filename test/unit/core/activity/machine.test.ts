@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import { ChangeDetector } from '../../../../src/core/activity/change-detector';
-import { Timeline } from '../../../../src/core/activity/timeline';
-import type { Answer } from '../../../../src/core/model/snapshot';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
 
 const MACHINES = ['b', 'b', 'a'];
 const NODES = [0, 1, 2];
 
-const silent = (cause: string): Answer => ({ kind: 'unreachable', since: 1, cause, reason: 'timeout' });
+const silent = (cause: string): NodeAnswer => ({ kind: 'unreachable', since: 1, cause, reason: 'timeout' });
 const healthy = [master(100, [[1, 100]]), replica(0), replica(0)];
 
 /** A topology whose master and first replica are on machine b. Gives what its timeline says after each look. */
 function watch() {
   const detector = new ChangeDetector();
-  const timeline = new Timeline();
-  return (at: number, answers: readonly Answer[], away = '') => {
+  const timeline = new ActivityLog();
+  return (at: number, answers: readonly NodeAnswer[], away = '') => {
     const nodes = NODES.map((n) => {
       const machine = MACHINES[n] ?? '';
       const answer = answers[n] ?? silent('');
@@ -23,7 +23,7 @@ function watch() {
       return observed(n, timed, { container: { machine, machineIsAway: machine === away } });
     });
     const snapshot = topology('replication', nodes);
-    for (const event of nodes.flatMap((node) => detector.see(snapshot, node, at, () => false)))
+    for (const event of nodes.flatMap((node) => detector.onAnswer(snapshot, node, at, () => false)))
       timeline.add(event);
     return timeline.latest(50).flatMap(read);
   };

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { UNDER_WAY } from '../../../../src/core/activity/grouped-events';
-import { Timeline } from '../../../../src/core/activity/timeline';
-import type { TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import { IN_PROGRESS_STATE } from '../../../../src/core/activity/grouped-events';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
 import { render, text } from '../../../../src/core/model/text';
 
-const event = (at: number, about: string, more: Partial<TimelineEvent>): TimelineEvent => ({
+const event = (at: number, about: string, more: Partial<ActivityEvent>): ActivityEvent => ({
   at,
   about,
   kind: 'operation',
@@ -15,25 +15,29 @@ const event = (at: number, about: string, more: Partial<TimelineEvent>): Timelin
   ...more,
 });
 
-const moved = (at: number, from: string, first: number): TimelineEvent =>
+const moved = (at: number, from: string, first: number): ActivityEvent =>
   event(at, `${from} → c`, {
     kind: 'cluster',
     state: 'moved',
     nodes: [`t/${from}`, 't/c'],
-    moved: [[first, first + 9]],
+    movedSlots: [[first, first + 9]],
     part: { role: 'step', shard: 2 },
   });
 
 /** A migration of one second, of which polling sees the second half only afterwards. */
-const migration = (at: number, first: number): TimelineEvent[] => [
-  event(at, `migration ${at}`, { gathers: [], topic: 'slots', state: UNDER_WAY }),
+const migration = (at: number, first: number): ActivityEvent[] => [
+  event(at, `migration ${at}`, { stepActions: [], topic: 'slots', state: IN_PROGRESS_STATE }),
   moved(at + 500, 'a', first),
-  event(at + 1000, `migration ${at}`, { gathers: [], topic: 'slots', insteadOf: [UNDER_WAY] }),
+  event(at + 1000, `migration ${at}`, {
+    stepActions: [],
+    topic: 'slots',
+    replacesStates: [IN_PROGRESS_STATE],
+  }),
   moved(at + 1500, 'b', first + 100),
 ];
 
-function entriesOf(...events: TimelineEvent[]) {
-  const timeline = new Timeline();
+function entriesOf(...events: ActivityEvent[]) {
+  const timeline = new ActivityLog();
   for (const one of events) timeline.add(one);
   return timeline.latest(10);
 }

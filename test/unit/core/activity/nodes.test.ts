@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ChangeDetector } from '../../../../src/core/activity/change-detector';
-import { Timeline } from '../../../../src/core/activity/timeline';
-import type { Answer, NodeSnapshot } from '../../../../src/core/model/snapshot';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
@@ -9,12 +9,12 @@ import { read } from './recorded';
 /** Shows a timeline one round of answers after the other, a second apart; gives what it says then. */
 function watch(shape: Shape = 'replication', shards: readonly number[] = []) {
   const sightings = new ChangeDetector();
-  const timeline = new Timeline();
+  const timeline = new ActivityLog();
   const nodes = new Map<number, NodeSnapshot>();
   let now = 0;
   return {
     timeline,
-    round(answers: Readonly<Record<number, Answer>>, passed = 1000) {
+    round(answers: Readonly<Record<number, NodeAnswer>>, passed = 1000) {
       now += passed;
       for (const [number, answer] of Object.entries(answers)) {
         const n = Number(number);
@@ -23,18 +23,18 @@ function watch(shape: Shape = 'replication', shards: readonly number[] = []) {
         const node = observed(n, timed, { shard: shards[n] ?? 0, container: { state } });
         nodes.set(n, node);
         const snapshot = topology(shape, [...nodes.values()]);
-        for (const event of sightings.see(snapshot, node, now, () => false)) timeline.add(event);
+        for (const event of sightings.onAnswer(snapshot, node, now, () => false)) timeline.add(event);
       }
       return timeline.latest(50).flatMap(read);
     },
   };
 }
 
-const off: Answer = { kind: 'notRunning', since: 1 };
-const silent: Answer = { kind: 'unreachable', since: 1, cause: 'connection refused', reason: 'refused' };
-const changed = (answer: Answer, change: Record<string, unknown>): Answer =>
+const off: NodeAnswer = { kind: 'notRunning', since: 1 };
+const silent: NodeAnswer = { kind: 'unreachable', since: 1, cause: 'connection refused', reason: 'refused' };
+const changed = (answer: NodeAnswer, change: Record<string, unknown>): NodeAnswer =>
   answer.kind === 'data'
-    ? ({ ...answer, replication: { ...answer.replication, ...change } } as Answer)
+    ? ({ ...answer, replication: { ...answer.replication, ...change } } as NodeAnswer)
     : answer;
 
 test('the first look tells nothing; nor does one that shows the same', () => {
@@ -109,12 +109,12 @@ test.each([
   [5000, 'is an entry of its own', 'role: n0 is connected to n1 again'],
 ])('a reconnection %i ms after a promotion %s', (passed, _, line) => {
   const w = watch();
-  const serving = (partial: number): Answer => {
-    const answer = master() as Extract<Answer, { kind: 'data' }>;
+  const serving = (partial: number): NodeAnswer => {
+    const answer = master() as Extract<NodeAnswer, { kind: 'data' }>;
     return {
       ...answer,
       server: { ...answer.server, syncs: { full: 0, partial, receivedBytes: 0 } },
-    } as Answer;
+    } as NodeAnswer;
   };
   w.round({ 0: master(), 1: replica(0) });
   w.round({ 1: serving(1), 0: replica(1) });
@@ -236,7 +236,7 @@ test('cluster: one failover from the first doubt to the slots', () => {
 test('cluster: what a node that is cut off says of its peers is one entry, and so is their return', () => {
   const w = watch('cluster', [0, 1, 2, 3]);
   const ids = ['a', 'b', 'c', 'd'];
-  const suspecting = (me: string, suspects: string): Answer => {
+  const suspecting = (me: string, suspects: string): NodeAnswer => {
     const seen = view(me, { a: [A], b: [B], c: [], d: [] });
     const peers = seen?.peers.map((p) =>
       suspects.includes(p.id) ? { ...p, flags: ['master', 'fail?'] } : p,
@@ -298,9 +298,9 @@ test.each([
   ['was still on its way', 5020, 30],
 ])('roles from the time of creation are ignored if the answer %s', (_, at, tookMs) => {
   const detector = new ChangeDetector(5000);
-  const see = (answer: Answer, times: object) => {
+  const see = (answer: NodeAnswer, times: object) => {
     const node = observed(1, { ...answer, ...times });
-    return detector.see(topology('cluster', [observed(0, master()), node]), node, 6000, () => false);
+    return detector.onAnswer(topology('cluster', [observed(0, master()), node]), node, 6000, () => false);
   };
   see(replica(0), { at, tookMs });
   expect(see(master(), { at: 6000 })).toEqual([]);

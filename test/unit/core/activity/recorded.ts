@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
-import { sentinelTimelineEvent } from '../../../../src/core/activity/sentinel-events';
-import { Timeline } from '../../../../src/core/activity/timeline';
-import { aboutContainer, engineTimelineEvent } from '../../../../src/core/activity/timeline-event';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
+import { sentinelActivityEvent } from '../../../../src/core/activity/sentinel-events';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
+import { containerSubjectOf, engineActivityEvent } from '../../../../src/core/activity/timeline-event';
+import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { observed, sentinel, topology } from '../../../fixtures/offline/observed';
 
@@ -29,7 +29,7 @@ export const RECORDINGS = ['redis-7.0', 'redis-8.0', 'valkey-9.1'].map(
 
 const says = sentinel({ masterName: 'sessions', downAfterMs: 1000 });
 
-const withRunId = (answer: Answer, myId: string): Answer =>
+const withRunId = (answer: NodeAnswer, myId: string): NodeAnswer =>
   answer.kind === 'sentinel' ? { ...answer, myId } : answer;
 
 /** The recorded topology, with sentinels that responded. */
@@ -54,9 +54,9 @@ export function snapshotOf({ nodes, messages }: Recording): TopologySnapshot {
 }
 
 /** Replays a recording's events and messages in chronological order. */
-export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Timeline {
+export function play(recording: Recording, until = Number.POSITIVE_INFINITY): ActivityLog {
   const snapshot = snapshotOf(recording);
-  const timeline = new Timeline();
+  const timeline = new ActivityLog();
   const node = (name: string) => {
     const found = snapshot.nodes.find((n) => n.name === name);
     if (!found) throw new Error(`no node ${name}`);
@@ -65,11 +65,15 @@ export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Ti
   const events = recording.events.map((event) => ({
     at: event.at,
     note: () =>
-      engineTimelineEvent(event, node(event.node), timeline.lastOf(aboutContainer(`t/${event.node}`))?.state),
+      engineActivityEvent(
+        event,
+        node(event.node),
+        timeline.lastContainerEvent(containerSubjectOf(`t/${event.node}`))?.state,
+      ),
   }));
   const messages = recording.messages.map(([by, at, channel, payload]) => ({
     at,
-    note: () => sentinelTimelineEvent(snapshot, node(by), channel, payload, at),
+    note: () => sentinelActivityEvent(snapshot, node(by), channel, payload, at),
   }));
   for (const { at, note } of [...events, ...messages].sort((a, b) => a.at - b.at)) {
     const made = at <= until ? note() : undefined;
@@ -79,7 +83,7 @@ export function play(recording: Recording, until = Number.POSITIVE_INFINITY): Ti
 }
 
 /** An entry as a user reads it when expanded. */
-export function read(entry: TimelineEntry): string[] {
+export function read(entry: ActivityEntry): string[] {
   return [
     `${entry.kind}: ${render(entry.what)}`,
     ...(entry.steps ?? []).map((s) => `+${s.offsetMs} ${render(s.what)}`),

@@ -42,7 +42,7 @@ const say = (channel: string, payload: string) => {
 test('tells what is published, connects again after a break, and ends with its connection', async () => {
   const onMessage = vi.fn();
   const onTrouble = vi.fn();
-  const watch = watchSentinel(target(), { onMessage, onTrouble });
+  const watch = watchSentinel(target(), { onMessage, onError: onTrouble });
   await vi.waitFor(() => expect(asked.join()).toMatch(/psubscribe/i));
   expect(asked.join()).not.toMatch(/hello|\r\n\*\r\n/);
   say('+sdown', 'master m 10.0.0.2 6379');
@@ -65,7 +65,7 @@ test('nothing listens: it is told, tried again ever more seldom, and ends when a
   const times: number[] = [];
   const onTrouble = vi.fn(() => times.push(performance.now()));
   const nowhere = { ...target(), published: { host: '127.0.0.1', port: 1 } };
-  const watch = watchSentinel(nowhere, { onMessage: vi.fn(), onTrouble });
+  const watch = watchSentinel(nowhere, { onMessage: vi.fn(), onError: onTrouble });
   await vi.waitFor(() => expect(times.length).toBe(3), 5000);
   watch.dispose();
   const [first = 0, second = 0, third = 0] = times;
@@ -78,7 +78,7 @@ test('nothing listens: it is told, tried again ever more seldom, and ends when a
 test('disposed of while it connects, it leaves nothing behind', async () => {
   const onTrouble = vi.fn();
   const connected = once(server, 'connection');
-  watchSentinel(target(), { onMessage: vi.fn(), onTrouble }).dispose();
+  watchSentinel(target(), { onMessage: vi.fn(), onError: onTrouble }).dispose();
   await connected;
   await vi.waitFor(() => expect(sockets.size).toBe(0), 5000);
   expect(onTrouble).not.toHaveBeenCalled();

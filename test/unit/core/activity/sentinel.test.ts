@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { mainSteps } from '../../../../src/core/activity/main-steps';
 import {
   parseSentinelMessage,
-  parseSwitch,
-  sentinelTimelineEvent,
+  parseSwitchMaster,
+  sentinelActivityEvent,
 } from '../../../../src/core/activity/sentinel-events';
-import { Timeline } from '../../../../src/core/activity/timeline';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
 import { render } from '../../../../src/core/model/text';
 import { observed } from '../../../fixtures/offline/observed';
 import { play, RECORDINGS, read, snapshotOf } from './recorded';
@@ -129,8 +129,8 @@ describe('single messages', () => {
   const snapshot = snapshotOf(first);
   const [s1, s2, s3] = snapshot.nodes.filter((n) => n.intended === 'sentinel');
   const m = snapshot.nodes[0] ?? observed(0, { kind: 'pending' });
-  const say = (timeline: Timeline, channel: string, payload: string, at = 1000, by = s1) => {
-    const event = by && sentinelTimelineEvent(snapshot, by, channel, payload, at);
+  const say = (timeline: ActivityLog, channel: string, payload: string, at = 1000, by = s1) => {
+    const event = by && sentinelActivityEvent(snapshot, by, channel, payload, at);
     if (event) timeline.add(event);
     return timeline.latest(10).map((e) => read(e).join(' | '));
   };
@@ -149,28 +149,28 @@ describe('single messages', () => {
       masterName: 'm',
       rest: '#quorum 2/2',
     });
-    expect(parseSwitch('m 10.0.0.2 6379 10.0.0.3 6380')).toEqual({
+    expect(parseSwitchMaster('m 10.0.0.2 6379 10.0.0.3 6380')).toEqual({
       name: 'm',
       old: { ip: '10.0.0.2', port: 6379 },
       now: { ip: '10.0.0.3', port: 6380 },
     });
-    expect(parseSwitch('nonsense')).toBeUndefined();
+    expect(parseSwitchMaster('nonsense')).toBeUndefined();
   });
 
   test('that nobody has words for are given in their own', () => {
-    expect(say(new Timeline(), '+something-new', 'with <b>words</b>')).toEqual([
+    expect(say(new ActivityLog(), '+something-new', 'with <b>words</b>')).toEqual([
       'sentinel: sentinel-1: +something-new with <b>words</b>',
     ]);
-    expect(say(new Timeline(), '+switch-master', 'odd')).toEqual([
+    expect(say(new ActivityLog(), '+switch-master', 'odd')).toEqual([
       'sentinel: sentinel-1: +switch-master odd',
     ]);
-    expect(say(new Timeline(), '+sdown', `master others 10.9.9.9 6379`)).toEqual([
+    expect(say(new ActivityLog(), '+sdown', `master others 10.9.9.9 6379`)).toEqual([
       'sentinel: sentinel-1: +sdown master others 10.9.9.9 6379',
     ]);
   });
 
   test('of the same by several are told once; what ended in between is told anew', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     say(timeline, '+sdown', about, 1000);
     say(timeline, '+sdown', about, 1100, s2);
     expect(say(timeline, '+sdown', about, 1200)).toEqual([
@@ -181,7 +181,7 @@ describe('single messages', () => {
   });
 
   test('of all sentinels do not list them', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     say(timeline, '+sdown', about, 1000, s2);
     say(timeline, '+sdown', about, 1100, s1);
     expect(say(timeline, '+sdown', about, 1200, s3)).toEqual([
@@ -190,7 +190,7 @@ describe('single messages', () => {
   });
 
   test('a failover that is given up says why', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     say(timeline, '+sdown', about, 1000);
     say(timeline, '+try-failover', about, 1100);
     const [entry] = say(timeline, '-failover-abort-no-good-slave', about, 1200);
@@ -200,7 +200,7 @@ describe('single messages', () => {
   });
 
   test('hello, epochs and what roles were reported are not told; tilt is', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     say(timeline, '__sentinel__:hello', 'x');
     say(timeline, '+new-epoch', '7');
     say(timeline, '-role-change', `${about} new reported role is slave`);

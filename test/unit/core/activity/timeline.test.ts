@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
+  ActivityLog,
   eventsSince,
-  KEPT_MS,
+  MAX_ACTIVITY_ENTRIES,
   MAX_DRILLS,
-  MAX_ENTRIES,
-  Timeline,
+  MAX_ENTRY_AGE_MS,
 } from '../../../../src/core/activity/timeline';
-import type { TimelineEvent } from '../../../../src/core/activity/timeline-event';
+import type { ActivityEvent } from '../../../../src/core/activity/timeline-event';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
-import { slotsInBoth, slotsWithout, uniteSlots } from '../../../../src/core/model/slot-ranges';
+import { intersectSlots, mergeSlotRanges, subtractSlots } from '../../../../src/core/model/slot-ranges';
 import { render, text } from '../../../../src/core/model/text';
-import { isTimelineEntry } from '../../../../src/core/stored/activity';
+import { isActivityEntry } from '../../../../src/core/stored/activity';
 import { play, RECORDINGS } from './recorded';
 
-const note = (n: number, change: Partial<TimelineEvent> = {}): TimelineEvent => ({
+const note = (n: number, change: Partial<ActivityEvent> = {}): ActivityEvent => ({
   at: n * 1000,
   kind: 'operation',
   severity: 'info',
@@ -24,47 +24,47 @@ const note = (n: number, change: Partial<TimelineEvent> = {}): TimelineEvent => 
   state: 's',
   ...change,
 });
-const said = (timeline: Timeline, most = 10) => timeline.latest(most).map((e) => render(e.what));
+const said = (timeline: ActivityLog, most = 10) => timeline.latest(most).map((e) => render(e.what));
 
 describe('what is kept', () => {
   test('never more than its limit; who follows it is told what went', () => {
-    const timeline = new Timeline();
-    for (let n = 0; n < MAX_ENTRIES; n++) timeline.add(note(n));
-    const [oldest] = timeline.latest(MAX_ENTRIES);
+    const timeline = new ActivityLog();
+    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) timeline.add(note(n));
+    const [oldest] = timeline.latest(MAX_ACTIVITY_ENTRIES);
     const { revision } = timeline;
-    timeline.add(note(MAX_ENTRIES));
-    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ENTRIES);
-    const change = timeline.since(revision);
+    timeline.add(note(MAX_ACTIVITY_ENTRIES));
+    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
+    const change = timeline.changesSince(revision);
     expect(change.removed).toEqual([oldest?.id]);
-    expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ENTRIES}`]);
+    expect(change.changed.map((e) => render(e.what))).toEqual([`number ${MAX_ACTIVITY_ENTRIES}`]);
   });
 
   test('not longer than a day', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     timeline.add(note(1));
     timeline.add(note(2));
-    timeline.add(note(3, { at: KEPT_MS + 1500 }));
+    timeline.add(note(3, { at: MAX_ENTRY_AGE_MS + 1500 }));
     expect(said(timeline)).toEqual(['number 2', 'number 3']);
   });
 
   test('drills for as long as there are not too many of them, whatever comes after them', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     const drilled = (n: number) => note(n, { drill: { at: n } as DrillReport });
     for (let n = 0; n <= MAX_DRILLS; n++) timeline.add(drilled(n));
     timeline.add(note(MAX_DRILLS + 1));
-    timeline.add(note(0, { at: KEPT_MS * 7 }));
-    const kept = timeline.latest(MAX_ENTRIES);
+    timeline.add(note(0, { at: MAX_ENTRY_AGE_MS * 7 }));
+    const kept = timeline.latest(MAX_ACTIVITY_ENTRIES);
     expect(kept.map((entry) => entry.drill?.at)).toEqual([
       ...Array.from({ length: MAX_DRILLS }, (_, i) => i + 1),
       undefined,
     ]);
-    for (let n = 0; n < MAX_ENTRIES; n++) timeline.add(note(n, { at: KEPT_MS * 7 + n }));
-    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ENTRIES);
-    expect(timeline.latest(MAX_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
+    for (let n = 0; n < MAX_ACTIVITY_ENTRIES; n++) timeline.add(note(n, { at: MAX_ENTRY_AGE_MS * 7 + n }));
+    expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(MAX_ACTIVITY_ENTRIES);
+    expect(timeline.latest(MAX_ACTIVITY_ENTRIES).filter((entry) => entry.drill)).toHaveLength(MAX_DRILLS);
   });
 
   test('no more steps in one failover than any failover has', { tags: ['long'] }, () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     const part = { role: 'begin', shard: 0, old: 't/n0' } as const;
     for (let n = 0; n < 5000; n++) timeline.add(note(n, { at: n, part }));
     expect(timeline.latest(Number.POSITIVE_INFINITY).length).toBe(1);
@@ -77,7 +77,7 @@ describe('putting together', () => {
   const begin = (n: number, old = 't/n0') => note(n, { part: { role: 'begin', shard: 0, old } });
 
   test('a cause goes into its failover; the cause of another shard or node does not', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     timeline.add(cause(1));
     timeline.add(cause(2, 't/n5'));
     timeline.add(note(3, { part: { role: 'cause', shard: 1, node: 't/n0' } }));
@@ -85,11 +85,11 @@ describe('putting together', () => {
     const [absorbed] = timeline.latest(10);
     timeline.add(begin(4));
     expect(said(timeline)).toEqual(['number 2', 'number 3', 'Failover of n0: no new master yet']);
-    expect(timeline.since(revision).removed).toEqual([absorbed?.id]);
+    expect(timeline.changesSince(revision).removed).toEqual([absorbed?.id]);
   });
 
   test('a trouble that was over has caused nothing', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     timeline.add(cause(1));
     timeline.add(note(2, { part: { role: 'recovery', shard: 0, node: 't/n0' } }));
     timeline.add(begin(3));
@@ -98,7 +98,7 @@ describe('putting together', () => {
   });
 
   test('the next failover of a shard is another one', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     timeline.add(begin(1));
     timeline.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
     timeline.add(cause(3, 't/n1'));
@@ -110,7 +110,7 @@ describe('putting together', () => {
   });
 
   test('an operation that leads one says what came of it', () => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     timeline.add(begin(1));
     timeline.add(note(2, { part: { role: 'promotion', shard: 0, node: 't/n1', old: undefined } }));
     timeline.add(note(3, { what: text('writers waited {0}', '12 ms'), part: { role: 'result', shard: 0 } }));
@@ -132,7 +132,7 @@ describe('following along', () => {
     const page = new Map<string, unknown>();
     for (const [, at] of recording.messages) {
       const timeline = play(recording, at);
-      const { changed, removed } = timeline.since(0);
+      const { changed, removed } = timeline.changesSince(0);
       for (const id of removed) page.delete(id);
       for (const e of changed) page.set(e.id, e);
       expect([...page.values()]).toEqual(expect.arrayContaining([...timeline.latest(200)]));
@@ -141,19 +141,19 @@ describe('following along', () => {
   });
 
   test('what was restored stands before, and is not doubled', () => {
-    const [old, timeline] = [new Timeline(), new Timeline()];
+    const [old, timeline] = [new ActivityLog(), new ActivityLog()];
     old.add(note(1));
     old.add(note(2));
     timeline.add(note(3));
-    expect(timeline.join(old.kept())).toBe(true);
-    expect(timeline.join(old.kept())).toBe(false);
+    expect(timeline.merge(old.sharedEntries())).toBe(true);
+    expect(timeline.merge(old.sharedEntries())).toBe(false);
     expect(said(timeline)).toEqual(['number 1', 'number 2', 'number 3']);
   });
 });
 
 test('an entry survives storage and messages; what is none of ours is refused', () => {
   const entries = RECORDINGS.flatMap((r) => play(r).latest(200));
-  expect(JSON.parse(JSON.stringify(entries)).every(isTimelineEntry)).toBe(true);
+  expect(JSON.parse(JSON.stringify(entries)).every(isActivityEntry)).toBe(true);
   const [good] = JSON.parse(JSON.stringify(entries));
   for (const bad of [
     null,
@@ -168,12 +168,12 @@ test('an entry survives storage and messages; what is none of ours is refused', 
     { ...good, steps: [{}] },
     { ...good, steps: 'x' },
   ])
-    expect(isTimelineEntry(bad), JSON.stringify(bad)).toBe(false);
+    expect(isActivityEntry(bad), JSON.stringify(bad)).toBe(false);
 });
 
 test('slots are added and taken away by ranges', () => {
   expect(
-    uniteSlots(
+    mergeSlotRanges(
       [
         [5, 9],
         [0, 1],
@@ -188,7 +188,7 @@ test('slots are added and taken away by ranges', () => {
     [5, 12],
   ]);
   expect(
-    slotsWithout(
+    subtractSlots(
       [
         [0, 10],
         [20, 30],
@@ -204,7 +204,7 @@ test('slots are added and taken away by ranges', () => {
     [23, 30],
   ]);
   expect(
-    slotsInBoth(
+    intersectSlots(
       [[0, 10]],
       [
         [5, 6],
@@ -222,17 +222,23 @@ test('entries that 1.0.0 stored are read as they are', () => {
     readFileSync(new URL('fixtures/timeline-of-1.0.0.json', import.meta.url), 'utf8'),
   );
   expect(stored.length).toBeGreaterThan(1);
-  expect(stored.filter(isTimelineEntry)).toEqual(stored);
+  expect(stored.filter(isActivityEntry)).toEqual(stored);
 });
 
 test.each([true, false])(
   'sentinels that notice a failure later are not named with the first (failover: %s)',
   (failsOver) => {
-    const timeline = new Timeline();
+    const timeline = new ActivityLog();
     const part = { role: 'suspicion', shard: 0, node: 't/n0' } as const;
     const down = (second: number, by: string) =>
       timeline.add(
-        note(second, { kind: 'sentinel', about: 'seen n0', what: text('{0} is down', 'n0'), by, part }),
+        note(second, {
+          kind: 'sentinel',
+          about: 'seen n0',
+          what: text('{0} is down', 'n0'),
+          reportedBy: by,
+          part,
+        }),
       );
     down(5, 's1');
     if (failsOver)

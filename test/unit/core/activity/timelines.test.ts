@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Debouncer } from '../../../../src/core/activity/debouncer';
-import { KEPT_MS } from '../../../../src/core/activity/timeline';
-import { Timelines } from '../../../../src/core/activity/timelines';
+import { MAX_ENTRY_AGE_MS } from '../../../../src/core/activity/timeline';
+import { ActivityLogs } from '../../../../src/core/activity/timelines';
 import type { EngineEvent } from '../../../../src/core/docker/events';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { Store } from '../../../../src/core/monitor/store';
 import { parseToPage } from '../../../../src/protocol';
 import { PageFeed } from '../../../../src/ui/core/panel/page-feed';
-import { TimelineStorage } from '../../../../src/ui/core/panel/timeline-storage';
+import { ActivityStorage } from '../../../../src/ui/core/panel/timeline-storage';
 import { NO_RECORDS } from '../../../fixtures/offline/no-records';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { sentinelDrill } from '../../../page/snapshots/drill';
@@ -24,14 +24,14 @@ const nodes = [observed(0, master()), observed(1, replica(0))];
 function setUp(state: 'complete' | 'creating' = 'complete', origin: TopologySnapshot['origin'] = 'created') {
   const store = new Store();
   const listeners = new Set<(event: EngineEvent) => void>();
-  const timelines = new Timelines({
+  const timelines = new ActivityLogs({
     store,
     log: silentLog,
     now: Date.now,
-    isLookedAt: () => false,
+    isViewed: () => false,
     targetTo: () => undefined,
-    askAll: async () => undefined,
-    onAttention: () => () => {},
+    queryNodes: async () => undefined,
+    onViewersChange: () => () => {},
     onEvent: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -60,7 +60,7 @@ test('events, answers and operations of ours go into one timeline, and those who
   timelines.onChange(told);
   happen('pause');
   store.setNodes('t', [observed(1, replica(0, 'down'))]);
-  timelines.note('t', { severity: 'info', what: text('done'), nodes: [] });
+  timelines.addEvent('t', { severity: 'info', what: text('done'), nodes: [] });
   expect(said()).toEqual(['n0 paused', 'n1: the connection to n0 is down', 'done']);
   expect(told).toHaveBeenCalledTimes(3);
   expect(told).toHaveBeenLastCalledWith('t');
@@ -68,7 +68,11 @@ test('events, answers and operations of ours go into one timeline, and those who
 
 test('an operation is one entry: begun, with what the engine tells meanwhile, and ended', () => {
   const { timelines, happen } = setUp();
-  const end = timelines.begin('t', { what: text('Pausing'), nodes: ['t/n0'], gathers: ['pause'] });
+  const end = timelines.beginOperation('t', {
+    what: text('Pausing'),
+    nodes: ['t/n0'],
+    stepActions: ['pause'],
+  });
   happen('pause');
   end({ severity: 'good', what: text('Paused') });
   const [entry, ...others] = timelines.latest('t', 50);
@@ -106,7 +110,7 @@ test('what happens to a container with several servers is told of each, in its o
   const { store, happen, said, timelines } = setUp();
   const inIt = (n: number) => {
     const node = observed(n, master());
-    return { ...node, id: `u/n${n}`, container: { ...containerOf(node), id: 'c0' } };
+    return { ...node, id: `u/n${n}`, container: { ...requireContainer(node), id: 'c0' } };
   };
   const other = { ...topology('replication', [inIt(5), inIt(6)]), id: 'u', name: 'u' };
   store.setTopologies([topology('replication', nodes), other]);
@@ -122,7 +126,7 @@ test('nothing is told while a topology is made, or of one that nobody knows', ()
   happen('start');
   happen('start', { topology: 'other', containerId: 'x' });
   expect(said()).toEqual([]);
-  expect(timelines.topologies).toEqual([]);
+  expect(timelines.topologyIds).toEqual([]);
 });
 
 test('what nodes said while a topology was made is not compared with what they say afterwards', () => {
@@ -159,18 +163,18 @@ test('a topology that is gone is forgotten a day after its last entry', () => {
   const { store, timelines, happen } = setUp();
   happen('pause');
   store.setTopologies([]);
-  expect(timelines.topologies).toEqual(['t']);
-  vi.setSystemTime(Date.now() + KEPT_MS + 1);
+  expect(timelines.topologyIds).toEqual(['t']);
+  vi.setSystemTime(Date.now() + MAX_ENTRY_AGE_MS + 1);
   store.setTopologies([]);
-  expect(timelines.topologies).toEqual([]);
+  expect(timelines.topologyIds).toEqual([]);
 });
 
 test('a page gets the timeline whole, then what changed, as the protocol has it', () => {
   const { store, timelines, happen } = setUp();
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, timeline: timelines });
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: timelines });
   const next = () =>
     feed
-      .next({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
+      .nextMessages({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
       .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
   happen('pause');
   const [hydration, ...rest] = next();
@@ -213,7 +217,7 @@ function memento(stored: Record<string, unknown> = {}) {
 test('storage: written once for many changes, restored when the topology is listed, also after a reload', async () => {
   const first = setUp('complete', 'discovered');
   const kept = memento();
-  const storage = new TimelineStorage(kept as never, first.timelines, first.store, silentLog);
+  const storage = new ActivityStorage(kept as never, first.timelines, first.store, silentLog);
   first.happen('pause');
   first.happen('unpause');
   vi.advanceTimersByTime(900);
@@ -225,7 +229,7 @@ test('storage: written once for many changes, restored when the topology is list
   expect(kept.update).toHaveBeenCalledTimes(2);
 
   const second = setUp();
-  new TimelineStorage(kept as never, second.timelines, second.store, silentLog);
+  new ActivityStorage(kept as never, second.timelines, second.store, silentLog);
   second.store.setTopologies(second.store.topologies);
   expect(second.said()).toEqual(['n0 paused', 'n0 unpaused', 'n0 paused']);
 });
@@ -233,21 +237,21 @@ test('storage: written once for many changes, restored when the topology is list
 test('the report of a drill outlives a day and a reload, and a page is given it however much came after it', async () => {
   const first = setUp('complete', 'discovered');
   const kept = memento();
-  const storage = new TimelineStorage(kept as never, first.timelines, first.store, silentLog);
+  const storage = new ActivityStorage(kept as never, first.timelines, first.store, silentLog);
   first.happen('pause');
   const drill = sentinelDrill;
-  first.timelines.note('t', { severity: 'warning', what: text('drilled'), nodes: [], drill });
+  first.timelines.addEvent('t', { severity: 'warning', what: text('drilled'), nodes: [], drill });
   await storage.flush();
-  vi.setSystemTime(Date.now() + 7 * KEPT_MS);
+  vi.setSystemTime(Date.now() + 7 * MAX_ENTRY_AGE_MS);
 
   const { store, timelines } = setUp();
-  new TimelineStorage(kept as never, timelines, store, silentLog);
+  new ActivityStorage(kept as never, timelines, store, silentLog);
   store.setTopologies(store.topologies);
   for (let i = 0; i < 300; i++)
-    timelines.note('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
-  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, timeline: timelines });
+    timelines.addEvent('t', { severity: 'info', what: text('number {0}', i), nodes: [] });
+  const feed = new PageFeed(() => ({}), { ...NO_RECORDS, activity: timelines });
   const [hydration] = feed
-    .next({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
+    .nextMessages({ topology: store.get('t'), listed: true, engine: store.engine, now: 1 })
     .map((m) => parseToPage(JSON.parse(JSON.stringify(m))));
   const entries = hydration?.kind === 'hydrate' ? hydration.timeline : [];
   expect(entries).toHaveLength(201);
@@ -260,13 +264,15 @@ test('storage: what is malformed is left out; topologies gone for a day are drop
   const kept = memento({
     'timeline:t': [entry, { id: 'b' }, null],
     'timeline:recent': [entry],
-    'timeline:gone': [{ ...entry, at: Date.now() - KEPT_MS - 1 }],
-    'timeline:on another engine': [{ ...entry, at: Date.now() - 29 * KEPT_MS, drill: sentinelDrill }],
-    'timeline:gone for long': [{ ...entry, at: Date.now() - 31 * KEPT_MS, drill: sentinelDrill }],
+    'timeline:gone': [{ ...entry, at: Date.now() - MAX_ENTRY_AGE_MS - 1 }],
+    'timeline:on another engine': [
+      { ...entry, at: Date.now() - 29 * MAX_ENTRY_AGE_MS, drill: sentinelDrill },
+    ],
+    'timeline:gone for long': [{ ...entry, at: Date.now() - 31 * MAX_ENTRY_AGE_MS, drill: sentinelDrill }],
     other: 'stays',
   });
   const log = { ...silentLog, warn: vi.fn() };
-  new TimelineStorage(kept as never, timelines, store, log);
+  new ActivityStorage(kept as never, timelines, store, log);
   store.setTopologies(store.topologies);
   expect(said()).toEqual(['old']);
   expect(log.warn).toHaveBeenCalledOnce();
@@ -281,13 +287,13 @@ test('storage: what is malformed is left out; topologies gone for a day are drop
 test('nudges are gathered, and one that comes meanwhile is not lost', () => {
   const asked: number[] = [];
   const nudges = new Debouncer(() => asked.push(Date.now() - 1_000_000_000));
-  for (let i = 0; i < 5; i++) nudges.nudge('t', Date.now());
+  for (let i = 0; i < 5; i++) nudges.schedule('t', Date.now());
   vi.advanceTimersByTime(10);
-  nudges.nudge('t', Date.now());
-  nudges.nudge('t', Date.now());
+  nudges.schedule('t', Date.now());
+  nudges.schedule('t', Date.now());
   vi.advanceTimersByTime(1000);
   expect(asked).toEqual([0, 120]);
-  nudges.nudge('t', Date.now());
+  nudges.schedule('t', Date.now());
   nudges.dispose();
   vi.advanceTimersByTime(1000);
   expect(asked.length).toBe(2);

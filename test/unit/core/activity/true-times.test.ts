@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { LogTimes } from '../../../../src/core/activity/log-times';
+import { EventTimestamper } from '../../../../src/core/activity/log-times';
 import { ServerClock } from '../../../../src/core/activity/server-clock';
-import { Timeline } from '../../../../src/core/activity/timeline';
+import { ActivityLog } from '../../../../src/core/activity/timeline';
 import {
-  engineTimelineEvent,
+  type ActivityEvent,
+  engineActivityEvent,
   type FailoverPart,
-  type TimelineEvent,
 } from '../../../../src/core/activity/timeline-event';
-import { troublesOver } from '../../../../src/core/activity/troubles';
+import { resolvedTroubles } from '../../../../src/core/activity/troubles';
 import { render, text } from '../../../../src/core/model/text';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 import { read } from './recorded';
@@ -16,8 +16,8 @@ const event = (
   at: number,
   about: string,
   state: string,
-  more: Partial<TimelineEvent> = {},
-): TimelineEvent => ({
+  more: Partial<ActivityEvent> = {},
+): ActivityEvent => ({
   at,
   about,
   state,
@@ -32,25 +32,25 @@ const part = (role: 'suspicion' | 'recovery' | 'follows', node: string): { part:
   part: { role, shard: 0, node },
 });
 
-const promotion = (at: number, node: string, old: string): TimelineEvent =>
+const promotion = (at: number, node: string, old: string): ActivityEvent =>
   event(at, `role ${node}`, 'master', { part: { role: 'promotion', shard: 0, node, old } });
 
-const begin = (at: number, isPlanned: boolean): TimelineEvent =>
+const begin = (at: number, isPlanned: boolean): ActivityEvent =>
   event(at, 'try', `${at}`, { part: { role: 'begin', shard: 0, old: 't/n0', isPlanned } });
 
-function engine(at: number, action: string, name: string): TimelineEvent {
-  const told = engineTimelineEvent({ action, at }, { id: `t/${name}`, name, shard: 0 }, undefined);
+function engine(at: number, action: string, name: string): ActivityEvent {
+  const told = engineActivityEvent({ action, at }, { id: `t/${name}`, name, shard: 0 }, undefined);
   if (!told) throw new Error(`${action} is not told`);
   return told;
 }
 
-function timelineOf(...events: TimelineEvent[]): Timeline {
-  const timeline = new Timeline(`.${events.length}`);
+function timelineOf(...events: ActivityEvent[]): ActivityLog {
+  const timeline = new ActivityLog(`.${events.length}`);
   for (const one of events) timeline.add(one);
   return timeline;
 }
 
-const said = (timeline: Timeline): string[] => timeline.latest(50).map(({ what }) => render(what));
+const said = (timeline: ActivityLog): string[] => timeline.latest(50).map(({ what }) => render(what));
 
 const healthy = topology('replication', [observed(0, master(100, [[1, 100]])), observed(1, replica(0))]);
 
@@ -74,8 +74,12 @@ test('a link that breaks after a planned failover is closed in sight, and does n
 test('an outage is timed from the kill, also when the command line’s entry has replaced ours', () => {
   const died = engine(1000, 'die', 'n0');
   const window = timelineOf(died);
-  const killed = event(900, 'operation', 'told', { kind: 'operation', gathers: ['end'], nodes: ['t/n0'] });
-  window.join(timelineOf(killed, died).kept());
+  const killed = event(900, 'operation', 'told', {
+    kind: 'operation',
+    stepActions: ['end'],
+    nodes: ['t/n0'],
+  });
+  window.merge(timelineOf(killed, died).sharedEntries());
   window.add(event(5900, 'seen n0', 'down', part('suspicion', 't/n0')));
   window.add(promotion(6400, 't/n1', 't/n0'));
   expect(said(window)).toEqual(['operation told', 'n0 → n1: a new master after 5.4 s']);
@@ -100,13 +104,13 @@ test('a promotion that the command line polls only after a pause is still of its
   });
   const result = event(12_000, 'result', 'told', { kind: 'operation', part: { role: 'result', shard: 0 } });
   const window = timelineOf(promotion(1100, 't/n1', 't/n0'));
-  window.join(timelineOf(begin(1000, true), result, late).kept());
+  window.merge(timelineOf(begin(1000, true), result, late).sharedEntries());
   expect(said(window)).toEqual(['result told']);
 });
 
 test('what nodes report about the next failure is no step of an earlier start', () => {
   const timeline = timelineOf(
-    event(1000, 'operation', 'told', { kind: 'operation', gathers: ['start'] }),
+    event(1000, 'operation', 'told', { kind: 'operation', stepActions: ['start'] }),
     engine(2000, 'pause', 'n0'),
     event(4000, 'cluster', 'fail', { happening: 'settling' }),
   );
@@ -125,38 +129,38 @@ test('what happens again is not merged with its first time', () => {
 
 test('once the topology is healthy, what a process that has exited left open is closed, and only once', () => {
   const window = timelineOf(begin(500, false));
-  window.join(
+  window.merge(
     timelineOf(
       event(1000, 'follows t/n1', 'lost'),
       event(2000, 'seen n0', 'down'),
       event(3000, 'seen n1', 'down'),
       event(4000, 'seen n1', 'up'),
-    ).kept(),
+    ).sharedEntries(),
   );
-  for (const at of [9000, 12_000]) window.close(troublesOver(healthy, at));
+  for (const at of [9000, 12_000]) window.closeOpenTroubles(resolvedTroubles(healthy, at));
   expect(said(window)[0]).toBe('Failover of n0 aborted');
   expect(said(window).slice(5)).toEqual(['n0 responds again', 'n1 is connected to n0 again']);
 });
 
 test('a server’s clock is followed as far as its answers prove a difference', () => {
   const clock = new ServerClock();
-  clock.compare(1000, 900, 6000);
-  expect(clock.ours(2000), 'a slow answer').toBe(2000);
-  clock.compare(10_000, 3_610_000, 3_610_004);
-  expect(clock.ours(11_000), 'an hour behind').toBe(3_611_000);
-  clock.compare(3_622_000, 3_620_000, 3_620_004);
-  expect(clock.ours(3_623_000), 'set, and now ahead').toBe(3_621_004);
+  clock.calibrate(1000, 900, 6000);
+  expect(clock.toLocalTime(2000), 'a slow answer').toBe(2000);
+  clock.calibrate(10_000, 3_610_000, 3_610_004);
+  expect(clock.toLocalTime(11_000), 'an hour behind').toBe(3_611_000);
+  clock.calibrate(3_622_000, 3_620_000, 3_620_004);
+  expect(clock.toLocalTime(3_623_000), 'set, and now ahead').toBe(3_621_004);
 });
 
 test('events get the times and the order of their log lines, also of one that is stored late', async () => {
   const line = (at: number, message: string) => ({ level: 'notice', at, message }) as const;
   const first = [line(100, '+sdown'), line(1000, '+sdown'), line(2000, '-sdown')];
   const logs = { a: [first, [...first, line(3000, '+sdown')]], b: [[line(2500, '+odown')]], c: [] };
-  const dated: TimelineEvent[] = [];
-  const times = new LogTimes(
+  const dated: ActivityEvent[] = [];
+  const times = new EventTimestamper(
     async (node) => logs[node as keyof typeof logs].shift(),
     (_, events) => dated.push(...events),
-    () => ({ settingOf: async () => undefined, latest: () => undefined }),
+    () => ({ readSetting: async () => undefined, latestSnapshot: () => undefined }),
   );
   const heard = [
     ['c', 'no log'],
@@ -167,7 +171,7 @@ test('events get the times and the order of their log lines, also of one that is
   ] as const;
   for (const [node, message] of heard)
     times.add('t', [
-      event(9000, node, message, { kind: 'sentinel', logged: { node, line: message, since: 500 } }),
+      event(9000, node, message, { kind: 'sentinel', logMatcher: { node, line: message, since: 500 } }),
     ]);
   await times.idle();
   expect(dated.map(({ at, state }) => `${at} ${state}`)).toEqual([
@@ -181,7 +185,12 @@ test('events get the times and the order of their log lines, also of one that is
 
 test('reports are merged only if they say the same', () => {
   const monitors = (at: number, by: string, node: string) =>
-    event(at, 'watch', 'begun', { kind: 'sentinel', by, sentinelCount: 3, what: text('monitors {0}', node) });
+    event(at, 'watch', 'begun', {
+      kind: 'sentinel',
+      reportedBy: by,
+      sentinelCount: 3,
+      what: text('monitors {0}', node),
+    });
   const follows = (at: number, node: string) =>
     event(at, 'follows t/n4', 'new', { what: text('n4 follows {0}', node) });
   expect(said(timelineOf(monitors(1, 's1', 'n0'), monitors(2, 's2', 'n1'), monitors(3, 's3', 'n1')))).toEqual(

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { connectEngine, pingEngine } from '../../../../src/core/docker/connection/connect-engine';
-import { removeAtOnce } from '../../../../src/core/docker/connection/podman';
+import { forceRemoveOnPodman } from '../../../../src/core/docker/connection/podman';
 
 /** A connected engine that offers this version of the API, and the paths that it is asked for. */
 async function offering(version: string | undefined) {
@@ -34,7 +34,7 @@ test.each([
 
 test('Podman’s own API keeps its own version', async () => {
   const { engine, paths } = await offering('1.41');
-  await removeAtOnce(engine, 'c', false, new AbortController().signal);
+  await forceRemoveOnPodman(engine, 'c', false, new AbortController().signal);
   await engine.docker.info();
   expect(paths.slice(2)).toEqual(['/v4.0.0/libpod/containers/c', '/v1.41/info']);
 });

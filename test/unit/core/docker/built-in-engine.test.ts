@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
   builtInSocket,
-  endBuiltInEngine,
   startBuiltInEngine,
+  stopBuiltInEngine,
 } from '../../../../src/core/docker/connection/built-in-engine';
 
 test('an engine that cannot be started says why in its own words', async () => {
@@ -29,7 +29,7 @@ test('an engine is ended although it has closed the connection over which it was
     expect(await startBuiltInEngine([], folder)).toBe(false);
     // As after 5 s without a request; who has stood still meanwhile has not heard of it.
     server.closeAllConnections();
-    await endBuiltInEngine(folder, false);
+    await stopBuiltInEngine(folder, false);
     expect(asked).toContain('DELETE /engine?everything=false');
   } finally {
     server.close();

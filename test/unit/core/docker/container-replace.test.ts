@@ -1,9 +1,12 @@
 import type Dockerode from 'dockerode';
 import { describe, expect, it } from 'vitest';
-import { replaceContainer, sameOptions } from '../../../../src/core/docker/containers/replace-container';
+import {
+  cloneCreateOptions,
+  replaceContainer,
+} from '../../../../src/core/docker/containers/replace-container';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { cleaningEntryPoint } from '../../../../src/core/model/config/bundled-modules';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { moduleCleanupEntryPoint } from '../../../../src/core/model/config/bundled-modules';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 
 /** A sentinel in the host's network whose file is mounted by itself, as `docker inspect` shows it. */
 const old = {
@@ -34,7 +37,7 @@ const old = {
 
 describe('a container in the place of another', () => {
   it('is the same in everything, unnamed volumes included, but for its own id as a name', () => {
-    const { Hostname, HostConfig, NetworkingConfig, Env, Labels, Cmd } = sameOptions(old, {});
+    const { Hostname, HostConfig, NetworkingConfig, Env, Labels, Cmd } = cloneCreateOptions(old, {});
     expect(Hostname).toBeUndefined();
     expect({ Env, Labels, Cmd }).toEqual({ Env: ['A=b'], Labels: { mine: 'yes' }, Cmd: old.Config.Cmd });
     expect(HostConfig).toMatchObject({
@@ -46,7 +49,7 @@ describe('a container in the place of another', () => {
   });
 
   it('loses a mounted file, gets a volume, and its command names the new place', () => {
-    const { HostConfig, Cmd } = sameOptions(old, {
+    const { HostConfig, Cmd } = cloneCreateOptions(old, {
       replaceArguments: new Map([['/etc/s.conf', '/data/sentinel.conf']]),
       unmount: '/etc/s.conf',
       volume: { name: 'new', target: '/data' },
@@ -60,7 +63,7 @@ describe('a container in the place of another', () => {
     'loses the mount %s',
     (bind) => {
       const mounted = { ...old, HostConfig: { Binds: [bind, 'D:/data:/data', 'named:/other'] } };
-      expect(sameOptions(mounted, { unmount: '/etc/s.conf' }).HostConfig).toMatchObject({
+      expect(cloneCreateOptions(mounted, { unmount: '/etc/s.conf' }).HostConfig).toMatchObject({
         Binds: ['D:/data:/data', 'named:/other'],
         Mounts: [],
       });
@@ -69,13 +72,13 @@ describe('a container in the place of another', () => {
 
   it('removes modules that are loaded anyway from its file before its own entry point goes on', () => {
     const modules = { from: ['/modules'], configFile: '/etc/r.conf' };
-    const { Entrypoint, Cmd } = sameOptions(old, { modules });
-    expect(Entrypoint).toEqual(cleaningEntryPoint(['docker-entrypoint.sh'], modules));
+    const { Entrypoint, Cmd } = cloneCreateOptions(old, { modules });
+    expect(Entrypoint).toEqual(moduleCleanupEntryPoint(['docker-entrypoint.sh'], modules));
     expect(Cmd).toEqual(old.Config.Cmd);
   });
 
   it('keeps its present address, and publishes a port, when that is wanted', () => {
-    const { HostConfig, NetworkingConfig, ExposedPorts } = sameOptions(old, {
+    const { HostConfig, NetworkingConfig, ExposedPorts } = cloneCreateOptions(old, {
       fixedAddress: true,
       publish: { port: 7000, hostIp: '127.0.0.1' },
     });
@@ -97,7 +100,7 @@ describe('a container in the place of another', () => {
       {},
       untouched,
       untouched,
-      NEVER,
+      NEVER_ABORTED,
     );
     await expect(replaced).rejects.toThrow('s was started with --rm');
   });

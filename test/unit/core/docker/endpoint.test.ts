@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { builtInFolder, builtInSocket } from '../../../../src/core/docker/connection/built-in-engine';
-import { listContexts } from '../../../../src/core/docker/connection/contexts';
+import { listDockerContexts } from '../../../../src/core/docker/connection/contexts';
 import {
   type EndpointInput,
   isSameEndpoint,
@@ -167,11 +167,11 @@ test('contexts are listed from DOCKER_CONFIG; broken ones are left out', async (
   mkdirSync(join(config, 'contexts/meta/junk'));
   writeFileSync(join(config, 'contexts/meta/junk/meta.json'), 'no json');
   writeFileSync(join(config, 'config.json'), '{"currentContext":"b"}');
-  expect(await listContexts({ DOCKER_CONFIG: config }, home)).toEqual([
+  expect(await listDockerContexts({ DOCKER_CONFIG: config }, home)).toEqual([
     { name: 'a', host: 'unix:///a.sock', description: 'the a', current: false },
     { name: 'b', host: 'unix:///b.sock', description: 'the b', current: true },
   ]);
-  expect(await listContexts({}, home)).toEqual([]);
+  expect(await listDockerContexts({}, home)).toEqual([]);
 });
 
 test('a well-known socket that is given as an address is called by its program', async () => {

@@ -9,14 +9,14 @@ import { removeContainer, startContainer } from '../../../../src/core/docker/con
 import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
 import {
+  connectionProblemOf,
   engineFailure,
-  engineTrouble,
   isConflict,
   isNotFound,
 } from '../../../../src/core/docker/engine-errors';
 import { watchEvents } from '../../../../src/core/docker/events';
 import { pullImage } from '../../../../src/core/docker/images/pull-image';
-import { portHolders } from '../../../../src/core/docker/networks/port-holders';
+import { listHeldPorts } from '../../../../src/core/docker/networks/port-holders';
 import { removeVolume } from '../../../../src/core/docker/volumes/volumes';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
@@ -78,9 +78,9 @@ test.each([
   ['CERT_HAS_EXPIRED', 'unreachable'],
 ])('%s is %s', (code, trouble) => {
   const error = Object.assign(new Error(`connect ${code} /run/d.sock`), { code, address: '/run/d.sock' });
-  expect(engineTrouble(error)).toBe(trouble);
+  expect(connectionProblemOf(error)).toBe(trouble);
   const failure = engineFailure({ name: 'here' }, what, error);
-  expect(engineTrouble(failure)).toBe(trouble);
+  expect(connectionProblemOf(failure)).toBe(trouble);
   expect(failure.remedies).toContain('chooseContext');
   expect(failure.next && render(failure.next)).toContain(
     trouble === 'noPermission' ? '/run/d.sock' : '"here"',
@@ -97,7 +97,7 @@ test('a list is asked for again if Podman fails it because a container was remov
   server.once('request', () => {
     answer = { status: 200, body: '[]' };
   });
-  expect(await portHolders(engine)).toEqual([]);
+  expect(await listHeldPorts(engine)).toEqual([]);
 });
 
 test('the words of the engine come without wrapping, the status can still be asked', async () => {
@@ -105,7 +105,7 @@ test('the words of the engine come without wrapping, the status can still be ask
   const failure = await failureOf(startContainer(engine, 'abc'));
   expect(failure.message).toBe('Container abc could not be started: No such container: abc');
   expect(isNotFound(failure)).toBe(true);
-  expect(engineTrouble(failure)).toBeUndefined();
+  expect(connectionProblemOf(failure)).toBeUndefined();
   await removeContainer(engine, 'abc');
 
   answer = {
@@ -156,7 +156,7 @@ test('a socket that does not exist is an engine that does not run', async () => 
     source: 'setting',
   });
   const failure = await failureOf(pingEngine(nobody));
-  expect(engineTrouble(failure)).toBe('notRunning');
+  expect(connectionProblemOf(failure)).toBe('notRunning');
   nobody.dispose();
 });
 
@@ -296,7 +296,7 @@ test('an engine that ends its event stream at once is asked less and less often,
     const watch = watchEvents(engine, {
       onEvent: () => {},
       onConnected: () => times.push(performance.now()) === 4 && resolve(),
-      onTrouble: (error) => troubles.push(error),
+      onError: (error) => troubles.push(error),
     });
     onTestFinished(watch.dispose);
   });

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
-import type { Endpoint } from '../../../../src/core/docker/connection/endpoint';
+import type { EngineEndpoint } from '../../../../src/core/docker/connection/endpoint';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { writeNodeLabels } from '../../../../src/core/docker/labels';
 
@@ -53,8 +53,8 @@ export class FakeSwarm {
   }
 
   /** All machines as one engine, by contexts of these names. */
-  endpoint(first: string, ...others: string[]): Endpoint {
-    const of = (name: string): Endpoint => {
+  endpoint(first: string, ...others: string[]): EngineEndpoint {
+    const of = (name: string): EngineEndpoint => {
       const host = `unix://${join(this.#folder, name)}`;
       return { id: host, name, host, source: 'setting' };
     };

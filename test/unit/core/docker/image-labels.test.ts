@@ -10,8 +10,13 @@ import {
   listTopologyContainers,
 } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { LABEL, type NodeLabels, ownLabels, writeNodeLabels } from '../../../../src/core/docker/labels';
-import { readPins } from '../../../../src/core/locks/run-lease';
+import {
+  LABEL,
+  type NodeLabels,
+  withoutInheritedLabels,
+  writeNodeLabels,
+} from '../../../../src/core/docker/labels';
+import { readLeasePins } from '../../../../src/core/locks/run-lease';
 
 const node: NodeLabels = {
   topology: 'd3b07384-d9a0-4c9b-8f3e-000000000001',
@@ -105,9 +110,9 @@ test('a container that has a topology’s labels from its image alone belongs to
 
 test('a node has no label of helpers from its image, and a container is no helper because of its image', async () => {
   const made = { ...images.posing, ...ofNode };
-  expect(ownLabels(made, images.posing ?? {})).toEqual(ofNode);
+  expect(withoutInheritedLabels(made, images.posing ?? {})).toEqual(ofNode);
   await engine.ping(new AbortController().signal);
-  expect([...(await readPins(engine))].map(([topology, { state }]) => `${topology}: ${state}`)).toEqual([
+  expect([...(await readLeasePins(engine))].map(([topology, { state }]) => `${topology}: ${state}`)).toEqual([
     'of ended: disconnected',
     'of killed: disconnected',
     'of at work: connected',

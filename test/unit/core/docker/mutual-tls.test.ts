@@ -19,7 +19,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectEngine, pingEngine } from '../../../../src/core/docker/connection/connect-engine';
 import type { TlsFiles } from '../../../../src/core/docker/connection/contexts';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { exec } from '../../../../src/core/docker/exec/exec';
+import { execInContainer } from '../../../../src/core/docker/exec/exec';
 import { type Certificates, makeCertificates } from '../../../lab/engines/certificates';
 
 /** Leads to this machine too, and VS Code's proxy support does not know that: it leaves requests to itself alone. */
@@ -136,7 +136,7 @@ test('an engine that demands a certificate gets it inside VS Code, whatever the 
 });
 
 test('so do the streams of an exec', async () => {
-  const { stdout } = await inVsCode(files(), (engine) => exec(engine, 'c', ['echo', 'hi']));
+  const { stdout } = await inVsCode(files(), (engine) => execInContainer(engine, 'c', ['echo', 'hi']));
   expect(stdout).toBe('hi');
 });
 

@@ -2,22 +2,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sshArguments } from '../../../../src/core/docker/connection/ssh-stream';
-import { readContainerRow } from '../../../../src/core/docker/containers/container-row';
-import { TimedOut, within } from '../../../../src/core/docker/engine';
-import { readEngineEvent } from '../../../../src/core/docker/events';
+import { parseContainerRow } from '../../../../src/core/docker/containers/container-row';
+import { runWithTimeout, TimedOut } from '../../../../src/core/docker/engine';
+import { parseEngineEvent } from '../../../../src/core/docker/events';
 import { tunnelScript } from '../../../../src/core/docker/exec/exec';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { hostAddresses } from '../../../../src/core/model/addresses/addresses';
+import { subnetAddresses } from '../../../../src/core/model/addresses/addresses';
 
 test('addresses leave out the network, the gateway and the broadcast', () => {
-  const at = hostAddresses('172.18.0.0/16', '172.18.0.1');
+  const at = subnetAddresses('172.18.0.0/16', '172.18.0.1');
   expect([at(0), at(1), at(253), at(254)]).toEqual([
     '172.18.0.2',
     '172.18.0.3',
     '172.18.0.255',
     '172.18.1.0',
   ]);
-  const small = hostAddresses('10.0.0.8/29', '10.0.0.10');
+  const small = subnetAddresses('10.0.0.8/29', '10.0.0.10');
   expect([0, 1, 2, 3, 4].map(small)).toEqual([
     '10.0.0.9',
     '10.0.0.11',
@@ -27,9 +27,9 @@ test('addresses leave out the network, the gateway and the broadcast', () => {
   ]);
   expect(() => small(5)).toThrow(RangeError);
   expect(() => small(-1)).toThrow(RangeError);
-  expect(hostAddresses('192.168.0.0/30', '192.168.0.2')(0)).toBe('192.168.0.1');
+  expect(subnetAddresses('192.168.0.0/30', '192.168.0.2')(0)).toBe('192.168.0.1');
   for (const bad of ['fd00::/64', '1.2.3/8', '1.2.3.4', '1.2.3.4/33', '1.2.3.400/8']) {
-    expect(() => hostAddresses(bad, '1.2.3.1')).toThrow(RangeError);
+    expect(() => subnetAddresses(bad, '1.2.3.1')).toThrow(RangeError);
   }
 });
 
@@ -54,7 +54,7 @@ test('events are read, garbage is not', async () => {
     Actor: { ID: 'c', Attributes: attributes },
     timeNano: 1.5e18,
   };
-  expect(readEngineEvent(die)?.event).toEqual({
+  expect(parseEngineEvent(die)?.event).toEqual({
     action: 'die',
     containerId: 'c',
     containerName: 'a',
@@ -69,24 +69,24 @@ test('events are read, garbage is not', async () => {
     Actor: { ID: 'n', Attributes: { container: 'c' } },
     time: 5,
   };
-  expect(readEngineEvent(connect)?.event).toEqual({
+  expect(parseEngineEvent(connect)?.event).toEqual({
     action: 'network connect',
     containerId: 'c',
     containerName: '',
     at: 5000,
   });
-  await fc.assert(fc.property(fc.anything(), (line) => readEngineEvent(line) === undefined));
+  await fc.assert(fc.property(fc.anything(), (line) => parseEngineEvent(line) === undefined));
   // Podman's words.
   for (const [said, means] of [
     ['died', 'die'],
     ['remove', 'destroy'],
   ])
-    expect(readEngineEvent({ ...die, Action: said })?.event.action).toBe(means);
+    expect(parseEngineEvent({ ...die, Action: said })?.event.action).toBe(means);
 });
 
 test('an entry of the list that lacks everything but an id is still a row', () => {
-  const row = readContainerRow({ Id: 'abcdef', Created: 1, State: 'odd', Status: '' } as Parameters<
-    typeof readContainerRow
+  const row = parseContainerRow({ Id: 'abcdef', Created: 1, State: 'odd', Status: '' } as Parameters<
+    typeof parseContainerRow
   >[0]);
   expect(row).toMatchObject({ labels: undefined, createdAt: 1000 });
   expect(row.rawLabels).toEqual({});
@@ -95,7 +95,7 @@ test('an entry of the list that lacks everything but an id is still a row', () =
 
 test('Podman’s container states are read as their Docker equivalents', () => {
   const stateOf = (State: string) =>
-    readContainerRow({ Id: 'abcdef', Created: 1, State } as Parameters<typeof readContainerRow>[0]).facts
+    parseContainerRow({ Id: 'abcdef', Created: 1, State } as Parameters<typeof parseContainerRow>[0]).facts
       .state;
   expect(['configured', 'initialized', 'stopping', 'stopped'].map(stateOf)).toEqual([
     'created',
@@ -107,14 +107,14 @@ test('Podman’s container states are read as their Docker equivalents', () => {
 
 test('a running container that was disconnected from its only network is cut off from it', () => {
   const cutOffFrom = (NetworkMode: string, Networks: object | undefined, State = 'running') =>
-    readContainerRow({
+    parseContainerRow({
       Id: 'abcdef',
       Created: 1,
       State,
       Status: '',
       HostConfig: { NetworkMode },
       NetworkSettings: Networks && { Networks },
-    } as Parameters<typeof readContainerRow>[0]).facts.cutOffFrom;
+    } as Parameters<typeof parseContainerRow>[0]).facts.cutOffFrom;
   expect(cutOffFrom('orders', {})).toBe('orders');
   expect(cutOffFrom('default', {})).toBe('bridge');
   expect(cutOffFrom('orders', { other: { IPAddress: '10.0.0.2' } })).toBeUndefined();
@@ -126,8 +126,8 @@ test('a running container that was disconnected from its only network is cut off
 
 test('a name, an image or an address that no engine would give is not taken over', () => {
   const row = (change: object) =>
-    readContainerRow({ Id: 'abcdef', Created: 1, State: 'running', Status: '', ...change } as Parameters<
-      typeof readContainerRow
+    parseContainerRow({ Id: 'abcdef', Created: 1, State: 'running', Status: '', ...change } as Parameters<
+      typeof parseContainerRow
     >[0]).facts;
   // Who is linked to it calls it by names of his own.
   expect(row({ Names: ['/web/db', '/orders-7000'] }).name).toBe('orders-7000');
@@ -138,9 +138,9 @@ test('a name, an image or an address that no engine would give is not taken over
 });
 
 test('a time limit that passed while the machine slept starts again', async () => {
-  const reply = within(20, undefined, () => sleep(40, 'reply'));
+  const reply = runWithTimeout(20, undefined, () => sleep(40, 'reply'));
   // Timers fire as late as after a sleep.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
   expect(await reply).toBe('reply');
-  await expect(within(20, undefined, () => new Promise(() => {}))).rejects.toBeInstanceOf(TimedOut);
+  await expect(runWithTimeout(20, undefined, () => new Promise(() => {}))).rejects.toBeInstanceOf(TimedOut);
 });

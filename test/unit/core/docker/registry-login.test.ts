@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findLogin, registryOf } from '../../../../src/core/docker/images/registry-login';
+import { findRegistryLogin, registryOf } from '../../../../src/core/docker/images/registry-login';
 
 const HUB = 'https://index.docker.io/v1/';
 
@@ -32,7 +32,7 @@ afterAll(() => rmSync(home, { recursive: true }));
 
 function find(config: object, image: string) {
   writeFileSync(join(home, '.docker', 'config.json'), JSON.stringify(config));
-  return findLogin(image, env, home);
+  return findRegistryLogin(image, env, home);
 }
 
 test.each([
@@ -63,7 +63,7 @@ test('a registry gets the login that is stored for it, and no other', async () =
   expect(await find({ auths }, 'old.test/redis')).toMatchObject({ username: 'bob', password: 's3cret' });
   for (const image of ['empty.test/redis', 'other.test/redis', 'private.test:5000/redis'])
     expect(await find({ auths }, image)).toBeUndefined();
-  expect(await findLogin('redis', {}, join(home, 'nowhere'))).toBeUndefined();
+  expect(await findRegistryLogin('redis', {}, join(home, 'nowhere'))).toBeUndefined();
 });
 
 test('a credential helper is asked where the docker CLI asks it', async () => {
@@ -90,12 +90,12 @@ test('DOCKER_AUTH_CONFIG comes first for the registries that it names, and is ne
   await find({ credsStore: 'fake' }, 'redis');
   const DOCKER_AUTH_CONFIG = JSON.stringify({ auths: { 'private.test': { auth: btoa('ci:job-token') } } });
   const inCi = { ...env, DOCKER_AUTH_CONFIG };
-  expect(await findLogin('private.test/redis', inCi, home)).toMatchObject({
+  expect(await findRegistryLogin('private.test/redis', inCi, home)).toMatchObject({
     username: 'ci',
     password: 'job-token',
   });
-  expect(await findLogin('redis', inCi, home)).toMatchObject({ identitytoken: 't0ken' });
-  await expect(findLogin('redis', { DOCKER_AUTH_CONFIG: 's3cret' }, home)).rejects.toThrow(
+  expect(await findRegistryLogin('redis', inCi, home)).toMatchObject({ identitytoken: 't0ken' });
+  await expect(findRegistryLogin('redis', { DOCKER_AUTH_CONFIG: 's3cret' }, home)).rejects.toThrow(
     /^DOCKER_AUTH_CONFIG is not valid JSON$/,
   );
 });

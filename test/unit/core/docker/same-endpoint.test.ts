@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Endpoint } from '../../../../src/core/docker/connection/endpoint';
+import type { EngineEndpoint } from '../../../../src/core/docker/connection/endpoint';
 import { isSameEndpoint } from '../../../../src/core/docker/connection/endpoint';
 
-const at: Endpoint = { id: 'tcp://a:2376', name: 'a', host: 'tcp://a:2376', source: 'currentContext' };
-const withKey = (key: string): Endpoint => ({ ...at, tls: { key: Buffer.from(key) } });
+const at: EngineEndpoint = { id: 'tcp://a:2376', name: 'a', host: 'tcp://a:2376', source: 'currentContext' };
+const withKey = (key: string): EngineEndpoint => ({ ...at, tls: { key: Buffer.from(key) } });
 
 test('another address, name, key or way of checking makes another endpoint; how it was chosen does not', () => {
   expect(isSameEndpoint(at, { ...at, source: 'setting' })).toBe(true);

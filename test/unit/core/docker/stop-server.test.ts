@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { stopServer } from '../../../../src/core/docker/containers/stop-server';
+import { stopServerContainer } from '../../../../src/core/docker/containers/stop-server';
 import type { Engine } from '../../../../src/core/docker/engine';
 
 const YEAR = 365 * 24 * 3600;
@@ -9,7 +9,7 @@ test('no engine kills a server that cannot save, even long after the stop was ca
   const stop = async ({ t }: { t: number }) => void asked.push(t);
   const inspect = async () => ({ Config: {}, HostConfig: { PidMode: 'host' }, State: { Running: true } });
   const engine = { docker: { getContainer: () => ({ stop, inspect }) } } as unknown as Engine;
-  await stopServer(engine, 'id');
+  await stopServerContainer(engine, 'id');
   expect(asked).toHaveLength(1);
   expect(asked[0]).toBeGreaterThan(10 * YEAR);
 });

@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listAllContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
-import { GET, Machine } from '../../../../src/core/docker/swarm/swarm-machines';
+import { GET_REQUEST, SwarmMachine } from '../../../../src/core/docker/swarm/swarm-machines';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
-import { reachedAt } from '../../../../src/topologies/tls/authority';
+import { findExternalHosts } from '../../../../src/topologies/tls/authority';
 import { FakeSwarm } from './fake-swarm';
 
 let swarm: FakeSwarm;
@@ -43,7 +43,11 @@ test('machines without an engine are known by name, and why they have none', asy
 test('certificates include the address of every machine, where clients elsewhere connect', async () => {
   const engine = swarm.connect('one', 'two');
   await ping(engine);
-  expect(reachedAt(engine, { publishOn: '0.0.0.0' })).toEqual(['127.0.0.1', 'address-one', 'address-two']);
+  expect(findExternalHosts(engine, { publishOn: '0.0.0.0' })).toEqual([
+    '127.0.0.1',
+    'address-one',
+    'address-two',
+  ]);
 });
 
 test('a machine that was down is used when it is back', async () => {
@@ -71,26 +75,26 @@ test('if the chosen machine is away, a manager that lists it leads to its Swarm'
 });
 
 test('an answer to an earlier question does not dispel a doubt', async () => {
-  const machine = new Machine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
+  const machine = new SwarmMachine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
   await ping(machine.engine);
-  const call = { ...GET, path: '/version' };
-  const askedBefore = machine.ask(call);
+  const call = { ...GET_REQUEST, path: '/version' };
+  const askedBefore = machine.send(call);
   const doubt = new Error('nothing on two responds');
-  machine.trouble = doubt;
+  machine.lastError = doubt;
   await askedBefore;
-  expect(machine.trouble).toBe(doubt);
-  await machine.ask(call);
-  expect(machine.trouble).toBeUndefined();
+  expect(machine.lastError).toBe(doubt);
+  await machine.send(call);
+  expect(machine.lastError).toBeUndefined();
 });
 
 test('a read without a time limit ends when its machine is doubted and silent', {
   timeout: 15_000,
 }, async () => {
-  const machine = new Machine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
+  const machine = new SwarmMachine(swarm.connect('two'), 'id-two', 'two', 'address-two', false, '');
   await ping(machine.engine);
   swarm.silent.add('two');
-  const askedBefore = machine.ask({ ...GET, path: '/images/redis/json' });
-  machine.trouble = new Error('nothing on two responds');
+  const askedBefore = machine.send({ ...GET_REQUEST, path: '/images/redis/json' });
+  machine.lastError = new Error('nothing on two responds');
   await expect(askedBefore).rejects.toThrow('no reply within 1 s');
 });
 
@@ -100,14 +104,14 @@ test('a doubted machine is away only if it does not reply, and is back as soon a
 }, async () => {
   const engine = swarm.connect('one', 'two');
   await ping(engine);
-  engine.doubt('two');
+  engine.suspectMachine('two');
   expect(await containers(engine)).toEqual(['one', 'two']);
   expect(engine.machines).toEqual(['one', 'two']);
 
   swarm.silent.add('two');
   const began = performance.now();
   const askedBefore = containers(engine);
-  engine.doubt('two');
+  engine.suspectMachine('two');
   expect(await askedBefore).toEqual(['one', 'two (away)']);
   // The time limit for a list is ten seconds.
   expect(performance.now() - began).toBeLessThan(8000);

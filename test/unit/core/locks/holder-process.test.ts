@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { hasMakerEnded, processLabels } from '../../../../src/core/locks/holder-process';
+import { hasCreatorEnded, processLabels } from '../../../../src/core/locks/holder-process';
 import { LeaseWatch } from '../../../../src/core/locks/lease-watch';
 
 const [scope, pid, started] = processLabels()[LABEL.leaseProcess]?.split(' ') ?? [];
@@ -36,13 +36,13 @@ describe.runIf(process.platform === 'linux')('the holder of a lease on this mach
   });
 
   test('has ended if another process has its id', () => {
-    expect(hasMakerEnded(volumeOf(scope, pid, started))).toBe(false);
-    expect(hasMakerEnded(volumeOf(scope, pid, Number(started) - 1))).toBe(true);
+    expect(hasCreatorEnded(volumeOf(scope, pid, started))).toBe(false);
+    expect(hasCreatorEnded(volumeOf(scope, pid, Number(started) - 1))).toBe(true);
   });
 });
 
 test('a label that is missing or unreadable proves nothing', () => {
-  expect(hasMakerEnded({ labels: {} })).toBe(false);
+  expect(hasCreatorEnded({ labels: {} })).toBe(false);
   for (const id of ['0', '-1', 'self', '9'.repeat(30)])
-    expect(hasMakerEnded(volumeOf(scope, id, 1))).toBe(false);
+    expect(hasCreatorEnded(volumeOf(scope, id, 1))).toBe(false);
 });

@@ -4,13 +4,13 @@ import { engineFailure } from '../../../../src/core/docker/engine-errors';
 import { type Lease, LeaseLost, LeaseTaken, takeLease } from '../../../../src/core/locks/lease';
 import { Failure } from '../../../../src/core/model/failure';
 import type { Text } from '../../../../src/core/model/text';
-import { setScale, setScaleFromEnvironment } from '../../../../src/core/time-limits';
+import { setTimeoutScale, setTimeoutScaleFromEnvironment } from '../../../../src/core/time-limits';
 
 /** Time is simulated: hours of takeovers pass in a second. */
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => {
   vi.useRealTimers();
-  setScaleFromEnvironment();
+  setTimeoutScaleFromEnvironment();
 });
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -43,7 +43,7 @@ function engineWith(volumes: Volumes, delay: () => number): Engine {
   };
   const name = 'simulated';
   const failure = async (what: Text, error: unknown) => engineFailure({ name }, what, error);
-  return { name, docker, failure } as unknown as Engine;
+  return { name, docker, toFailure: failure } as unknown as Engine;
 }
 
 const quick = () => 5;
@@ -82,7 +82,7 @@ test('a prune does not take the lease from a holder that renews it, unless anoth
 });
 
 /** What follows is done by a process with this factor for its time limits. */
-const actWith = (factor: number): void => setScale(factor, 'the factor');
+const actWith = (factor: number): void => setTimeoutScale(factor, 'the factor');
 
 test.each([
   [10, 1],

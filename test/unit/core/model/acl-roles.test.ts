@@ -1,16 +1,19 @@
 // ACL LIST as Valkey 9.2 gives it (tests/unit/acl-role.tcl). No package has that version yet.
 import { expect, test } from 'vitest';
-import { aclCommands, parseUsers } from '../../../../src/core/model/config/server-settings';
+import { aclCommands, parseAclList } from '../../../../src/core/model/config/server-settings';
 import { render } from '../../../../src/core/model/text';
-import { accessLosses, type Participant } from '../../../../src/topologies/failover/readiness';
+import {
+  describeAccessLosses,
+  type FailoverParticipant,
+} from '../../../../src/topologies/failover/readiness';
 
 const DEFAULT = 'user default on nopass ~* &* +@all';
 const READER = 'user reader on #ab role=reader -@all';
 
-const server = (...lines: string[]): Participant => ({
+const server = (...lines: string[]): FailoverParticipant => ({
   name: 'b',
   config: undefined,
-  users: parseUsers([DEFAULT, ...lines]),
+  users: parseAclList([DEFAULT, ...lines]),
   info: new Map([['valkey_version', '9.2.0']]),
   masterauthHash: undefined,
 });
@@ -32,7 +35,7 @@ test.each([
   ['a narrower role', ['role reader ~a:* -@all +@read', READER], 1],
   ['the user without its role', ['role reader ~* -@all +@read', 'user reader on #ab -@all'], 1],
 ])('a failover to a replica with %s', (_, lines, count) => {
-  const losses = accessLosses(server('role reader ~* -@all +@read', READER), server(...lines));
+  const losses = describeAccessLosses(server('role reader ~* -@all +@read', READER), server(...lines));
   expect(losses.map((loss) => render(loss))).toEqual(
     Array(count).fill(
       'Clients that log in as reader may lose access, because that user has different permissions on b.',

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import {
-  addModulesOf,
-  avoidsDuplicates,
-  bundledLines,
-  cleaningEntryPoint,
-  loadedBy,
+  addModulesScript,
+  bundledModuleLines,
+  handlesDuplicateModules,
+  moduleCleanupEntryPoint,
   moduleConf,
-  scriptedStart,
-  withoutBundled,
+  modulePathsIn,
+  parseScriptedStart,
+  withoutBundledModules,
 } from '../../../../src/core/model/config/bundled-modules';
 
 const FROM = ['/usr/local/lib/redis/modules'];
@@ -31,7 +31,7 @@ test.each<[string, string[], string | undefined]>([
   ],
   ['no script', ['redis-server', '/data/redis.conf'], undefined],
 ])('the configuration file that a scripted start may load modules beside: %s', (_, command, file) => {
-  expect(scriptedStart(command)?.configFile).toBe(file);
+  expect(parseScriptedStart(command)?.configFile).toBe(file);
 });
 
 test.each<[string, string, string[]]>([
@@ -43,7 +43,7 @@ test.each<[string, string, string[]]>([
   ['one by one', 'exec "$@" --loadmodule /opt/a.so --loadmodule "/opt/b.so"', ['/opt/a.so', '/opt/b.so']],
   ['none', 'exec "$@"', []],
 ])('a script loads modules %s', (_, script, from) => {
-  expect(loadedBy(script)).toEqual(from);
+  expect(modulePathsIn(script)).toEqual(from);
 });
 
 test('what a command loads is loaded by a configuration file, too', () => {
@@ -59,12 +59,17 @@ loadmodule /opt/lib/gears.so v8-plugin-path /opt/lib/v8.so
 });
 
 test('some entry points avoid duplicates by themselves: ours, and that of newer Valkey images', () => {
-  const ours = cleaningEntryPoint(['docker-entrypoint.sh'], { from: FROM, configFile: '/data/redis.conf' });
-  expect(scriptedStart([...ours, 'redis-server', '/data/redis.conf'])?.scripts.some(avoidsDuplicates)).toBe(
+  const ours = moduleCleanupEntryPoint(['docker-entrypoint.sh'], {
+    from: FROM,
+    configFile: '/data/redis.conf',
+  });
+  expect(
+    parseScriptedStart([...ours, 'redis-server', '/data/redis.conf'])?.scripts.some(handlesDuplicateModules),
+  ).toBe(true);
+  expect(handlesDuplicateModules('grep "loadmodule $m" "$CONFIG" || ARGS="$ARGS --loadmodule $m"')).toBe(
     true,
   );
-  expect(avoidsDuplicates('grep "loadmodule $m" "$CONFIG" || ARGS="$ARGS --loadmodule $m"')).toBe(true);
-  expect(avoidsDuplicates('grep x "$1"\nexec "$@" --loadmodule /a.so')).toBe(false);
+  expect(handlesDuplicateModules('grep x "$1"\nexec "$@" --loadmodule /a.so')).toBe(false);
 });
 
 test('bundled modules leave a configuration file, and nothing else does: here, and in the shell', {
@@ -74,14 +79,14 @@ test('bundled modules leave a configuration file, and nothing else does: here, a
   const bundled = ['loadmodule /usr/local/lib/redis/modules//search.so', 'loadmodule /opt/a.so 1 2'];
   const conf = `${own}${bundled.join('\n')}\nmaxmemory 5\n`;
   const from = [...FROM, '/opt/a.so'];
-  expect(bundledLines(conf, from)).toEqual(bundled);
-  expect(withoutBundled(conf, from)).toBe(`${own}maxmemory 5\n`);
+  expect(bundledModuleLines(conf, from)).toEqual(bundled);
+  expect(withoutBundledModules(conf, from)).toBe(`${own}maxmemory 5\n`);
 
   const folder = mkdtempSync(join(tmpdir(), 'bundled modules '));
   try {
     const configFile = join(folder, 'redis.conf');
     writeFileSync(configFile, conf, { mode: 0o600 });
-    const [program = '', ...args] = cleaningEntryPoint(['printf', '%s|'], { from, configFile });
+    const [program = '', ...args] = moduleCleanupEntryPoint(['printf', '%s|'], { from, configFile });
     expect(execFileSync(program, [...args, 'the server', '"$1"'], { encoding: 'utf8' })).toBe(
       'the server|"$1"|',
     );
@@ -106,7 +111,7 @@ test('a file gets each module of a script once, with its arguments, unless it ca
   const script = `MODULE_DIR="${folder}/all"
 server --loadmodule ${folder}/gears.so plugin ${folder}/plugin.so $ARGS --loadmodule ${folder}/json.so \\
   --loadmodule ${folder}/mounted.so`;
-  execFileSync('sh', ['-c', addModulesOf(script, 'a.conf')], { cwd: folder });
+  execFileSync('sh', ['-c', addModulesScript(script, 'a.conf')], { cwd: folder });
   expect(readFileSync(join(folder, 'a.conf'), 'utf8')).toBe(
     `${own}loadmodule ${folder}/gears.so plugin ${folder}/plugin.so\nloadmodule ${folder}/all/bloom.so\n`,
   );

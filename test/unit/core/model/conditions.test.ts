@@ -1,9 +1,14 @@
 import { expect, test } from 'vitest';
 import type { Application } from '../../../../src/core/application';
-import { concernOf, leftByRepair, refusalOf, warningFor } from '../../../../src/core/model/conditions';
-import { existing } from '../../../../src/core/model/failure';
+import {
+  conditionLeftByRepair,
+  refusalOf,
+  warningOf,
+  warningTextOf,
+} from '../../../../src/core/model/conditions';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { MissingNode, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
@@ -11,7 +16,7 @@ import { proposeDrill } from '../../../../src/drills/drill/drill';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
 import { blueprintOf } from '../../../../src/topologies/export/blueprint';
-import { intendedSpec, specToRepeat } from '../../../../src/topologies/export/current-spec';
+import { currentSpecOf, intendedSpec } from '../../../../src/topologies/export/current-spec';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { proposeAddition, proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
 import { proposeReshard } from '../../../../src/topologies/slots/migration';
@@ -46,7 +51,7 @@ test.each<[string, () => unknown]>([
   ['reshard', () => proposeReshard(app, pruned, { how: 'rebalance' })],
   ['addition', () => proposeAddition(app, pruned, { kind: 'replica' })],
   ['removal', () => proposeNodeRemovals(app, pruned, 'n1', undefined)],
-  ['apply', () => proposeApply(app, pruned, changeRequest({}), { signal: NEVER, step() {} })],
+  ['apply', () => proposeApply(app, pruned, changeRequest({}), { signal: NEVER_ABORTED, step() {} })],
 ])('every entry point gets the same refusal: %s', async (_, propose) => {
   await expect(async () => propose()).rejects.toMatchObject({
     message: 't has no containers; only its volumes are left',
@@ -66,14 +71,14 @@ test('an unfinished topology is waited for only if its nodes are connected', () 
   expect(refusalOf(apart, 'wait')?.remedies).toEqual(['finishTopology']);
   const connected = { ...apart, nodes: [observed(0, master()), observed(1, replica(0))] };
   expect(refusalOf(connected, 'wait')).toBeUndefined();
-  const warning = warningFor(connected, 'backUp');
+  const warning = warningTextOf(connected, 'backUp');
   expect(warning && render(warning)).toContain('its creation was not finished');
 });
 
 test('a removed container counts for an export, but not for the nodes that a change starts from', () => {
   const found = lacking(topology('replication', [observed(0, master()), observed(1, replica(0))]), 2);
   expect(intendedSpec(found)).toMatchObject({ replicas: 2 });
-  expect(specToRepeat(found)).toMatchObject({ replicas: 1 });
+  expect(currentSpecOf(found)).toMatchObject({ replicas: 1 });
 });
 
 test('nodes that were never connected are exported with the roles that they were created for', () => {
@@ -81,7 +86,7 @@ test('nodes that were never connected are exported with the roles that they were
   const server = parseServerVersion('Redis server v=8.0.2');
   const blueprint = blueprintOf(
     { ...topology('replication', nodes, 'incomplete'), spec },
-    { server: existing(server), password: false },
+    { server: requireExisting(server), password: false },
   );
   expect(blueprint.nodes.map(({ role, master }) => [role, master])).toEqual([
     ['master', undefined],
@@ -99,8 +104,8 @@ test.each([
     const node = observed(1, { kind: 'pending' });
     const exited: NodeSnapshot = { ...node, container: { ...node.container, state: 'exited', status } };
     const t = topology('replication', [observed(0, master()), exited]);
-    const { what, remedies } = existing(leftByRepair(t));
-    expect([concernOf(t, 'repair'), render(what), remedies]).toEqual([undefined, said, [remedy]]);
+    const { what, remedies } = requireExisting(conditionLeftByRepair(t));
+    expect([warningOf(t, 'repair'), render(what), remedies]).toEqual([undefined, said, [remedy]]);
   },
 );
 

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { failoverCourses } from '../../../../src/core/model/health/failover-progress';
-import type { Answer, NodeSnapshot, SentinelView } from '../../../../src/core/model/snapshot';
+import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
+import type { NodeAnswer, NodeSnapshot, SentinelView } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const told = (nodes: readonly NodeSnapshot[], shape: 'sentinel' | 'cluster') =>
-  failoverCourses(topology(shape, nodes)).map(({ of, stages }) => ({
-    of,
+  failoversInProgress(topology(shape, nodes)).map(({ masterName, stages }) => ({
+    of: masterName,
     done: stages.filter((s) => s.state === 'done').length,
     now: stages
       .filter((s) => s.state === 'now')
@@ -14,7 +14,7 @@ const told = (nodes: readonly NodeSnapshot[], shape: 'sentinel' | 'cluster') =>
   }));
 
 describe('of sentinels', () => {
-  const group = (views: readonly Partial<SentinelView>[], promoted: Answer = replica(0)) =>
+  const group = (views: readonly Partial<SentinelView>[], promoted: NodeAnswer = replica(0)) =>
     told(
       [
         observed(0, { kind: 'notRunning', since: 1 }),

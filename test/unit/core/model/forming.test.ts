@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { answeredIn, parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
+import { parseClusterNodes, respondingPeerIds } from '../../../../src/core/model/parse/cluster-nodes';
 import { type ClusterSpec, defaultSpec } from '../../../../src/core/model/spec';
 import {
-  formedCommands,
-  formingLines,
-  mastersTakeOver,
+  commandsAfterForming,
+  formingConfigLines,
+  mastersStartAsReplicas,
   type NodesConfLine,
   newClusterLines,
   nodesConfText,
@@ -17,8 +17,13 @@ const spec = (change: Partial<ClusterSpec> = {}): ClusterSpec => ({
 
 describe('while a cluster is formed', () => {
   test('replicas begin no elections, and may afterwards', () => {
-    expect(formingLines(spec())).toContain('cluster-replica-no-failover yes');
-    expect(formedCommands(spec())).toContainEqual(['CONFIG', 'SET', 'cluster-replica-no-failover', 'no']);
+    expect(formingConfigLines(spec())).toContain('cluster-replica-no-failover yes');
+    expect(commandsAfterForming(spec())).toContainEqual([
+      'CONFIG',
+      'SET',
+      'cluster-replica-no-failover',
+      'no',
+    ]);
   });
 
   test.each([
@@ -29,13 +34,13 @@ describe('while a cluster is formed', () => {
     ['cluster-replica-no-failover if-empty', 'if-empty'],
     ['# cluster-replica-no-failover yes', 'no'],
   ])('but stays as the user’s line “%s” wants it: %s', (line, wanted) => {
-    const commands = formedCommands(spec({ extraConfig: ['maxclients 100', line] }));
+    const commands = commandsAfterForming(spec({ extraConfig: ['maxclients 100', line] }));
     expect(commands).toContainEqual(['CONFIG', 'SET', 'cluster-replica-no-failover', wanted]);
   });
 
   test('nodes hear of each other within 150 ms in a small cluster, and are not kept busy in a large one', () => {
-    expect(formingLines(spec())).toContain('cluster-node-timeout 300');
-    expect(formingLines(spec({ masters: 50 }))).toContain('cluster-node-timeout 13000');
+    expect(formingConfigLines(spec())).toContain('cluster-node-timeout 300');
+    expect(formingConfigLines(spec({ masters: 50 }))).toContain('cluster-node-timeout 13000');
   });
 });
 
@@ -61,7 +66,7 @@ test.each([
   const { peers } = parseClusterNodes(
     nodesConfText(all, first.id, { product: 'redis', major: 8, minor: 0, full: '8.0.0' }, false),
   );
-  expect(mastersTakeOver(masters)).toBe(detour);
+  expect(mastersStartAsReplicas(masters)).toBe(detour);
   expect(peers.find((p) => p.id === first.id)?.flags).toContain(detour ? 'slave' : 'master');
 });
 
@@ -75,5 +80,5 @@ describe('who has answered a node', () => {
     ['no pong came yet', line(2, 'master', 0, 0, 'connected'), []],
     ['a ping waits for its pong', line(2, 'slave', 1_700_000_000_000, 1_700_000_000_000, 'connected'), []],
     ['there is no link', line(2, 'slave', 0, 1_700_000_000_000, 'disconnected'), []],
-  ])('%s', (_, other, ids) => expect(answeredIn(`${me}\n${other}\n`)).toEqual(ids));
+  ])('%s', (_, other, ids) => expect(respondingPeerIds(`${me}\n${other}\n`)).toEqual(ids));
 });

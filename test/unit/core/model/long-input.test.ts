@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { errorMessage, Failure, failureSentence } from '../../../../src/core/model/failure';
+import { errorMessage, Failure, formatFailure } from '../../../../src/core/model/failure';
 import { text } from '../../../../src/core/model/text';
 
 const LONG = 'x'.repeat(100_000);
@@ -9,9 +9,9 @@ test('no part of an error repeats a very long input, and the advice stays', () =
     why: `no such name: ${LONG}`,
     next: text('Rename {0}, then try again.', LONG),
   });
-  for (const said of [failure.message, failureSentence(failure), errorMessage(new Error(LONG))])
+  for (const said of [failure.message, formatFailure(failure), errorMessage(new Error(LONG))])
     expect(said.length).toBeLessThan(1500);
-  expect(failureSentence(failure)).toMatch(/^“x+…x+” is missing: no such name: x.*then try again\.$/);
+  expect(formatFailure(failure)).toMatch(/^“x+…x+” is missing: no such name: x.*then try again\.$/);
 });
 
 test('a password is masked before the cut separates it from its address', () => {

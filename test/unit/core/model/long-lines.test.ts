@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import * as causes from '../../../../src/core/logs/log-causes';
 import { parseLog } from '../../../../src/core/logs/parse-log';
 import { MASK, maskSecrets } from '../../../../src/core/model/mask';
-import { lastComplaint } from '../../../../src/core/model/rdb/load-failure';
+import { findStartupError } from '../../../../src/core/model/rdb/load-failure';
 
 // Nothing is timed here: at this length, quadratic work exceeds any test's time limit, and linear work is quick.
 const LENGTH = 300_000;
@@ -47,8 +47,11 @@ test.each(BEGINNINGS)('a log of long lines of %j still shows why the server exit
   const fatal = 'Wrong RDB checksum. Aborting now.';
   const lines = [...Array(50).fill(line(3900)), line(LENGTH), `1:M 03 Mar 2025 10:00:00.000 # ${fatal}`];
   const log = parseLog(lines.join('\n'));
-  expect(causes.lastFatalLine(log)).toBe(fatal);
-  expect(lastComplaint(lines.join('\n'))).toBe(fatal);
-  expect([causes.linkErrorLine(log), causes.configSaveErrorLine(log)]).toEqual([undefined, undefined]);
-  expect([...causes.unresolvedNames(log), ...causes.bufferOverflows(log, 0)]).toEqual([]);
+  expect(causes.findLastFatalLine(log)).toBe(fatal);
+  expect(findStartupError(lines.join('\n'))).toBe(fatal);
+  expect([causes.findLinkErrorLine(log), causes.findConfigSaveErrorLine(log)]).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect([...causes.findUnresolvedNames(log), ...causes.findBufferOverflows(log, 0)]).toEqual([]);
 });

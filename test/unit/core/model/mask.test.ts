@@ -2,27 +2,27 @@ import { Readable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import { failureLines } from '../../../../src/cli/core/advice';
 import { Output } from '../../../../src/cli/core/output';
-import { sentinelTimelineEvent } from '../../../../src/core/activity/sentinel-events';
+import { sentinelActivityEvent } from '../../../../src/core/activity/sentinel-events';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { LABEL, readNodeLabels, writeNodeLabels } from '../../../../src/core/docker/labels';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import { errorMessage, Failure } from '../../../../src/core/model/failure';
 import { type Log, maskedLog, silentLog } from '../../../../src/core/model/log';
 import { MASK, maskCommand, maskSecrets } from '../../../../src/core/model/mask';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { specProblems } from '../../../../src/core/model/validate-spec';
 import { ServerError } from '../../../../src/core/redis/reply';
-import type { Inspected } from '../../../../src/diagnosis/evidence/container-evidence';
+import type { InspectedContainer } from '../../../../src/diagnosis/evidence/container-evidence';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { shownCommand } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { formatRepairCommand } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
-import type { NodeFindings } from '../../../../src/diagnosis/reports/node-report';
+import type { NodeDetails } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
-import { verifyDocument } from '../../../../src/diagnosis/reports/verify-report';
+import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
 import { failureSentence } from '../../../../src/ui/core/localize';
-import { engineLogs, NodeLogs } from '../../../../src/ui/topologies/node-logs';
+import { engineLogSource, NodeLogs } from '../../../../src/ui/topologies/node-logs';
 import { answering, changed, replication, replicaWith, withEvidence } from '../../../fixtures/offline/broken';
 import { outputChannels } from '../../../fixtures/offline/fake-vscode';
 import { offlineMonitor } from '../../../fixtures/offline/offline-monitor';
@@ -113,11 +113,11 @@ const container = {
   State: { Status: 'running', StartedAt: '', FinishedAt: '', ExitCode: 0, OOMKilled: false },
   NetworkSettings: { Networks: {}, Ports: {} },
   Mounts: [],
-} as unknown as Inspected;
+} as unknown as InspectedContainer;
 
 /** The document that Inspect shows. */
-const inspected = (found: Partial<Inspected>, more: Partial<NodeFindings> = {}) =>
-  markdownText(
+const inspected = (found: Partial<InspectedContainer>, more: Partial<NodeDetails> = {}) =>
+  renderMarkdown(
     nodeDocument(node, topology, {
       at: 0,
       container: { kind: 'known', value: { ...container, ...found } },
@@ -143,7 +143,7 @@ const shellWords = (line: string): string[] =>
     word.replace(/"([^"]*)"|'([^']*)'/g, (_, double, single) => double ?? single),
   );
 
-const at = { now: 0, engine: 'Docker', extension: '1.1.0' };
+const at = { now: 0, engine: 'Docker', extensionVersion: '1.1.0' };
 
 const withLine = (line: string) => ({
   ...defaultSpec('cluster', 'orders', 'redis:8.0'),
@@ -162,8 +162,9 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   'Inspect: why something is not known': (said) =>
     inspected({}, { container: { kind: 'unknown', why: text('{0}', said) } }),
   'the report of Verify': (said) =>
-    markdownText(verifyDocument('t', [{ what: text('x'), outcome: 'failed', evidence: [said] }], 0), (t) =>
-      render(t),
+    renderMarkdown(
+      verificationDocument('t', [{ what: text('x'), outcome: 'failed', evidence: [said] }], 0),
+      (t) => render(t),
     ),
   'Copy Diagnostics': (said) => {
     const { t, found } = findings('');
@@ -175,7 +176,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
     );
   },
   'findings, as pages, assistants and the API get them': (said) => JSON.stringify(findings(said).found),
-  'the timeline': (said) => JSON.stringify(sentinelTimelineEvent(topology, node, '+unheard-of', said, 0)),
+  'the timeline': (said) => JSON.stringify(sentinelActivityEvent(topology, node, '+unheard-of', said, 0)),
   'the log': (said) => {
     const write = vi.fn();
     const log: Log = maskedLog({ trace: write, debug: write, info: write, warn: write, error: write });
@@ -193,10 +194,10 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   'the log of a node, of which the engine sends a few bytes at a time': async (said) => {
     const sent = Readable.from(`${said}\n`.match(/.{1,9}/gs) ?? []);
     const engine = { docker: { getContainer: () => ({ logs: async () => sent }) } } as unknown as Engine;
-    const exited = { ...node, container: { ...containerOf(node), state: 'exited' as const } };
+    const exited = { ...node, container: { ...requireContainer(node), state: 'exited' as const } };
     const monitor = offlineMonitor({ connect: async () => engine, relist: async () => {} });
     monitor.store.setTopologies([{ ...topology, nodes: [exited] }]);
-    new NodeLogs(engineLogs(monitor), silentLog).show(node.id);
+    new NodeLogs(engineLogSource(monitor), silentLog).show(node.id);
     const shown = () => outputChannels.at(-1)?.text ?? '';
     await vi.waitFor(() => expect(shown()).toContain('container exited'), { interval: 1 });
     return shown();
@@ -208,7 +209,7 @@ const WAYS: Readonly<Record<string, (said: string) => string | Promise<string>>>
   },
   'any other error': (said) => errorMessage(new Error(said)),
   'what a server refuses': (said) => new ServerError(said).message,
-  'the plan of a repair': (said) => shownCommand(shellWords(said)),
+  'the plan of a repair': (said) => formatRepairCommand(shellWords(said)),
   'the diff of a patch, in a line beside the change': (said) => {
     const replica = service('replica', 'command: redis-server --replicaof localhost 6379', `# ${said}`);
     const nodes = { master: 'master', replica: 'replica' } as const;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import {
-  clusterView,
   configSignature,
   parseClusterNodes,
+  parseClusterView,
 } from '../../../../src/core/model/parse/cluster-nodes';
-import { parseInfo, replicationFacts, serverFacts } from '../../../../src/core/model/parse/info';
-import { fieldsOf, sentinelView } from '../../../../src/core/model/parse/sentinel';
+import { parseInfo, parseReplicationFacts, parseServerFacts } from '../../../../src/core/model/parse/info';
+import { flatReplyToMap, parseSentinelView } from '../../../../src/core/model/parse/sentinel';
 
 const id = (c: string) => c.repeat(40);
 
@@ -47,7 +47,7 @@ describe('CLUSTER NODES', () => {
     expect(peers[3]).toMatchObject({ ip: 'fe80::1', port: 7003 });
   });
   test('signatures are equal just when ownership is', () => {
-    const view = clusterView(
+    const view = parseClusterView(
       reply,
       'cluster_state:ok\r\ncluster_slots_assigned:16384\r\ncluster_current_epoch:7\r\n',
     );
@@ -64,7 +64,7 @@ describe('INFO', () => {
     'redis_version:7.2.4\r\nvalkey_version:9.1.2\r\nrun_id:abc\r\nloading:0\r\nused_memory:1000\r\nmaxmemory:0\r\nrole:master\r\nconnected_slaves:2\r\nslave0:ip=172.20.0.3,port=6380,state=online,offset=100,lag=1\r\nslave1:ip=172.20.0.4,port=6381,state=wait_bgsave,offset=0,lag=0,type=replica\r\nmaster_replid:x\r\nmaster_repl_offset:140\r\nrepl_backlog_size:1048576\r\nrepl_backlog_histlen:140\r\n# Keyspace\r\ndb0:keys=3,expires=0\r\ndb5:keys=4,expires=0,avg_ttl=0\r\n',
   );
   test('a server: Valkey names its own version, keys of all databases are added', () => {
-    expect(serverFacts(master)).toMatchObject({
+    expect(parseServerFacts(master)).toMatchObject({
       product: 'valkey',
       version: '9.1.2',
       keys: 7,
@@ -73,14 +73,14 @@ describe('INFO', () => {
     });
   });
   test('memory and uptime that a server leaves out are unknown, not zero', () => {
-    expect(serverFacts(parseInfo('redis_version:7.2.0'))).toMatchObject({
+    expect(parseServerFacts(parseInfo('redis_version:7.2.0'))).toMatchObject({
       usedMemory: undefined,
       uptimeSeconds: undefined,
     });
-    expect(serverFacts(parseInfo('uptime_in_seconds:0')).uptimeSeconds).toBe(0);
+    expect(parseServerFacts(parseInfo('uptime_in_seconds:0')).uptimeSeconds).toBe(0);
   });
   test('a master and its replicas', () => {
-    expect(replicationFacts(master)).toMatchObject({
+    expect(parseReplicationFacts(master)).toMatchObject({
       role: 'master',
       offset: 140,
       replicas: [
@@ -93,7 +93,7 @@ describe('INFO', () => {
     const info = parseInfo(
       'role:slave\r\nmaster_host:172.20.0.2\r\nmaster_port:6379\r\nmaster_link_status:down\r\nmaster_link_down_since_seconds:12\r\nmaster_sync_in_progress:0\r\nslave_read_only:1\r\n',
     );
-    expect(replicationFacts(info)).toMatchObject({
+    expect(parseReplicationFacts(info)).toMatchObject({
       role: 'replica',
       link: 'down',
       linkDownSeconds: 12,
@@ -109,18 +109,20 @@ describe('INFO', () => {
     const info = parseInfo(
       `role:slave\nmaster_link_status:down\r\nmaster_sync_in_progress:1\r\nmaster_sync_${fields}\r\n`,
     );
-    expect(replicationFacts(info)).toMatchObject({ syncInProgress: true, sync });
+    expect(parseReplicationFacts(info)).toMatchObject({ syncInProgress: true, sync });
   });
   test('the history that was gone on from, if there is one', () => {
     const second = (id: string, offset: number) =>
-      replicationFacts(parseInfo(`role:master\r\nmaster_replid2:${id}\r\nsecond_repl_offset:${offset}\r\n`));
+      parseReplicationFacts(
+        parseInfo(`role:master\r\nmaster_replid2:${id}\r\nsecond_repl_offset:${offset}\r\n`),
+      );
     expect(second('0'.repeat(40), -1)).toMatchObject({ former: undefined });
     expect(second(id('b'), 1234)).toMatchObject({ former: { id: id('b'), until: 1234 } });
   });
 });
 
 describe('SENTINEL', () => {
-  const master = fieldsOf([
+  const master = flatReplyToMap([
     'name',
     'orders',
     'ip',
@@ -139,7 +141,7 @@ describe('SENTINEL', () => {
     'wait_start',
   ]);
   test('a view of a master', () => {
-    const view = sentinelView(
+    const view = parseSentinelView(
       master ?? new Map(),
       [
         [
@@ -171,7 +173,7 @@ describe('SENTINEL', () => {
     expect(view.replicas).toMatchObject([{ port: 6380, linkOk: true, offset: 5 }]);
     expect(view.otherSentinels).toMatchObject([{ port: 26380, lastHelloMs: 812 }]);
   });
-  test('what is no list of fields is none', () => expect(fieldsOf('OK')).toBeUndefined());
+  test('what is no list of fields is none', () => expect(flatReplyToMap('OK')).toBeUndefined());
 });
 
 test('a line of CLUSTER NODES that differs in its times alone is the same peer, and any other difference is seen', () => {
@@ -189,10 +191,12 @@ test('a line of CLUSTER NODES that differs in its times alone is the same peer, 
 });
 
 test('what a reply lacks is undefined, and not a master, a failed cluster or priority 0', () => {
-  expect(replicationFacts(parseInfo('redis_version:7.0.0'))).toBeUndefined();
-  expect(replicationFacts(parseInfo('role:slave\nmaster_link_status:up'))).toHaveProperty(
+  expect(parseReplicationFacts(parseInfo('redis_version:7.0.0'))).toBeUndefined();
+  expect(parseReplicationFacts(parseInfo('role:slave\nmaster_link_status:up'))).toHaveProperty(
     'priority',
     undefined,
   );
-  expect(clusterView('a 10.0.0.2:6379@16379 myself,master - 0 0 1 connected 0-16383', '')).toBeUndefined();
+  expect(
+    parseClusterView('a 10.0.0.2:6379@16379 myself,master - 0 0 1 connected 0-16383', ''),
+  ).toBeUndefined();
 });

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
-import { parseInfo, replicationFacts, serverFacts } from '../../../../src/core/model/parse/info';
-import { configWord } from '../../../../src/core/model/quoting';
+import { parseInfo, parseReplicationFacts, parseServerFacts } from '../../../../src/core/model/parse/info';
+import { quoteConfigArg } from '../../../../src/core/model/quoting';
 import { readConfiguration } from '../../../../src/core/startup/configuration';
 
 const forAll = <T>(values: fc.Arbitrary<T>, check: (value: T) => void) =>
@@ -34,8 +34,8 @@ test('INFO gives the replicas and the keys of all databases, whatever other fiel
       ]),
     ];
     const info = parseInfo(lines.join(end));
-    expect(replicationFacts(info)).toMatchObject({ role: 'master', replicas });
-    expect(serverFacts(info).keys).toBe(databases.reduce((sum, keys) => sum + keys, 0));
+    expect(parseReplicationFacts(info)).toMatchObject({ role: 'master', replicas });
+    expect(parseServerFacts(info).keys).toBe(databases.reduce((sum, keys) => sum + keys, 0));
   });
 });
 
@@ -99,7 +99,7 @@ test('a configuration reads the same in any case and spacing, and the last of re
       ['#', port, 2],
       [],
       [replicaof, given.host, given.port],
-      [requirepass, configWord(given.password)],
+      [requirepass, quoteConfigArg(given.password)],
       [clusterEnabled, yes],
       [sentinel, monitor, 'MyMaster', given.host, given.port, 2],
     ];

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import {
-  afterChanges,
+  addChangesToFailure,
   Cancelled,
   type Failure,
-  failureSentence,
+  formatFailure,
   NOTHING_CHANGED,
   nothingChanged,
 } from '../../../../src/core/model/failure';
@@ -31,15 +31,15 @@ test.each<[string, Text, Text | undefined, string]>([
   ],
   ['absent', LOSS, text('Stop {0}.', 'b'), 'b would lose its keys. Stop b.\nAlready restarted: a.'],
 ])('a later refusal says what was done, if the claim that nothing was is %s', (_, what, next, sentence) => {
-  const error = afterChanges(new LossRefused(what, { ...(next && { next }) }), DONE);
+  const error = addChangesToFailure(new LossRefused(what, { ...(next && { next }) }), DONE);
   expect(error).toBeInstanceOf(LossRefused);
-  expect(failureSentence(error as Failure)).toBe(sentence);
+  expect(formatFailure(error as Failure)).toBe(sentence);
 });
 
 test('a first refusal and a cancellation stay as they are', () => {
-  const first = afterChanges(new LossRefused(LOSS, { next: NOTHING_CHANGED }), []);
-  expect(failureSentence(first as Failure)).toBe('b would lose its keys. Nothing was changed.');
-  expect(afterChanges(new Cancelled(), DONE)).toEqual(new Cancelled());
+  const first = addChangesToFailure(new LossRefused(LOSS, { next: NOTHING_CHANGED }), []);
+  expect(formatFailure(first as Failure)).toBe('b would lose its keys. Nothing was changed.');
+  expect(addChangesToFailure(new Cancelled(), DONE)).toEqual(new Cancelled());
 });
 
 test('steps that can follow others make the claim only in a sentence that can be taken back', () => {

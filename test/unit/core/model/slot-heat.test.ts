@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import {
-  countsPerSlot,
-  hottest,
-  isSlotHeat,
-  perSecond,
+  hottestSlots,
+  isSlotStats,
   readSlotStats,
-  UNTOLD,
+  slotRatesPerSecond,
+  supportsSlotStats,
+  UNKNOWN_SLOT_VALUE,
 } from '../../../../src/core/model/slots/slot-stats';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { parsePageCall } from '../../../../src/protocol-calls';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -45,23 +45,28 @@ describe('CLUSTER SLOT-STATS', () => {
 });
 
 test('what happened per second: not of slots that moved or were not told of', () => {
-  expect(perSecond([100, 50, UNTOLD, 7], [400, 20, 9, 7], 3000)).toEqual([100, UNTOLD, UNTOLD, 0]);
-  expect(perSecond([1], [2], 0)).toEqual([UNTOLD]);
+  expect(slotRatesPerSecond([100, 50, UNKNOWN_SLOT_VALUE, 7], [400, 20, 9, 7], 3000)).toEqual([
+    100,
+    UNKNOWN_SLOT_VALUE,
+    UNKNOWN_SLOT_VALUE,
+    0,
+  ]);
+  expect(slotRatesPerSecond([1], [2], 0)).toEqual([UNKNOWN_SLOT_VALUE]);
 });
 
 test('the hottest slots, highest first; cold ones are none', () => {
-  const numbers = [0, 5, UNTOLD, 9, 1, 9, 0];
-  expect(hottest(numbers, 3)).toEqual([
+  const numbers = [0, 5, UNKNOWN_SLOT_VALUE, 9, 1, 9, 0];
+  expect(hottestSlots(numbers, 3)).toEqual([
     { slot: 3, value: 9 },
     { slot: 5, value: 9 },
     { slot: 1, value: 5 },
   ]);
-  expect(hottest([0, UNTOLD], 3)).toEqual([]);
+  expect(hottestSlots([0, UNKNOWN_SLOT_VALUE], 3)).toEqual([]);
 });
 
 describe('which servers count per slot', () => {
   const clusterOf = (product: 'redis' | 'valkey', version: string): TopologySnapshot => {
-    const answer = master() as Extract<Answer, { kind: 'data' }>;
+    const answer = master() as Extract<NodeAnswer, { kind: 'data' }>;
     const server = { ...answer.server, product, version };
     return topology('cluster', [observed(0, { ...answer, server })]);
   };
@@ -73,17 +78,17 @@ describe('which servers count per slot', () => {
     ['valkey', '8.0.1', true],
     ['valkey', '9.1.2', true],
   ] as const)('%s %s: %s', (product, version, counts) => {
-    expect(countsPerSlot(clusterOf(product, version))).toBe(counts);
+    expect(supportsSlotStats(clusterOf(product, version))).toBe(counts);
   });
   test('none without slots', () => {
-    expect(countsPerSlot({ ...clusterOf('valkey', '9.1.2'), shape: 'replication' })).toBe(false);
+    expect(supportsSlotStats({ ...clusterOf('valkey', '9.1.2'), shape: 'replication' })).toBe(false);
   });
 });
 
 test('a message is checked before it is believed', () => {
   const numbers = new Array(16384).fill(0);
   const silent = [{ node: 'a', why: 'b' }];
-  expect(isSlotHeat({ at: 1, metrics: { keys: numbers }, silent })).toBe(true);
+  expect(isSlotStats({ at: 1, metrics: { keys: numbers }, silent })).toBe(true);
   for (const broken of [
     undefined,
     {},
@@ -92,7 +97,7 @@ test('a message is checked before it is believed', () => {
     { at: 1, metrics: {}, silent: [null] },
     { at: 1, metrics: { keys: [...numbers.slice(1), 'x'] }, silent },
   ]) {
-    expect(isSlotHeat(broken)).toBe(false);
+    expect(isSlotStats(broken)).toBe(false);
   }
 });
 

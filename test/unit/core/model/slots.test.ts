@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { rangesWhere } from '../../../../src/core/model/slot-ranges';
-import { keyInSlots, keySlot } from '../../../../src/core/model/slots/key-slot';
+import { slotRangesWhere } from '../../../../src/core/model/slot-ranges';
+import { findKeyInSlots, keySlot } from '../../../../src/core/model/slots/key-slot';
 import { allotSlots } from '../../../../src/topologies/create/cluster-config';
 
 describe('allotSlots', () => {
@@ -42,7 +42,7 @@ describe('keySlot', () => {
   ])('%s → %d', (key, slot) => expect(keySlot(key)).toBe(slot));
   test('keyInSlots finds a key in any range', () => {
     for (const range of allotSlots(16)) {
-      const slot = keySlot(keyInSlots('probe:', range));
+      const slot = keySlot(findKeyInSlots('probe:', range));
       expect(slot >= range[0] && slot <= range[1]).toBe(true);
     }
   });
@@ -52,7 +52,7 @@ test('rangesWhere gives just the slots for which the test holds', async () => {
   await fc.assert(
     fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 16383 }), { maxLength: 50 }), (slots) => {
       const wanted = new Set(slots);
-      const found = rangesWhere((s) => wanted.has(s)).flatMap(([a, b]) =>
+      const found = slotRangesWhere((s) => wanted.has(s)).flatMap(([a, b]) =>
         Array.from({ length: b - a + 1 }, (_, i) => a + i),
       );
       expect(found).toEqual([...wanted].sort((a, b) => a - b));

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import {
   extraConfigProblem,
-  freeName,
-  nameProblem,
+  findFreeName,
   specProblems,
+  topologyNameProblem,
 } from '../../../../src/core/model/validate-spec';
 
 const problems = (spec: Spec, taken: string[] = []) =>
@@ -45,16 +45,16 @@ test('clients on the host cannot be redirected to several machines', () => {
 
 describe('names', () => {
   test.each(['a', 'orders', 'orders-2', '7up', 'a'.repeat(40)])('%s is fine', (name) =>
-    expect(nameProblem(name, [])).toBeUndefined(),
+    expect(topologyNameProblem(name, [])).toBeUndefined(),
   );
   test.each(['', 'Orders', 'a_b', '-a', 'a-', 'a b', 'a.b', 'ключ', 'a'.repeat(41), "x'; DROP", 'a\nb'])(
     '%j is refused',
-    (name) => expect(nameProblem(name, [])).toBeDefined(),
+    (name) => expect(topologyNameProblem(name, [])).toBeDefined(),
   );
   test('a taken one is refused, and an alternative is free', () => {
-    expect(nameProblem('orders', ['orders'])).toBeDefined();
-    expect(freeName('orders', ['orders', 'orders-2'])).toBe('orders-3');
-    expect(freeName('orders', [])).toBe('orders');
+    expect(topologyNameProblem('orders', ['orders'])).toBeDefined();
+    expect(findFreeName('orders', ['orders', 'orders-2'])).toBe('orders-3');
+    expect(findFreeName('orders', [])).toBe('orders');
   });
 });
 

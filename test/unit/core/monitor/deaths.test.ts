@@ -16,50 +16,50 @@ const states = (rows: readonly ContainerRow[]) => rows.map(({ facts }) => `${fac
 
 test('who is told to be dead is shown so while the list is behind, and no longer', () => {
   const exits = new ContainerExits();
-  expect(exits.pending).toBe(false);
-  exits.hear(event('die'), 0);
+  expect(exits.hasPending).toBe(false);
+  exits.onEngineEvent(event('die'), 0);
   const behind = [row('a', 'running'), row('b', 'running')];
-  expect(states(exits.correct(behind, 100))).toEqual(['exited: Exited (137)', 'running: listed as running']);
-  expect(exits.pending).toBe(true);
-  expect(states(exits.correct([row('a', 'exited'), row('b', 'running')], 300))).toEqual([
+  expect(states(exits.applyTo(behind, 100))).toEqual(['exited: Exited (137)', 'running: listed as running']);
+  expect(exits.hasPending).toBe(true);
+  expect(states(exits.applyTo([row('a', 'exited'), row('b', 'running')], 300))).toEqual([
     'exited: listed as exited',
     'running: listed as running',
   ]);
-  expect(exits.pending).toBe(false);
+  expect(exits.hasPending).toBe(false);
 });
 
 test('who was paused when it died is dead too', () => {
   const exits = new ContainerExits();
-  exits.hear(event('die'), 0);
-  expect(states(exits.correct([row('a', 'paused')], 100))).toEqual(['exited: Exited (137)']);
+  exits.onEngineEvent(event('die'), 0);
+  expect(states(exits.applyTo([row('a', 'paused')], 100))).toEqual(['exited: Exited (137)']);
 });
 
 test.each(['start', 'destroy'])('after “%s” the list is right', (action) => {
   const exits = new ContainerExits();
-  exits.hear(event('die'), 0);
-  exits.hear(event(action), 10);
-  expect(exits.pending).toBe(false);
-  expect(states(exits.correct([row('a', 'running')], 100))).toEqual(['running: listed as running']);
+  exits.onEngineEvent(event('die'), 0);
+  exits.onEngineEvent(event(action), 10);
+  expect(exits.hasPending).toBe(false);
+  expect(states(exits.applyTo([row('a', 'running')], 100))).toEqual(['running: listed as running']);
 });
 
 test('a list that goes on saying that it runs is believed in the end: a start may have gone unheard', () => {
   const exits = new ContainerExits();
-  exits.hear(event('die'), 0);
-  expect(states(exits.correct([row('a', 'running')], 9000))).toEqual(['exited: Exited (137)']);
-  expect(states(exits.correct([row('a', 'running')], 11_000))).toEqual(['running: listed as running']);
-  expect(exits.pending).toBe(false);
+  exits.onEngineEvent(event('die'), 0);
+  expect(states(exits.applyTo([row('a', 'running')], 9000))).toEqual(['exited: Exited (137)']);
+  expect(states(exits.applyTo([row('a', 'running')], 11_000))).toEqual(['running: listed as running']);
+  expect(exits.hasPending).toBe(false);
 });
 
 test('who restarts by itself is listed as that', () => {
   const exits = new ContainerExits();
-  exits.hear(event('die'), 0);
-  expect(states(exits.correct([row('a', 'restarting')], 100))).toEqual(['restarting: listed as restarting']);
-  expect(exits.pending).toBe(false);
+  exits.onEngineEvent(event('die'), 0);
+  expect(states(exits.applyTo([row('a', 'restarting')], 100))).toEqual(['restarting: listed as restarting']);
+  expect(exits.hasPending).toBe(false);
 });
 
 test('a list that was asked for before the death says nothing of it', () => {
   const exits = new ContainerExits();
-  exits.hear(event('die'), 100);
-  exits.correct([row('a', 'created')], 50);
-  expect(states(exits.correct([row('a', 'running')], 150))).toEqual(['exited: Exited (137)']);
+  exits.onEngineEvent(event('die'), 100);
+  exits.applyTo([row('a', 'created')], 50);
+  expect(states(exits.applyTo([row('a', 'running')], 150))).toEqual(['exited: Exited (137)']);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { following, roundMs } from '../../../../src/core/monitor/polling';
+import { mergeWithPreviousAnswer, pollIntervalMs } from '../../../../src/core/monitor/polling';
 import { cluster } from '../../../page/snapshots/cluster';
 
 const data = () => {
@@ -12,7 +12,7 @@ test('a view of the cluster stays the same object while it says the same', () =>
   const before = data();
   const again = { ...data(), at: before.at + 1000 };
   expect(again.cluster).not.toBe(before.cluster);
-  const answer = following(again, before);
+  const answer = mergeWithPreviousAnswer(again, before);
   expect(answer).toMatchObject({ kind: 'data', at: before.at + 1000 });
   expect(answer.kind === 'data' && answer.cluster).toBe(before.cluster);
 });
@@ -21,18 +21,18 @@ test('a view that differs is the new one', () => {
   const before = data();
   const after = data();
   const moved = { ...after, cluster: after.cluster && { ...after.cluster, currentEpoch: 9 } };
-  expect(following(moved, before)).toBe(moved);
+  expect(mergeWithPreviousAnswer(moved, before)).toBe(moved);
 });
 
 test('a node that still does not answer has not done so since it began', () => {
   const silent = (since: number) => ({ kind: 'unreachable', since, cause: 'x', reason: 'timeout' }) as const;
-  expect(following(silent(9), silent(3))).toEqual(silent(3));
-  expect(following(silent(9), data())).toEqual(silent(9));
+  expect(mergeWithPreviousAnswer(silent(9), silent(3))).toEqual(silent(3));
+  expect(mergeWithPreviousAnswer(silent(9), data())).toEqual(silent(9));
 });
 
 test('rounds take longer above 50 nodes, up to the two seconds of a point in the charts', () => {
-  expect([0, 6, 50, 75, 100, 1000].map((nodes) => Math.round(roundMs(1000, nodes)))).toEqual([
+  expect([0, 6, 50, 75, 100, 1000].map((nodes) => Math.round(pollIntervalMs(1000, nodes)))).toEqual([
     1000, 1000, 1000, 1500, 2000, 2000,
   ]);
-  expect(roundMs(250, 6)).toBe(250);
+  expect(pollIntervalMs(250, 6)).toBe(250);
 });

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import { text } from '../../../../src/core/model/text';
-import { Listing } from '../../../../src/core/monitor/listing/listing';
+import { TopologyLister } from '../../../../src/core/monitor/listing/listing';
 import { Store } from '../../../../src/core/monitor/store';
 
 beforeEach(() => {
@@ -12,13 +12,13 @@ beforeEach(() => {
 /** The ms from events until the listing that they cause, while this window creates the topology "new" and removes "old". */
 function delayAfter(events: { action: string; topology?: string }[], isLookedAt: boolean): number {
   const store = new Store();
-  store.activities.begin('old', text('Removing {0}', 'old'), { removesAll: true });
-  const listing = new Listing({ store, log: silentLog, viewers: { areAny: isLookedAt } } as never);
+  store.runningOperations.begin('old', text('Removing {0}', 'old'), { removesAll: true });
+  const listing = new TopologyLister({ store, log: silentLog, viewers: { areAny: isLookedAt } } as never);
   const listed = vi.spyOn(listing, 'containers').mockResolvedValue();
   const start = Date.now();
-  listing.marks.making.add('new');
+  listing.marks.creating.add('new');
   for (const event of events)
-    listing.hear({ containerId: 'c1', containerName: 'node-1', at: start, ...event });
+    listing.onEngineEvent({ containerId: 'c1', containerName: 'node-1', at: start, ...event });
   vi.runAllTimers();
   expect(listed).toHaveBeenCalledOnce();
   return Date.now() - start;

@@ -1,13 +1,18 @@
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { directRoutes, type Target } from '../../../../src/core/redis/dial';
+import { directRoutes, type ServerTarget } from '../../../../src/core/redis/dial';
 import { RouteProofs } from '../../../../src/core/redis/route-proofs';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 const published = { host: '127.0.0.1', port: 7000 };
-const at = (host: string): Target => ({ key: 'k', name: 'n', published, address: { host, port: 6379 } });
+const at = (host: string): ServerTarget => ({
+  key: 'k',
+  name: 'n',
+  published,
+  address: { host, port: 6379 },
+});
 const stream = () => new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
 
 test('a container’s address is dialled only from within its network', { tags: ['linux'] }, () => {
@@ -19,9 +24,9 @@ test('a route is proven for as long as a connection over it stands, and a moment
   const proofs = new RouteProofs();
   const isProven = () => directRoutes({ ...at('203.0.113.9'), proofs })[0]?.isProven;
   expect(isProven()).toBe(false);
-  proofs.prove('k 127.0.0.1:7000');
+  proofs.markProven('k 127.0.0.1:7000');
   const connection = stream();
-  proofs.follow('k 127.0.0.1:7000', connection);
+  proofs.trackConnection('k 127.0.0.1:7000', connection);
   vi.advanceTimersByTime(60_000);
   expect(isProven()).toBe(true);
   connection.destroy();
@@ -34,13 +39,13 @@ test('a route is proven for as long as a connection over it stands, and a moment
 
 test('what led elsewhere is left alone for a moment; who connects meanwhile waits for one search', async () => {
   const proofs = new RouteProofs();
-  proofs.refute('r');
+  proofs.markFailed('r');
   expect(proofs.isDue('r')).toBe(false);
   vi.advanceTimersByTime(1000);
   expect(proofs.isDue('r')).toBe(true);
-  const search = proofs.search('s', () => Promise.reject(new Error('none')));
-  const waiting = proofs.underWay('s');
+  const search = proofs.runSearch('s', () => Promise.reject(new Error('none')));
+  const waiting = proofs.pendingSearch('s');
   await expect(search).rejects.toThrow('none');
   await expect(waiting).resolves.toBeUndefined();
-  expect(proofs.underWay('s')).toBeUndefined();
+  expect(proofs.pendingSearch('s')).toBeUndefined();
 });

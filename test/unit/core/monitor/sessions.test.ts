@@ -17,25 +17,25 @@ function sessionsWith(...asked: string[]): EngineSessions {
 test('the current engine comes first and stays; the others are those that are asked for, in their order', () => {
   const sessions = sessionsWith('a', 'b', 'a');
   const [current, a, b] = sessions.all;
-  expect(sessions.all.map((s) => s.asked)).toEqual([undefined, 'a', 'b']);
-  sessions.fit(['c', 'b']);
-  expect(sessions.all.map((s) => s.asked)).toEqual([undefined, 'c', 'b']);
+  expect(sessions.all.map((s) => s.requestedEngine)).toEqual([undefined, 'a', 'b']);
+  sessions.setAdditionalEngines(['c', 'b']);
+  expect(sessions.all.map((s) => s.requestedEngine)).toEqual([undefined, 'c', 'b']);
   expect([sessions.all[0], sessions.all[2]]).toEqual([current, b]);
   expect(sessions.all).not.toContain(a);
-  sessions.fit([]);
-  expect(sessions.several).toBe(false);
+  sessions.setAdditionalEngines([]);
+  expect(sessions.hasSeveral).toBe(false);
 });
 
 test('what is done for each engine is done for those that come later, and ends with those that go', () => {
   const sessions = sessionsWith('a');
   const told: string[] = [];
-  const all = sessions.each(({ asked = 'current' }) => {
-    told.push(`+${asked}`);
-    return { dispose: () => told.push(`-${asked}`) };
+  const all = sessions.attachToEngines(({ requestedEngine = 'current' }) => {
+    told.push(`+${requestedEngine}`);
+    return { dispose: () => told.push(`-${requestedEngine}`) };
   });
-  sessions.fit(['b']);
+  sessions.setAdditionalEngines(['b']);
   all.dispose();
-  sessions.fit(['c']);
+  sessions.setAdditionalEngines(['c']);
   expect(told).toEqual(['+current', '+a', '-a', '+b', '-current', '-b']);
 });
 
@@ -44,9 +44,9 @@ test('changes of all stores are told, and that an engine came or went', () => {
   const told: (string | undefined)[] = [];
   const end = sessions.subscribe((change) => told.push(change?.kind));
   put(sessions.all[1], on('t1', 'c1'));
-  sessions.fit(['a', 'b']);
+  sessions.setAdditionalEngines(['a', 'b']);
   put(sessions.all[2], on('t2', 'c2'));
-  sessions.fit([]);
+  sessions.setAdditionalEngines([]);
   expect(told).toEqual(['list', undefined, 'list', undefined, undefined]);
   end();
   put(sessions.main, on('t3', 'c3'));
@@ -59,9 +59,9 @@ test('it is known on which engine a row is: an engine’s, a topology’s, a nod
   put(current, on('t1', 'c1'));
   put(a, on('t2', 'c2'));
   for (const id of ['t2', 't2/n0', 't2#sentinels', a?.id, `${a?.id}#saved/x`])
-    expect(sessions.of(id)).toBe(a);
-  for (const id of ['t1', 't1/n0', current?.id]) expect(sessions.of(id)).toBe(current);
-  for (const id of ['t3', '', undefined, 7]) expect(sessions.of(id)).toBeUndefined();
+    expect(sessions.sessionOf(id)).toBe(a);
+  for (const id of ['t1', 't1/n0', current?.id]) expect(sessions.sessionOf(id)).toBe(current);
+  for (const id of ['t3', '', undefined, 7]) expect(sessions.sessionOf(id)).toBeUndefined();
 });
 
 test('an engine that is reached by two ways shows its topologies once', () => {
@@ -71,7 +71,7 @@ test('an engine that is reached by two ways shows its topologies once', () => {
   // A found topology has another id on each way; the container is the same.
   put(a, on('t1', 'c1'), on('found-x', 'c9'));
   put(b, on('found-y', 'c9'), on('t4', 'c4'));
-  const shown = sessions.topologies.map((one) => `${one.session.asked} ${one.topology.id}`);
+  const shown = sessions.topologies.map((one) => `${one.session.requestedEngine} ${one.topology.id}`);
   expect(shown).toEqual(['undefined t1', 'a found-x', 'b t4']);
 });
 

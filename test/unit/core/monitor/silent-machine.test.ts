@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
 import type { EngineMonitor } from '../../../../src/core/monitor/engine-monitor';
-import { Connections, type NodeConnection } from '../../../../src/core/redis/connection';
+import { ConnectionPool, type NodeConnection } from '../../../../src/core/redis/connection';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { LookupStalls } from '../../../../src/core/redis/stalls';
 import { createMonitor } from '../../../../src/features';
@@ -19,12 +19,12 @@ const mute = new Set<string>();
 beforeEach(async () => {
   mute.clear();
   // The servers cannot be had here, and their containers have the names of their machines.
-  vi.spyOn(Connections.prototype, 'to').mockImplementation((key) => {
+  vi.spyOn(ConnectionPool.prototype, 'to').mockImplementation((key) => {
     const batch = async () => {
       if (mute.has(key.split(':')[0] ?? '')) throw new NoReply('no reply within 1500 ms');
       return [INFO];
     };
-    return { batch, stalls: new LookupStalls({ key: '', name: '' }) } as unknown as NodeConnection;
+    return { batch, lookupStalls: new LookupStalls({ key: '', name: '' }) } as unknown as NodeConnection;
   });
   swarm = new FakeSwarm('one', 'two');
   await swarm.start('one');
@@ -32,7 +32,7 @@ beforeEach(async () => {
   const endpoint = async () => swarm.endpoint('one', 'two');
   monitor = createMonitor({ endpoint, log: silentLog, intervalMs: () => 50 });
   await monitor.connect();
-  monitor.attention('test', 'all');
+  monitor.setViewing('test', 'all');
   await expect.poll(() => seen()).toEqual(['one: data', 'two: data']);
 });
 

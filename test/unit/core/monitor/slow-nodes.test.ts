@@ -1,55 +1,61 @@
 import { expect, test } from 'vitest';
 import { isSlow } from '../../../../src/core/model/answers/slow-nodes';
-import { asShown, shownOutage, shownState } from '../../../../src/core/model/health/shown-state';
+import {
+  displayOutage,
+  displayStateOf,
+  toDisplaySnapshot,
+} from '../../../../src/core/model/health/shown-state';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { following } from '../../../../src/core/monitor/polling';
+import { mergeWithPreviousAnswer } from '../../../../src/core/monitor/polling';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
-const unanswered = (since: number): Answer => ({
+const unanswered = (since: number): NodeAnswer => ({
   kind: 'unreachable',
   since,
   reason: 'timeout',
   cause: 'no reply',
   unanswered: { forMs: 1500 },
 });
-const refused: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'refused' };
+const refused: NodeAnswer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'refused' };
 
 /** A master that has answered, and then left our queries unanswered for so long. */
-const silentFor = (ms: number): Answer =>
-  following(unanswered(ms - 1500), following(unanswered(0), master(0, [[1, 0]])));
+const silentFor = (ms: number): NodeAnswer =>
+  mergeWithPreviousAnswer(unanswered(ms - 1500), mergeWithPreviousAnswer(unanswered(0), master(0, [[1, 0]])));
 
-const pair = (answer: Answer, link: 'up' | 'down' = 'up'): TopologySnapshot =>
+const pair = (answer: NodeAnswer, link: 'up' | 'down' = 'up'): TopologySnapshot =>
   topology('replication', [observed(0, answer), observed(1, replica(0, link))]);
 
 function shown(snapshot: TopologySnapshot): string {
-  const { level, sentence } = shownState(asShown(snapshot), []).health;
+  const { level, sentence } = displayStateOf(toDisplaySnapshot(snapshot), []).health;
   return `${level}: ${render(sentence)}`;
 }
 
 test('an unanswered master is slow for five seconds, which is neither an outage nor healthy', () => {
   const slow = pair(silentFor(4900));
   expect(shown(slow)).toBe('pending: n0: slow to reply');
-  expect(shownOutage(asShown(slow))).toBeUndefined();
+  expect(displayOutage(toDisplaySnapshot(slow))).toBeUndefined();
   expect(topologyHealth(slow).level).toBe('error');
   expect(shown(pair(silentFor(5000)))).toMatch(/^error: No master is responding/);
 });
 
 test('so is one that has not answered yet', () => {
-  expect(shown(pair(following(unanswered(0), { kind: 'pending' })))).toBe('pending: n0: slow to reply');
+  expect(shown(pair(mergeWithPreviousAnswer(unanswered(0), { kind: 'pending' })))).toBe(
+    'pending: n0: slow to reply',
+  );
 });
 
 test('a refusal, or a replica that has lost it, makes it down at once', () => {
-  expect(shown(pair(following(refused, silentFor(2000))))).toMatch(/^error/);
-  expect(shown(pair(following(unanswered(100), refused)))).toMatch(/^error/);
+  expect(shown(pair(mergeWithPreviousAnswer(refused, silentFor(2000))))).toMatch(/^error/);
+  expect(shown(pair(mergeWithPreviousAnswer(unanswered(100), refused)))).toMatch(/^error/);
   expect(shown(pair(silentFor(2000), 'down'))).toMatch(/^error/);
 });
 
 test('an operation of ours extends the time, but not for ever', () => {
   const activities = [{ doing: text('Backing up'), effects: {}, since: 0 }];
-  expect(shown({ ...pair(silentFor(59_000)), activities })).toMatch(/^pending/);
-  expect(shown({ ...pair(silentFor(60_000)), activities })).toMatch(/^error/);
+  expect(shown({ ...pair(silentFor(59_000)), runningOperations: activities })).toMatch(/^pending/);
+  expect(shown({ ...pair(silentFor(60_000)), runningOperations: activities })).toMatch(/^error/);
 });
 
 test('with sentinels, their timeout and their word count', () => {

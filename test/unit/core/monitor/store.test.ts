@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
-import { topologiesOf } from '../../../../src/core/monitor/listing/topologies-from-labels';
+import { topologiesFromLabels } from '../../../../src/core/monitor/listing/topologies-from-labels';
 import { Store, type StoreChange } from '../../../../src/core/monitor/store';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -45,19 +45,20 @@ const row = (change: Partial<ContainerRow['facts']> = {}): ContainerRow => ({
 });
 const known = {
   complete: new Set<string>(),
-  making: new Set<string>(),
+  creating: new Set<string>(),
   joined: new Set<string>(),
   adding: new Set<string>(),
   isAbandoned: () => false,
   engine: 'e',
   unseenMachines: [] as string[],
   now: 1_000_000,
-  remains: [],
+  resourceLabels: [],
 };
 
 test('an answer is kept while the same container runs, and never longer', () => {
   const previous = new Map([['t', topology('replication', [observed(0, master())])]]);
-  const answer = (r: ContainerRow) => topologiesOf([r], { ...known, previous })[0]?.nodes[0]?.answer.kind;
+  const answer = (r: ContainerRow) =>
+    topologiesFromLabels([r], { ...known, previous })[0]?.nodes[0]?.answer.kind;
   expect(answer(row())).toBe('data');
   expect(answer(row({ id: 'another' }))).toBe('pending');
   expect(answer(row({ state: 'exited' }))).toBe('notRunning');
@@ -72,7 +73,8 @@ test('unfinished: being made while somebody is at it, incomplete after that; fin
     return { ...one, labels: one.labels && { ...one.labels, node: id, spec } };
   });
   const state = (change = {}, rows = two) =>
-    topologiesOf(rows, { ...known, previous: new Map(), isAbandoned: () => true, ...change })[0]?.state;
+    topologiesFromLabels(rows, { ...known, previous: new Map(), isAbandoned: () => true, ...change })[0]
+      ?.state;
   expect(state({ isAbandoned: () => false })).toBe('creating');
   expect(state()).toBe('incomplete');
   expect(state({}, two.slice(1))).toBe('partial');
@@ -83,7 +85,8 @@ test('unfinished: being made while somebody is at it, incomplete after that; fin
 test('fewer nodes than were created may be on machines that were down when we connected', () => {
   const complete = new Set(['t']);
   const unseen = (rows: ContainerRow[], unseenMachines = ['b']) =>
-    topologiesOf(rows, { ...known, previous: new Map(), complete, unseenMachines })[0]?.unseenMachines;
+    topologiesFromLabels(rows, { ...known, previous: new Map(), complete, unseenMachines })[0]
+      ?.unseenMachines;
   const named = (node: string, addition?: string) => {
     const one = row({ id: node });
     return { ...one, labels: one.labels && { ...one.labels, node, addition, nodes: addition ? 1 : 3 } };
@@ -100,11 +103,21 @@ test('a network or volume without containers is shown, so that it can be removed
     { topology: 'u', name: 'left' },
     { topology: 't', name: 't' },
   ];
-  const seen = topologiesOf([row()], { ...known, previous: new Map(), remains, isAbandoned: () => true });
+  const seen = topologiesFromLabels([row()], {
+    ...known,
+    previous: new Map(),
+    resourceLabels: remains,
+    isAbandoned: () => true,
+  });
   expect(seen.map((s) => `${s.name} ${s.state} ${s.nodes.length}`)).toEqual([
     't partial 1',
     'left partial 0',
   ]);
-  const making = topologiesOf([], { ...known, previous: new Map(), remains, making: new Set(['u', 't']) });
+  const making = topologiesFromLabels([], {
+    ...known,
+    previous: new Map(),
+    resourceLabels: remains,
+    creating: new Set(['u', 't']),
+  });
   expect(making).toEqual([]);
 });

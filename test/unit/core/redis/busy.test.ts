@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { expect, test } from 'vitest';
-import { NoReply, within } from '../../../../src/core/redis/reply';
+import { NoReply, withReplyTimeout } from '../../../../src/core/redis/reply';
 
 /** A server in a thread of its own, which responds while this one is busy. */
 const SERVER = `
@@ -17,10 +17,10 @@ test('a reply that arrived while this process was busy is in time', async () => 
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.write('PONG');
-  const reply = within(50, once(socket, 'data'));
+  const reply = withReplyTimeout(50, once(socket, 'data'));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
   expect(String(await reply)).toBe('PONG');
-  await expect(within(50, once(socket, 'data'))).rejects.toBeInstanceOf(NoReply);
+  await expect(withReplyTimeout(50, once(socket, 'data'))).rejects.toBeInstanceOf(NoReply);
   socket.destroy();
   await server.terminate();
 });

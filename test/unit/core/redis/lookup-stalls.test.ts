@@ -25,18 +25,18 @@ function stallsAfter(facts: Partial<ReplicaFacts> | undefined, isWaiting: boolea
 }
 
 test('a server that has not answered yet gets more time only if it is waiting for a DNS server', async () => {
-  expect(await stallsAfter(undefined, true).explains(1500)).toBe(true);
-  expect(await stallsAfter(undefined, false).explains(1500)).toBe(false);
+  expect(await stallsAfter(undefined, true).isStalledByLookup(1500)).toBe(true);
+  expect(await stallsAfter(undefined, false).isStalledByLookup(1500)).toBe(false);
 });
 
 test('a replica that has lost a master with a name gets more time, until that was in vain', async () => {
   const stalls = stallsAfter({ masterHost: 'a', link: 'down' }, false);
-  expect(await stalls.explains(300)).toBe(true);
-  stalls.giveUp();
-  expect(await stalls.explains(300)).toBe(false);
+  expect(await stalls.isStalledByLookup(300)).toBe(true);
+  stalls.ruleOut();
+  expect(await stalls.isStalledByLookup(300)).toBe(false);
 });
 
 test('other replicas keep the short limits of a failover', async () => {
-  expect(await stallsAfter({ masterHost: 'a', link: 'up' }, true).explains(300)).toBe(false);
-  expect(await stallsAfter({ link: 'down' }, true).explains(3000)).toBe(false);
+  expect(await stallsAfter({ masterHost: 'a', link: 'up' }, true).isStalledByLookup(300)).toBe(false);
+  expect(await stallsAfter({ link: 'down' }, true).isStalledByLookup(3000)).toBe(false);
 });

@@ -13,12 +13,12 @@ test('a sentinel that is waiting for a DNS server is asked no more until it has 
   const first = new Promise<string>((resolve) => {
     reply = resolve;
   });
-  await expect(stalls.briefly(() => first)).rejects.toThrow('waiting for a DNS server');
+  await expect(stalls.runUnlessStalled(() => first)).rejects.toThrow('waiting for a DNS server');
   const next = vi.fn(async () => 'PONG');
-  await expect(stalls.briefly(next)).rejects.toThrow('waiting for a DNS server');
+  await expect(stalls.runUnlessStalled(next)).rejects.toThrow('waiting for a DNS server');
   expect(next).not.toHaveBeenCalled();
   reply('PONG');
-  await vi.waitFor(async () => expect(await stalls.briefly(next)).toBe('PONG'));
+  await vi.waitFor(async () => expect(await stalls.runUnlessStalled(next)).toBe('PONG'));
 });
 
 test.each([
@@ -26,5 +26,5 @@ test.each([
   ['cannot be examined', () => Promise.reject(new Error('no shell'))],
 ])('a slow sentinel gets its full time if it %s', async (_, isWaitingForDns) => {
   const slowly = () => new Promise((resolve) => setTimeout(resolve, 400, 'PONG'));
-  expect(await inTilt(isWaitingForDns).briefly(slowly)).toBe('PONG');
+  expect(await inTilt(isWaitingForDns).runUnlessStalled(slowly)).toBe('PONG');
 });

@@ -2,25 +2,25 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { within as withinForEngine } from '../../../../src/core/docker/engine';
+import { runWithTimeout as withinForEngine } from '../../../../src/core/docker/engine';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { within } from '../../../../src/core/redis/reply';
-import { leadsTo } from '../../../../src/core/redis/route-proofs';
+import { withReplyTimeout } from '../../../../src/core/redis/reply';
+import { leadsToSameServer } from '../../../../src/core/redis/route-proofs';
 import {
-  SCALE_VARIABLE,
-  setScale,
-  setScaleFromEnvironment,
+  setTimeoutScale,
+  setTimeoutScaleFromEnvironment,
+  TIMEOUT_SCALE_VARIABLE,
   timeLimits,
 } from '../../../../src/core/time-limits';
 
 afterEach(() => {
   vi.unstubAllEnvs();
-  setScaleFromEnvironment();
+  setTimeoutScaleFromEnvironment();
 });
 
 function limitsWith(value: string | undefined): typeof timeLimits {
-  vi.stubEnv(SCALE_VARIABLE, value);
-  setScaleFromEnvironment();
+  vi.stubEnv(TIMEOUT_SCALE_VARIABLE, value);
+  setTimeoutScaleFromEnvironment();
   return { ...timeLimits };
 }
 
@@ -38,8 +38,8 @@ test.each(['0', '0.5', '-2', '11', '2x', '1,5', '0x2', 'NaN'])('the factor %s is
 });
 
 test('a wrong setting is refused, and the defaults apply', () => {
-  setScale(4, 'the setting');
-  expect(() => setScale(null, 'the setting')).toThrow(
+  setTimeoutScale(4, 'the setting');
+  expect(() => setTimeoutScale(null, 'the setting')).toThrow(
     'the setting must be a number from 1 to 10, not “null”',
   );
   expect(timeLimits.poll).toBe(1500);
@@ -56,7 +56,7 @@ async function listen(onConnection: (socket: Socket) => void): Promise<number> {
 }
 
 test('a silent server is given the scaled time', async () => {
-  setScale(1.1, 'the setting');
+  setTimeoutScale(1.1, 'the setting');
   const published = { host: '127.0.0.1', port: await listen(() => {}) };
   const connection = new NodeConnection({ key: 'silent', name: 'silent', published });
   await expect(connection.run(['PING'])).rejects.toThrow('no reply within 3300 ms');
@@ -89,12 +89,12 @@ test('a route is not taken for that of another server because we were not runnin
   const socket = await starved(timeLimits.quickReply + 100, (sent) => {
     clients = `id=1 qbuf=${sent.length - 'PING\r\n'.length} obl=0 cmd=ping`;
   });
-  expect(await leadsTo(socket, async () => clients)).toBe(true);
+  expect(await leadsToSameServer(socket, async () => clients)).toBe(true);
 });
 
 test('an exchange of several steps gets its time again after we stood still', async () => {
   const steps = sleep(1).then(() => sleep(50, 'reply'));
-  const reply = within(200, steps);
+  const reply = withReplyTimeout(200, steps);
   standStill(1300);
   expect(await reply).toBe('reply');
 });

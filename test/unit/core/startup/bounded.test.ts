@@ -5,12 +5,12 @@ import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
 import { guessFromCommand, guessFromScript } from '../../../../src/core/startup/guess';
 import { readStart } from '../../../../src/core/startup/read-start';
-import { Budget, LIMITS } from '../../../../src/core/startup/unknown';
+import { SCRIPT_LIMITS, StepBudget } from '../../../../src/core/startup/unknown';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';
 
 function read(command: readonly string[], files: Record<string, string> = {}) {
-  const budget = new Budget();
+  const budget = new StepBudget();
   const start = readStart(containerWith(command, ENVIRONMENT, { ...FILES, ...files }), budget);
   return { start, steps: budget.steps, why: start.kind === 'script' ? render(start.why) : start.kind };
 }
@@ -45,7 +45,7 @@ test('any text is read as a script', async () => {
       const container = containerWith([shell, '-c', script]);
       guessFromCommand(container);
       guessFromScript(script, container);
-      expect(read([shell, '-c', script]).steps).toBeLessThan(2 * LIMITS.steps);
+      expect(read([shell, '-c', script]).steps).toBeLessThan(2 * SCRIPT_LIMITS.steps);
     }),
     { numRuns },
   );
@@ -93,7 +93,7 @@ test.each<[string, string, Record<string, string>?]>([
   ['substitutions in each other', '$('.repeat(20_000)],
   ['defaults in each other', '${A:-'.repeat(10_000)],
   ['blocks in each other', '{ '.repeat(20_000)],
-  ['a long script', ':\n'.repeat(LIMITS.script)],
+  ['a long script', ':\n'.repeat(SCRIPT_LIMITS.script)],
   [
     'files that include each other',
     'exec redis-server c.conf',
@@ -103,7 +103,7 @@ test.each<[string, string, Record<string, string>?]>([
 ])('%s is refused', (_, script, files) => {
   const { why, steps } = read(['sh', '-c', `${script}\nredis-server`], files);
   expect(why).toBe('its scripts or files are too large, or nested too deeply');
-  expect(steps).toBeLessThan(4 * LIMITS.steps);
+  expect(steps).toBeLessThan(4 * SCRIPT_LIMITS.steps);
 });
 
 test('a configuration as large as the sample costs a step for each comment, and its lines are split once', () => {

@@ -1,17 +1,17 @@
 // A container whose working folder holds some files, and nothing else.
-import type { Container, FileState } from '../../../../src/core/startup/container';
-import { fileContent } from '../../../../src/core/startup/content';
+import type { ContainerDefinition, FileState } from '../../../../src/core/startup/container';
+import { cachedFileContent } from '../../../../src/core/startup/content';
 import { plainWord, untraced } from '../../../../src/core/startup/traced';
 
 export function containerWith(
   command: readonly string[],
   environment: Readonly<Record<string, string>> = {},
   files: Readonly<Record<string, string>> = {},
-): Container {
+): ContainerDefinition {
   const texts = new Map(Object.entries(files).map(([name, text]) => [`/work/${name}`, text]));
   const file = (path: string): FileState => {
     const text = texts.get(path);
-    if (text !== undefined) return { kind: 'text', content: fileContent(path, text) };
+    if (text !== undefined) return { kind: 'text', content: cachedFileContent(path, text) };
     return { kind: path === '/work' ? 'folder' : path.startsWith('/work/') ? 'absent' : 'unseen' };
   };
   return {

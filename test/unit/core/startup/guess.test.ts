@@ -2,7 +2,7 @@
 // What discovery tries in order to connect, where it cannot follow a start.
 import { describe, expect, test } from 'vitest';
 import { guessFromCommand, guessFromScript } from '../../../../src/core/startup/guess';
-import { fileOfCommand, isSentinelCommand, optionLines } from '../../../../src/core/startup/server-command';
+import { configFileArgOf, isSentinelCommand, optionLines } from '../../../../src/core/startup/server-command';
 import { containerWith } from './container';
 
 function guessed(command: readonly string[]) {
@@ -10,8 +10,8 @@ function guessed(command: readonly string[]) {
   return (
     guess && {
       sentinel: isSentinelCommand(guess.command),
-      several: guess.several,
-      configFile: fileOfCommand(guess.command)?.value,
+      several: guess.mayStartSeveral,
+      configFile: configFileArgOf(guess.command)?.value,
       options: optionLines(guess.command),
     }
   );
@@ -72,6 +72,6 @@ test('a script has a guess for each command that starts a server', () => {
     '  *) if x; then redis-sentinel "b.conf"; fi ;;',
     'esac',
   ].join('\n');
-  const files = guessFromScript(script, containerWith([])).map((command) => fileOfCommand(command)?.value);
+  const files = guessFromScript(script, containerWith([])).map((command) => configFileArgOf(command)?.value);
   expect(files).toEqual(['a.conf', 'b.conf']);
 });

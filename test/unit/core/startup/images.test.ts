@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { settingOf } from '../../../../src/compose/read/service-start';
+import { effectiveSetting } from '../../../../src/compose/read/service-start';
 import { imageNamed, isExportedScript } from '../../../../src/core/startup/images';
 import { bitnami, linesOf, REDIS, serverOf, startOf, VALKEY } from './service';
 
@@ -9,7 +9,10 @@ test('the entry point of Valkey’s image appends its variable to the arguments'
     { command: '--port 7000', environment: { VALKEY_EXTRA_FLAGS: '--requirepass x' } },
     VALKEY,
   );
-  expect([linesOf(start), start.extraFlags]).toEqual([['port 7000', 'requirepass x'], 'VALKEY_EXTRA_FLAGS']);
+  expect([linesOf(start), start.extraFlagsVariable]).toEqual([
+    ['port 7000', 'requirepass x'],
+    'VALKEY_EXTRA_FLAGS',
+  ]);
 });
 
 test.each([
@@ -63,7 +66,7 @@ test('Redis Stack reads its file, then its own options, then REDIS_ARGS, behind 
     'daemonize no',
     'requirepass "x"',
   ]);
-  expect([start.extraFlags, start.isBehindShell]).toEqual(['REDIS_ARGS', true]);
+  expect([start.extraFlagsVariable, start.isBehindShell]).toEqual(['REDIS_ARGS', true]);
 });
 
 describe('Bitnami', () => {
@@ -107,7 +110,7 @@ describe('Bitnami', () => {
       undefined,
     ],
   ])('%s with %j and %j has %s %j', (app, environment, volumes, name, value) => {
-    expect(settingOf(serverOf({ environment, volumes }, bitnami(app), FILES), name)?.text).toBe(value);
+    expect(effectiveSetting(serverOf({ environment, volumes }, bitnami(app), FILES), name)?.text).toBe(value);
   });
 
   test.each<[string, object]>([

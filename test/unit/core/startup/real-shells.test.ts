@@ -3,7 +3,7 @@
 // LAB_SCRIPTS=1@4711 only the one with that seed.
 import { expect, onTestFinished, test } from 'vitest';
 import { type KnownServer, readStart } from '../../../../src/core/startup/read-start';
-import type { Traced } from '../../../../src/core/startup/traced';
+import type { TracedText } from '../../../../src/core/startup/traced';
 import { containerWith } from './container';
 import { ENVIRONMENT, FILES, generateScript } from './generate-script';
 import { RealShells, type ShellName, type Started } from './real-shells';
@@ -14,7 +14,7 @@ const [COUNT = 120, FIRST_SEED = 1] = process.env.LAB_SCRIPTS?.split('@').map(Nu
 const ASKS = /redis-cli|getent|grep -q port| -a -n |\$\(\(|%r/;
 
 /** An unknown value stands for anything within one argument or line. */
-const patternOf = (chars: Traced): string =>
+const patternOf = (chars: TracedText): string =>
   chars.map(({ char, isUnknown }) => (isUnknown ? '[^\\n\\0]*' : char.replace(/[^\w\s]/, '\\$&'))).join('');
 
 function differenceOf(read: KnownServer, real: Started): string | undefined {

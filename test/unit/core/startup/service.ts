@@ -3,8 +3,8 @@ import { posix } from 'node:path';
 import type { ImageDefaults } from '../../../../src/compose/read/container-files';
 import { readProject } from '../../../../src/compose/read/project';
 import {
+  type ComposeServerStart,
   readServiceStart,
-  type ServerStart,
   type ServiceStart,
 } from '../../../../src/compose/read/service-start';
 
@@ -46,11 +46,11 @@ export function startOf(definition: object, image = REDIS, files: Record<string,
   return readServiceStart(service, { image, containerId: undefined }, machine);
 }
 
-export function serverOf(...args: Parameters<typeof startOf>): ServerStart {
+export function serverOf(...args: Parameters<typeof startOf>): ComposeServerStart {
   const start = startOf(...args);
   if (start.kind !== 'server') throw new Error(`no server is known: ${JSON.stringify(start)}`);
   return start;
 }
 
-export const linesOf = ({ directives }: ServerStart): string[] =>
+export const linesOf = ({ directives }: ComposeServerStart): string[] =>
   directives.map(({ words }) => words.map(({ value }) => value).join(' '));

@@ -2,15 +2,20 @@ import { deflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { isRecord } from '../../../../src/core/model/util/json';
-import { eventWords, tellsEvent } from '../../../../src/core/stored/event-texts';
-import { packRecords, readRecords, unpackRecords, writeRecords } from '../../../../src/core/stored/records';
+import { isEventText, storedEventText } from '../../../../src/core/stored/event-texts';
+import {
+  packRecords,
+  parseRecords,
+  serializeRecords,
+  unpackRecords,
+} from '../../../../src/core/stored/records';
 import { isTakeDownRecord } from '../../../../src/core/stored/take-down-record';
 
-const read = (...records: object[]) => readRecords(JSON.stringify(records));
+const read = (...records: object[]) => parseRecords(JSON.stringify(records));
 
 test('an event is stored under its id, also within another text, and comes back as it was', () => {
-  const record = { what: text('{0}: {1}', 'sentinel-1', eventWords('chosen', 'a')) };
-  expect(JSON.parse(writeRecords([record]))).toMatchObject([
+  const record = { what: text('{0}: {1}', 'sentinel-1', storedEventText('chosen', 'a')) };
+  expect(JSON.parse(serializeRecords([record]))).toMatchObject([
     { format: 2, what: { args: ['sentinel-1', { id: 'chosen', args: ['a'] }] } },
   ]);
   expect(unpackRecords(packRecords([record]) ?? '', isRecord)).toEqual([record]);
@@ -18,7 +23,7 @@ test('an event is stored under its id, also within another text, and comes back 
 
 test('an event that has been reworded since shows the words of today', () => {
   const what = { id: 'chosen', key: '{0} got picked', args: ['a'] };
-  expect(read({ format: 2, what })).toEqual([{ what: eventWords('chosen', 'a') }]);
+  expect(read({ format: 2, what })).toEqual([{ what: storedEventText('chosen', 'a') }]);
 });
 
 test.each([
@@ -26,13 +31,13 @@ test.each([
   { id: 'unheardOf', key: '{0} did something new', args: ['a'] },
   { id: 'constructor', key: '{0} did something new', args: ['a'] },
 ])('a text without a known id stays as it was stored: %j', (what) => {
-  expect(readRecords(writeRecords([{ what }]))).toEqual([{ what }]);
+  expect(parseRecords(serializeRecords([{ what }]))).toEqual([{ what }]);
   expect(read({ what })).toEqual([{ what }]);
 });
 
 test('events that were stored without an id are still told apart', () => {
-  expect(tellsEvent(text('agreed: {0} is down', 'a'), ['sentinelsAgree'])).toBe(true);
-  expect(tellsEvent(text('{0} follows', 'a'), ['sentinelsAgree'])).toBe(false);
+  expect(isEventText(text('agreed: {0} is down', 'a'), ['sentinelsAgree'])).toBe(true);
+  expect(isEventText(text('{0} follows', 'a'), ['sentinelsAgree'])).toBe(false);
 });
 
 test('a label of a later format is not read, so that it is not replaced either', () => {

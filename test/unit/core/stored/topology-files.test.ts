@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
 import saved from './topology-files-of-1.4.0.json';
 import of180 from './topology-files-of-1.8.0.json';
 
@@ -7,7 +7,7 @@ import of180 from './topology-files-of-1.8.0.json';
 test.each(saved)(
   'a $spec.shape file with auth $spec.auth that 1.4.0 or 1.5.0 saved means the same',
   ({ file, spec }) => {
-    expect(readTopologyFile(file, 'saved.redis-topology.json')).toMatchObject(spec);
+    expect(parseSpecFromFile(file, 'saved.redis-topology.json')).toMatchObject(spec);
   },
 );
 
@@ -15,6 +15,6 @@ test.each(saved)(
 test.each(of180)(
   'a file with auth $spec.auth and quorum $spec.quorum means the same as in 1.8.0',
   ({ file, spec }) => {
-    expect(readTopologyFile(file, 'saved.redis-topology.json')).toMatchObject(spec);
+    expect(parseSpecFromFile(file, 'saved.redis-topology.json')).toMatchObject(spec);
   },
 );

@@ -18,9 +18,9 @@ describe.each([['1.5.0', of150]])('saved by %s', (_, stored) => {
       return saved;
     }
     const saved = await openWindow();
-    expect(saved.namespaces.map(({ id, entry }) => ({ id, ...entry }))).toMatchObject(stored.namespaces);
+    expect(saved.podSurveys.map(({ id, entry }) => ({ id, ...entry }))).toMatchObject(stored.namespaces);
     for (const { id } of stored.namespaces) await saved.remove(id);
-    expect((await openWindow()).namespaces).toEqual([]);
+    expect((await openWindow()).podSurveys).toEqual([]);
   });
 
   test('the programs of drills are offered again', () => {
@@ -30,8 +30,8 @@ describe.each([['1.5.0', of150]])('saved by %s', (_, stored) => {
   test('logins for containers are found, and deleted once those are long gone', async () => {
     const { storage, secrets } = storageOf(stored);
     const logins = new SavedLogins(storage.secrets, () => Date.UTC(2030, 0));
-    for (const { server, login } of stored.logins) expect(await logins.of(server)).toEqual(login);
-    await logins.see(new Set());
+    for (const { server, login } of stored.logins) expect(await logins.get(server)).toEqual(login);
+    await logins.pruneUnseen(new Set());
     expect(secrets.size).toBe(0);
   });
 });

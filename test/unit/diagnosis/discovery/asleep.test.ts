@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ServerRecord } from '../../../../src/diagnosis/discovery/grouping/sighting';
-import { identify } from '../../../../src/diagnosis/discovery/identity';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/identity';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
-const grouped = (servers: readonly ServerRecord[]) =>
+const grouped = (servers: readonly ContainerObservation[]) =>
   groupServers(servers, [])
     .map(({ members, missing }) =>
       [...members.map((s) => s.name), ...missing.map((g) => `?${g.ip}:${g.port}`)].sort().join(' '),
@@ -12,9 +12,12 @@ const grouped = (servers: readonly ServerRecord[]) =>
     .sort();
 
 /** One that has not run since it was first seen; with an address only if it was given one. */
-const asleep = (name: string, change: Partial<ServerRecord> = {}, ip?: string) => {
+const asleep = (name: string, change: Partial<ContainerObservation> = {}, ip?: string) => {
   const stopped = row(name, '', { state: 'exited', networks: ['net'], hostNetwork: false });
-  return server({ ...stopped, facts: { ...stopped.facts, ip } }, undefined, { asleep: true, ...change });
+  return server({ ...stopped, facts: { ...stopped.facts, ip } }, undefined, {
+    notRunSinceDiscovery: true,
+    ...change,
+  });
 };
 const inNet = (name: string, ip: string) =>
   row(name, ip, { networks: ['net'], addresses: [{ network: 'net', ip, gateway: undefined }] });
@@ -35,7 +38,7 @@ it('one that others name is a member, by its name or the address it was given', 
 
 it('a master that has stopped is the one at the address that its replica still names, unless another has it now', () => {
   const stopped = row('m', '', { state: 'exited', networks: ['net'], hostNetwork: false });
-  const gone = server(stopped, undefined, { hadAddresses: ['172.20.0.2'] });
+  const gone = server(stopped, undefined, { formerAddresses: ['172.20.0.2'] });
   const r = server(inNet('r', '172.20.0.3'), replica('172.20.0.2', 6379, { up: false }));
   expect(grouped([gone, r])).toEqual(['m r']);
   const successor = server(inNet('new', '172.20.0.2'), master('y'));
@@ -54,9 +57,9 @@ it('one that runs has a name rather than one that had it', () => {
 });
 
 it('one whose command says whom it follows is a member where that one is there', () => {
-  const follower = asleep('r2', { wouldFollow: { ip: 'm', port: 6379 } });
+  const follower = asleep('r2', { configuredMaster: { ip: 'm', port: 6379 } });
   expect(grouped([m, follower])).toEqual(['m r2']);
-  expect(grouped([asleep('m2'), asleep('r2', { wouldFollow: { ip: 'm2', port: 6379 } })])).toEqual([]);
+  expect(grouped([asleep('m2'), asleep('r2', { configuredMaster: { ip: 'm2', port: 6379 } })])).toEqual([]);
 });
 
 it('a node of a cluster is known by the id in its file, and another with its address is not', () => {
@@ -79,14 +82,14 @@ it('a sentinel’s master that does not run is a member', () => {
 
 it('several in one container find each other at its loopback, and have ids of their own', () => {
   const home = row('c', '172.17.0.2');
-  const at = (port: number, told: ServerRecord['told']) =>
+  const at = (port: number, told: ContainerObservation['liveAnswer']) =>
     server(home, told, { port, id: port === 7000 ? 'c' : `c:${port}`, name: `c:${port}` });
   const [first, second] = [
     at(7000, master('x')),
     at(7001, replica('127.0.0.1', 7000, { replicationId: 'x' })),
   ];
   expect(grouped([first, second, at(7002, master('z'))])).toEqual(['c:7000 c:7001', 'c:7002']);
-  const names = [...identify(groupServers([first, at(7002, master('z'))], []), 'e').values()];
+  const names = [...assignIdsAndNames(groupServers([first, at(7002, master('z'))], []), 'e').values()];
   expect(new Set(names.map((i) => i.id)).size).toBe(2);
   expect(names.map((i) => i.name).sort()).toEqual(['c (c:7000)', 'c (c:7002)']);
 });
@@ -95,7 +98,10 @@ describe('a project that was stopped while it was shown', () => {
   const stopped = (name: string, before: string, ip?: string) => {
     const rawLabels = { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': name };
     const home = row(name, '', { state: 'exited', networks: ['net'], hostNetwork: false, rawLabels });
-    return server(home, undefined, { before, wouldFollow: ip ? { ip, port: 6379 } : undefined });
+    return server(home, undefined, {
+      lastTopologyId: before,
+      configuredMaster: ip ? { ip, port: 6379 } : undefined,
+    });
   };
 
   it.each(['127.0.0.1', 'localhost', 'replica', 'typo'])(
@@ -106,7 +112,7 @@ describe('a project that was stopped while it was shown', () => {
   );
 
   it('stays one while only the replica that follows itself has stopped', () => {
-    const running = server(inNet('master', '172.20.0.2'), master('x'), { before: 'a' });
+    const running = server(inNet('master', '172.20.0.2'), master('x'), { lastTopologyId: 'a' });
     expect(grouped([running, stopped('replica', 'a', '127.0.0.1')])).toEqual(['master replica']);
   });
 

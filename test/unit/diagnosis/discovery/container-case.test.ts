@@ -6,8 +6,8 @@ import { row } from './servers';
 /** Of a command that says nothing. */
 const UNKNOWN_STARTUP: Startup = {
   isServer: false,
-  several: true,
-  sentinel: false,
+  mayStartSeveral: true,
+  isSentinel: false,
   directives: [],
   isStarting: false,
   source: { service: undefined, options: '', file: undefined },
@@ -20,7 +20,7 @@ const UNKNOWN_STARTUP: Startup = {
   links: [],
   monitors: [],
   follows: undefined,
-  mayFollow: undefined,
+  likelyReplicaOf: undefined,
   isScripted: false,
   persistence: undefined,
   clusterFile: undefined,
@@ -34,64 +34,64 @@ const exited = row('c', '172.17.0.2', { state: 'exited' });
 
 it('what runs is due until it has answered, and again when others speak of another port', () => {
   const one = new DiscoveredContainer(running);
-  expect(one.isDue(0)).toBe(true);
-  one.found([6379]);
-  expect(one.isDue(0)).toBe(false);
-  expect(one.hear(6379)).toBe(false);
-  expect(one.hear(6380)).toBe(true);
-  expect(one.isDue(0)).toBe(true);
-  one.spokenOf.clear();
-  expect(one.hear(6380), 'tried once').toBe(false);
+  expect(one.isDueForProbe(0)).toBe(true);
+  one.getOrAddServers([6379]);
+  expect(one.isDueForProbe(0)).toBe(false);
+  expect(one.addReferencedPort(6379)).toBe(false);
+  expect(one.addReferencedPort(6380)).toBe(true);
+  expect(one.isDueForProbe(0)).toBe(true);
+  one.referencedPorts.clear();
+  expect(one.addReferencedPort(6380), 'tried once').toBe(false);
 });
 
 it('its addresses are remembered when it stops', () => {
   const addresses = [{ network: 'net', ip: '172.20.0.2', gateway: undefined }];
   const one = new DiscoveredContainer(row('c', '172.20.0.2', { addresses }));
-  expect(one.hadAddresses).toEqual([]);
-  one.see(row('c', '', { state: 'exited', addresses: [] }));
-  expect(one.hadAddresses).toEqual(['172.20.0.2']);
+  expect(one.formerAddresses).toEqual([]);
+  one.update(row('c', '', { state: 'exited', addresses: [] }));
+  expect(one.formerAddresses).toEqual(['172.20.0.2']);
 });
 
 it('what does not run is read once; what ended without an answer is read then', () => {
   const one = new DiscoveredContainer(exited);
-  expect(one.isDue(0)).toBe(true);
+  expect(one.isDueForProbe(0)).toBe(true);
   one.startup = UNKNOWN_STARTUP;
-  expect(one.isDue(0)).toBe(false);
-  one.see(running);
-  one.notBefore = 60_000;
-  expect(one.isDue(1)).toBe(false);
-  one.see(exited);
-  expect(one.isDue(1)).toBe(true);
+  expect(one.isDueForProbe(0)).toBe(false);
+  one.update(running);
+  one.nextProbeAt = 60_000;
+  expect(one.isDueForProbe(1)).toBe(false);
+  one.update(exited);
+  expect(one.isDueForProbe(1)).toBe(true);
 });
 
 it('what its file told is past when it runs and answers elsewhere', () => {
   const one = new DiscoveredContainer(exited);
-  one.asleep = true;
-  one.found([6379]);
-  one.see(running);
-  expect(one.isDue(0)).toBe(true);
-  one.awake([7000]);
-  one.found([7000, 7001]);
+  one.notRunSinceDiscovery = true;
+  one.getOrAddServers([6379]);
+  one.update(running);
+  expect(one.isDueForProbe(0)).toBe(true);
+  one.markResponding([7000]);
+  one.getOrAddServers([7000, 7001]);
   expect([...one.servers.values()].map(({ name }) => name)).toEqual(['c:7000', 'c:7001']);
 });
 
 it('the server on the expected port has its container’s name for an id, the others their port too', () => {
   const one = new DiscoveredContainer(running);
   one.startup = { ...UNKNOWN_STARTUP, expectedPort: 7000 };
-  expect(one.found([7000])[0]?.name).toBe('c');
-  one.found([7001]);
+  expect(one.getOrAddServers([7000])[0]?.name).toBe('c');
+  one.getOrAddServers([7001]);
   expect([...one.servers.values()].map(({ id }) => id)).toEqual(['c', 'c:7001']);
 });
 
 it('what answered a greeting over TLS is spoken to so until it is started anew', () => {
   const one = new DiscoveredContainer(running);
   one.startup = UNKNOWN_STARTUP;
-  const [server] = one.found([6379]);
+  const [server] = one.getOrAddServers([6379]);
   expect(server?.tls).toBeUndefined();
-  one.answeredTls(6379);
+  one.markTlsPort(6379);
   // Nothing tells what it wants of its clients.
   expect(server?.tls).toBe('mutual');
-  one.see(exited);
-  one.see(running);
+  one.update(exited);
+  one.update(running);
   expect(server?.tls).toBeUndefined();
 });

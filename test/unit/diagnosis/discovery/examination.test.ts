@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { silentLog } from '../../../../src/core/model/log';
-import { Connections, NodeConnection } from '../../../../src/core/redis/connection';
+import { ConnectionPool, NodeConnection } from '../../../../src/core/redis/connection';
 import type { Startup } from '../../../../src/core/startup/read-startup';
 import { DiscoveredContainer } from '../../../../src/diagnosis/discovery/discovered-container';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../../../../src/diagnosis/discovery/discovery-probes';
 import { replyLikeRedis } from './servers';
 
-const startup = { isServer: true, several: false, port: 6379, expectedPort: 6379 } as Startup;
+const startup = { isServer: true, mayStartSeveral: false, port: 6379, expectedPort: 6379 } as Startup;
 
 test('a server that begins to listen while it is looked at is found at once', async () => {
   let met = 0;
@@ -53,7 +53,7 @@ test('each container is examined again at its own time', async () => {
   onTestFinished(() => void vi.useRealTimers());
   const wokenAt = new Set<number>();
   const probes = new DiscoveryProbes({
-    connections: new Connections(),
+    connections: new ConnectionPool(),
     log: silentLog,
     now: Date.now,
     loginOf: async () => undefined,
@@ -62,11 +62,11 @@ test('each container is examined again at its own time', async () => {
   });
   const failedBefore = (attempts: number) => {
     const running = { facts: { name: 'c', state: 'running' }, addresses: [] } as unknown as ContainerRow;
-    return Object.assign(new DiscoveredContainer(running), { attempts });
+    return Object.assign(new DiscoveredContainer(running), { probeAttempts: attempts });
   };
   // Every examination fails on this engine.
-  probes.use({} as Engine);
-  probes.begin([failedBefore(0), failedBefore(5), failedBefore(2)]);
+  probes.setEngine({} as Engine);
+  probes.examineDue([failedBefore(0), failedBefore(5), failedBefore(2)]);
   await vi.advanceTimersByTimeAsync(60_000);
   expect([...wokenAt]).toEqual([0, 500, 2000, 16_000]);
 });

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { type Group, groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ServerRecord } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import { groupServers, type ServerGroup } from '../../../../src/diagnosis/discovery/grouping/group-servers';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
 /** Names of each group's members, and the addresses of its missing. */
-const inShort = (groups: readonly Group[]) =>
+const inShort = (groups: readonly ServerGroup[]) =>
   groups
     .map(({ members, missing }) =>
       [...members.map((s) => s.row.facts.name), ...missing.map((g) => `?${g.ip}:${g.port}`)].sort().join(' '),
     )
     .sort();
-const grouped = (servers: readonly ServerRecord[], hostAddresses: readonly string[] = []) =>
+const grouped = (servers: readonly ContainerObservation[], hostAddresses: readonly string[] = []) =>
   inShort(groupServers(servers, hostAddresses));
 
 describe('replication', () => {
@@ -76,8 +76,8 @@ describe('replication', () => {
   });
 
   it('leaves one that stopped where it was', () => {
-    const stopped = server(row('s', '172.17.0.5', { state: 'exited' }), undefined, { before: 'T' });
-    expect(grouped([{ ...m, before: 'T' }, stopped])).toContain('?172.17.0.3:6379 m s');
+    const stopped = server(row('s', '172.17.0.5', { state: 'exited' }), undefined, { lastTopologyId: 'T' });
+    expect(grouped([{ ...m, lastTopologyId: 'T' }, stopped])).toContain('?172.17.0.3:6379 m s');
   });
 });
 
@@ -98,7 +98,7 @@ describe('sentinels', () => {
     const b = s('b', { masterName: 'two', otherSentinels: [peer('a')] });
     const [group] = groupServers([m, a, b], []);
     expect(group && inShort([group])).toEqual(['a b m']);
-    expect([group?.monitors.get(a), group?.monitors.get(b)]).toEqual([['one'], ['two']]);
+    expect([group?.monitoredNames.get(a), group?.monitoredNames.get(b)]).toEqual([['one'], ['two']]);
   });
 
   it('stand in the topology of every master that they monitor', () => {
@@ -106,7 +106,7 @@ describe('sentinels', () => {
     const a = s('a', { masterName: 'one' }, { masterName: 'two', masterIp: '172.17.0.3' });
     const groups = groupServers([m, n, a], []);
     expect(inShort(groups)).toEqual(['a m', 'a n']);
-    expect(groups.map((g) => g.monitors.get(a))).toEqual([['one'], ['two']]);
+    expect(groups.map((g) => g.monitoredNames.get(a))).toEqual([['one'], ['two']]);
   });
 
   it('do not draw in whoever has the address of one that is gone', () => {
@@ -125,8 +125,8 @@ describe('sentinels', () => {
 
   it('take along a locked server in their own container, but not one in another', () => {
     const a = s('a', { masterName: 'one' });
-    const beside = server(a.row, undefined, { id: 'a:6379', locked: true });
-    const elsewhere = server(row('n', '172.17.0.3'), undefined, { locked: true });
+    const beside = server(a.row, undefined, { id: 'a:6379', isLocked: true });
+    const elsewhere = server(row('n', '172.17.0.3'), undefined, { isLocked: true });
     expect(grouped([m, a, beside, elsewhere])).toEqual(['a a m', 'n']);
   });
 
@@ -135,7 +135,7 @@ describe('sentinels', () => {
   });
 
   it('may watch one of ours: then ours is shown with them, and alone it is not', () => {
-    const ours = { ...m, ours: true };
+    const ours = { ...m, isCreatedByUs: true };
     expect(grouped([ours])).toEqual([]);
     expect(grouped([ours, s('a', { masterName: 'one' })])).toEqual(['a m']);
   });

@@ -1,15 +1,17 @@
 import { expect, it } from 'vitest';
-import { type Group, groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ServerRecord } from '../../../../src/diagnosis/discovery/grouping/sighting';
-import { identify } from '../../../../src/diagnosis/discovery/identity';
+import { groupServers, type ServerGroup } from '../../../../src/diagnosis/discovery/grouping/group-servers';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/identity';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
-const identities = (servers: readonly ServerRecord[]) =>
-  [...identify(groupServers(servers, []), 'e').values()].sort((a, b) => a.name.localeCompare(b.name));
+const identities = (servers: readonly ContainerObservation[]) =>
+  [...assignIdsAndNames(groupServers(servers, []), 'e').values()].sort((a, b) =>
+    a.name.localeCompare(b.name),
+  );
 const pair = (m: string, r: string, place: number, before?: string) => [
-  server(row(m, `172.17.0.${place}`), master(m), { before }),
+  server(row(m, `172.17.0.${place}`), master(m), { lastTopologyId: before }),
   server(row(r, `172.17.0.${place + 1}`), replica(`172.17.0.${place}`, 6379, { replicationId: m }), {
-    before,
+    lastTopologyId: before,
   }),
 ];
 const compose = (name: string, place: number, service: string) =>
@@ -75,7 +77,9 @@ it('keeps the id that the members had, and gives it to one group only', () => {
 it('keeps the id that its sentinel had when a replica returns that was a master for a moment', () => {
   const [first] = pair('a-1', 'a-2', 2, 'T');
   const [, returned] = pair('a-1', 'a-2', 2, 'A');
-  const watching = server(row('s', '172.17.0.9'), sentinel('s', { masterName: 'm' }), { before: 'T' });
+  const watching = server(row('s', '172.17.0.9'), sentinel('s', { masterName: 'm' }), {
+    lastTopologyId: 'T',
+  });
   expect(identities([first, returned, watching].filter((one) => one !== undefined))).toMatchObject([
     { id: 'T' },
   ]);
@@ -84,15 +88,16 @@ it('keeps the id that its sentinel had when a replica returns that was a master 
 it('keeps the ids of two topologies whose sentinels take a replica from each other', () => {
   const shared = server(row('a-shared', '172.17.0.2'), replica('172.17.0.3', 6379, { runId: 'shared' }));
   const entry = { ip: '172.17.0.2', port: 6379, runId: 'shared', flags: ['slave'], linkOk: true, offset: 0 };
-  const group = (name: string, ...more: ServerRecord[]): Group => {
+  const group = (name: string, ...more: ContainerObservation[]): ServerGroup => {
     const view = { masterName: name, masterRunId: `run-${name}`, replicas: [entry] };
     const members = [
       server(row(`${name}-master`, undefined), master(name)),
       server(row(`${name}-sentinel`, undefined), sentinel(name, view)),
       ...more,
     ];
-    return { members, missing: [], monitors: new Map(), addresses: new Map(), duplicates: new Map() };
+    return { members, missing: [], monitoredNames: new Map(), addresses: new Map(), duplicates: new Map() };
   };
-  const idsOf = (...groups: Group[]) => groups.map((one) => identify(groups, 'e').get(one)?.id);
+  const idsOf = (...groups: ServerGroup[]) =>
+    groups.map((one) => assignIdsAndNames(groups, 'e').get(one)?.id);
   expect(idsOf(group('x', shared), group('y'))).toEqual(idsOf(group('x'), group('y', shared)));
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { LiveAnswer, ServerRecord } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import type { ContainerObservation, LiveAnswer } from '../../../../src/diagnosis/discovery/grouping/sighting';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
-const grouped = (...servers: ServerRecord[]): string[] =>
+const grouped = (...servers: ContainerObservation[]): string[] =>
   groupServers(servers, [])
     .map(({ members, missing }) =>
       [...members.map((s) => s.name), ...missing.map((peer) => `?${peer.ip}`)].sort().join(' '),
@@ -19,13 +19,17 @@ const serviceRow = (name: string, project = 'shop'): ContainerRow =>
     rawLabels: { 'com.docker.compose.project': project, 'com.docker.compose.service': name },
   });
 
-const service = (name: string, answer: LiveAnswer, project?: string): ServerRecord =>
+const service = (name: string, answer: LiveAnswer, project?: string): ContainerObservation =>
   server(serviceRow(name, project), answer);
 
-function exited(name: string, code: number, change: Partial<ServerRecord> = {}): ServerRecord {
+function exited(
+  name: string,
+  code: number,
+  change: Partial<ContainerObservation> = {},
+): ContainerObservation {
   const running = serviceRow(name);
   const facts = { ...running.facts, state: 'exited', status: `Exited (${code})`, ip: undefined } as const;
-  return server({ ...running, facts, addresses: [] }, undefined, { asleep: true, ...change });
+  return server({ ...running, facts, addresses: [] }, undefined, { notRunSinceDiscovery: true, ...change });
 }
 
 const lostSentinel = (masterIp: string, masterPort = 6379): LiveAnswer =>
@@ -69,16 +73,16 @@ describe('a replica or sentinel with a wrong address', () => {
 });
 
 describe('sentinels in a project of their own, with the address of another machine,', () => {
-  const on = (network: string, record: ServerRecord): ServerRecord => ({
+  const on = (network: string, record: ContainerObservation): ContainerObservation => ({
     ...record,
     row: { ...record.row, networks: [network] },
   });
-  const pair = (network: string, project = 'shop'): ServerRecord[] => {
+  const pair = (network: string, project = 'shop'): ContainerObservation[] => {
     const copy = service(`${project}-copy`, replica('10.9.9.9', 6379, { replicationId: project }), project);
     const db = service(`${project}-db`, master(project, [[copy.row.facts.ip ?? '', 6379]]), project);
     return [on(network, db), on(network, copy)];
   };
-  const guest = (network: string, host = '172.31.0.3'): ServerRecord =>
+  const guest = (network: string, host = '172.31.0.3'): ContainerObservation =>
     on(network, service('s', lostSentinel(host), 'watchers'));
 
   it.each(['shop_default', 'redis-net'])('join the servers whose network they use: %s', (network) => {
@@ -90,12 +94,12 @@ describe('sentinels in a project of their own, with the address of another machi
       { ip: '172.31.0.4', port: 6379, runId: '', flags: ['s_down'], linkOk: false, offset: 0 },
     ];
     const told = sentinel('s', { masterName: 'main', masterIp: '172.31.0.3', flags: ['s_down'], replicas });
-    expect(grouped(...pair('shop_default'), { ...guest('shop_default'), told })).toEqual([
+    expect(grouped(...pair('shop_default'), { ...guest('shop_default'), liveAnswer: told })).toEqual([
       's shop-copy shop-db',
     ]);
   });
 
-  it.each<[string, () => ServerRecord[]]>([
+  it.each<[string, () => ContainerObservation[]]>([
     ['the network is for everybody', () => [...pair('proxy'), guest('proxy')]],
     ['two masters fit', () => [...pair('redis-net'), ...pair('redis-net', 'blog'), guest('redis-net')]],
     ['the server has no replicas', () => [on('shop_default', cache), guest('shop_default')]],
@@ -117,7 +121,12 @@ describe('sentinels in a project of their own, with the address of another machi
 });
 
 describe('projects that each miss a master', () => {
-  const orphan = (project: string, host: string, networks = [project], history = project): ServerRecord =>
+  const orphan = (
+    project: string,
+    host: string,
+    networks = [project],
+    history = project,
+  ): ContainerObservation =>
     server(
       { ...serviceRow(`${project}-r`, project), networks },
       replica(host, 6379, { up: false, replicationId: history }),
@@ -144,13 +153,13 @@ describe('projects that each miss a master', () => {
   });
 
   it('list it once if the user puts them together', () => {
-    const both = ['shop', 'blog'].map((project) => ({ ...orphan(project, 'db'), together: 'both' }));
+    const both = ['shop', 'blog'].map((project) => ({ ...orphan(project, 'db'), explicitGroupKey: 'both' }));
     expect(grouped(...both)).toEqual(['?db blog-r shop-r']);
   });
 });
 
 it('a promoted replica stays with the master that its command names', () => {
-  const promoted = { ...service('r', master('z')), wouldFollow: { ip: 'primary', port: 6379 } };
+  const promoted = { ...service('r', master('z')), configuredMaster: { ip: 'primary', port: 6379 } };
   expect(grouped(primary, promoted)).toEqual(['primary r']);
 });
 
@@ -166,21 +175,23 @@ describe('containers that have exited', () => {
 
   it('a sentinel that was stopped, and monitored something else, is left out', () => {
     const wouldMonitor = [{ name: 'old', ip: 'gone', port: 6379 }];
-    expect(grouped(primary, exited('s', 0, { kind: 'sentinel', wouldMonitor }))).toEqual(['primary']);
+    expect(grouped(primary, exited('s', 0, { kind: 'sentinel', configuredMonitors: wouldMonitor }))).toEqual([
+      'primary',
+    ]);
   });
 });
 
 describe('the master before a failover, which is stopped,', () => {
-  const onHost = (record: ServerRecord, port: number): ServerRecord => ({
+  const onHost = (record: ContainerObservation, port: number): ContainerObservation => ({
     ...record,
     port,
     row: { ...record.row, hostNetwork: true, networks: ['host'], addresses: [] },
   });
-  const promoted = (ip?: string): ServerRecord => ({
+  const promoted = (ip?: string): ContainerObservation => ({
     ...service('r1', master('x')),
-    wouldFollow: ip === undefined ? undefined : { ip, port: 6379 },
+    configuredMaster: ip === undefined ? undefined : { ip, port: 6379 },
   });
-  const remembering = (ip: string): ServerRecord => {
+  const remembering = (ip: string): ContainerObservation => {
     const replicas = [{ ip, port: 6379, runId: '', flags: ['s_down'], linkOk: false, offset: 0 }];
     return service('s', sentinel('s', { masterName: 'main', masterRunId: 'run-x', replicas }));
   };
@@ -206,7 +217,7 @@ describe('the master before a failover, which is stopped,', () => {
   });
 
   it('brings its stopped replicas, in whichever order they are listed', () => {
-    const r2 = exited('r2', 0, { wouldFollow: { ip: 'master', port: 6379 } });
+    const r2 = exited('r2', 0, { configuredMaster: { ip: 'master', port: 6379 } });
     expect(grouped(r2, exited('master', 0), promoted('master'))).toEqual(['master r1 r2']);
   });
 
@@ -217,7 +228,7 @@ describe('the master before a failover, which is stopped,', () => {
 });
 
 describe('cluster nodes that know no others', () => {
-  function node(name: string, slotsAssigned = 0, peers = [name], project?: string): ServerRecord {
+  function node(name: string, slotsAssigned = 0, peers = [name], project?: string): ContainerObservation {
     const answer = clusterNode(
       name,
       peers.map((id) => ({ id, ip: '10.0.0.1', port: 6379 })),
@@ -275,11 +286,11 @@ it('a sentinel in TILT mode stays with a killed master that it still considers u
 
 it('joins a promoted replica with the master in its command if they were linked, also outside Compose', () => {
   const wouldFollow = { ip: '172.17.0.2', port: 6379 };
-  const promotedFrom = (id: string): ServerRecord => {
+  const promotedFrom = (id: string): ContainerObservation => {
     const told = master('new');
     if (told.kind !== 'data') return expect.unreachable();
     const replication = { ...told.replication, former: { id, until: 1 } };
-    return server(row('b', '172.17.0.3'), { ...told, replication }, { wouldFollow });
+    return server(row('b', '172.17.0.3'), { ...told, replication }, { configuredMaster: wouldFollow });
   };
   const first = server(row('a', '172.17.0.2'), master('old'));
   expect(grouped(first, promotedFrom('old'))).toEqual(['a b']);

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { topologyCapabilities } from '../../../../src/core/model/capabilities';
 import { connectionInfo } from '../../../../src/core/model/connection-info';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { requiresClientCertificates, usesTls } from '../../../../src/core/model/topology';
-import { foundCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
-import { specToRepeat } from '../../../../src/topologies/export/current-spec';
+import { discoveredCliCommand } from '../../../../src/learn/redis-cli/redis-cli';
+import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 /** Made by somebody else: no spec says that it speaks TLS. */
@@ -21,7 +21,7 @@ test('what clients are told, exports and files follow from how its nodes are spo
     expect(usesTls(snapshot)).toBe(tls !== undefined);
     expect(requiresClientCertificates(snapshot)).toBe(tls === 'mutual');
     expect(connectionInfo(snapshot, 'host', false).tls).toBe(tls !== undefined);
-    expect(specToRepeat(snapshot).tls).toBe(tls === undefined ? undefined : true);
+    expect(currentSpecOf(snapshot).tls).toBe(tls === undefined ? undefined : true);
     expect(topologyCapabilities(snapshot).includes('certified')).toBe(tls !== undefined);
   }
 });
@@ -31,7 +31,7 @@ test('its redis-cli is given names of files, and no secret', () => {
   const login = { user: 'ann', password: 's3cret' };
   const tls = { authority: '/ca.crt', own, mutual: true };
   const [node] = found('mutual').nodes;
-  const command = node && foundCliCommand(node, true, { login, tls });
+  const command = node && discoveredCliCommand(node, true, { login, tls });
   const files = ['--tls', '--cacert', '/ca.crt', '--cert', '/c.crt', '--key', '/c.key'];
   expect(command?.slice(3)).toEqual(['redis-cli', '-p', '6379', '--user', 'ann', ...files, '-c']);
   expect(JSON.stringify(command)).not.toContain('s3cret');
@@ -44,7 +44,7 @@ test('where our part failed, what, why and what next are said', () => {
     why,
     next: text('Put it back.'),
   };
-  const answer: Answer = { kind: 'unreachable', since: 1, reason: 'protocol', cause: 'x', failure };
+  const answer: NodeAnswer = { kind: 'unreachable', since: 1, reason: 'protocol', cause: 'x', failure };
   const node = observed(0, answer);
   expect(render(nodeHealth(node, topology('replication', [node])).sentence)).toBe(
     'The CA certificate of n0 could not be read: no such file. Put it back.',

@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { type ProbeVerdict, probe } from '../../../../src/core/redis/queries/probe';
+import { type ProbeVerdict, probeServer } from '../../../../src/core/redis/queries/probe';
 import { replyLikeRedis } from './servers';
 
 let server: Server | undefined;
@@ -23,7 +23,7 @@ async function behind(meet: (socket: Socket) => void, heard: string[] = []): Pro
     login,
   });
   try {
-    return await probe(connection, 300);
+    return await probeServer(connection, 300);
   } finally {
     connection.close();
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { portsIn } from '../../../../src/core/docker/networks/ports';
+import { parseListeningPorts } from '../../../../src/core/docker/networks/ports';
 import { readConfiguration } from '../../../../src/core/startup/configuration';
-import { isIgnored, mayBeServer } from '../../../../src/diagnosis/discovery/discovery';
+import { isContainerIgnored, mayBeServer } from '../../../../src/diagnosis/discovery/discovery';
 import { row } from './servers';
 
 describe('a configuration', () => {
@@ -44,11 +44,11 @@ describe('listening ports', () => {
   ].join('\n');
 
   it('are those of both protocols, without the engine’s name server', () => {
-    expect(portsIn(listing, undefined)).toEqual([6379, 7000]);
+    expect(parseListeningPorts(listing, undefined)).toEqual([6379, 7000]);
   });
 
   it('are a process’s own where others’ show too', () => {
-    expect(portsIn(listing, new Set(['104']))).toEqual([7000]);
+    expect(parseListeningPorts(listing, new Set(['104']))).toEqual([7000]);
   });
 });
 
@@ -70,9 +70,9 @@ describe('a candidate', () => {
   });
 
   it('is ignored by its whole name, or by a pattern', () => {
-    expect(isIgnored('redis-1', ['redis'])).toBe(false);
-    expect(isIgnored('redis-1', ['redis-*'])).toBe(true);
-    expect(isIgnored('redis.1', ['redis.1'])).toBe(true);
-    expect(isIgnored('redisx1', ['redis.1', ''])).toBe(false);
+    expect(isContainerIgnored('redis-1', ['redis'])).toBe(false);
+    expect(isContainerIgnored('redis-1', ['redis-*'])).toBe(true);
+    expect(isContainerIgnored('redis.1', ['redis.1'])).toBe(true);
+    expect(isContainerIgnored('redisx1', ['redis.1', ''])).toBe(false);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { silentLog } from '../../../../src/core/model/log';
-import { Connections } from '../../../../src/core/redis/connection';
+import { ConnectionPool } from '../../../../src/core/redis/connection';
 import { Discovery } from '../../../../src/diagnosis/discovery/discovery';
 import { SavedLogins } from '../../../../src/diagnosis/discovery/saved-logins';
 import { row } from './servers';
@@ -17,23 +17,23 @@ test('a login is deleted a month after its container was last seen', async () =>
   };
   const logins = new SavedLogins(secrets, () => now);
   for (const name of ['here', 'gone']) {
-    logins.attempt(`id-${name}:6379`, { user: 'ann', password: name });
-    await logins.keep(`id-${name}:6379`);
+    logins.useUnsaved(`id-${name}:6379`, { user: 'ann', password: name });
+    await logins.save(`id-${name}:6379`);
   }
   const passwords = () => [...kept].flatMap(([key, value]) => (key.startsWith('password') ? [value] : []));
 
   now = 31 * DAY_MS;
   const newWindow = new Discovery({
-    ...{ connections: new Connections(), secrets, log: silentLog, now: () => now },
+    ...{ connections: new ConnectionPool(), secrets, log: silentLog, now: () => now },
     ...{ settings: () => ({ enabled: true, ignore: [] }), onChange: () => {} },
   });
-  newWindow.look([row('here', undefined)], false);
+  newWindow.updateContainers([row('here', undefined)], false);
   await expect.poll(passwords).toEqual(['here']);
 
   now = 60 * DAY_MS;
-  await logins.see(new Set());
+  await logins.pruneUnseen(new Set());
   expect(passwords()).toEqual(['here']);
   now = 62 * DAY_MS;
-  await logins.see(new Set());
+  await logins.pruneUnseen(new Set());
   expect([...kept]).toEqual([]);
 });

@@ -2,10 +2,10 @@ import type { Socket } from 'node:net';
 import type { ContainerRow } from '../../../../src/core/docker/containers/container-row';
 import type { ClusterPeer, SentinelView } from '../../../../src/core/model/snapshot';
 import {
-  idsIn,
+  type ContainerObservation,
   kindOfAnswer,
   type LiveAnswer,
-  type ServerRecord,
+  serverIdsIn,
 } from '../../../../src/diagnosis/discovery/grouping/sighting';
 
 const SERVER = {
@@ -55,10 +55,10 @@ export function row(
 
 /** A server that responds with these facts, or does not respond if there are none. */
 export function server(
-  where: ServerRecord['row'],
+  where: ContainerObservation['row'],
   told: LiveAnswer | undefined,
-  change: Partial<ServerRecord> = {},
-): ServerRecord {
+  change: Partial<ContainerObservation> = {},
+): ContainerObservation {
   return {
     row: where,
     port: 6379,
@@ -66,10 +66,10 @@ export function server(
     name: where.facts.name,
     kind: told ? kindOfAnswer(told) : 'data',
     aliases: [],
-    ours: false,
-    told,
-    ids: told ? idsIn(told) : [],
-    before: undefined,
+    isCreatedByUs: false,
+    liveAnswer: told,
+    ids: told ? serverIdsIn(told) : [],
+    lastTopologyId: undefined,
     ...change,
   };
 }

@@ -1,18 +1,26 @@
 import { expect, it } from 'vitest';
-import { monitoredName } from '../../../../src/core/model/health/node-health';
+import { monitoredMasterName } from '../../../../src/core/model/health/node-health';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { masterOf } from '../../../../src/core/model/topology';
-import { discoveredTopology } from '../../../../src/diagnosis/discovery/grouping/discovered-topology';
+import { toDiscoveredTopology } from '../../../../src/diagnosis/discovery/grouping/discovered-topology';
 import { groupServers } from '../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { ServerRecord } from '../../../../src/diagnosis/discovery/grouping/sighting';
-import { identify } from '../../../../src/diagnosis/discovery/identity';
+import type { ContainerObservation } from '../../../../src/diagnosis/discovery/grouping/sighting';
+import { assignIdsAndNames } from '../../../../src/diagnosis/discovery/identity';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { clusterNode, master, replica, row, sentinel, server } from './servers';
 
-function topologies(servers: readonly ServerRecord[], previous?: TopologySnapshot): TopologySnapshot[] {
-  const around = { engine: 'e', previous, now: 9, answerOf: ({ told }: ServerRecord) => told };
-  return [...identify(groupServers(servers, []), 'e')].map(([group, identity]) =>
-    discoveredTopology(group, identity, around),
+function topologies(
+  servers: readonly ContainerObservation[],
+  previous?: TopologySnapshot,
+): TopologySnapshot[] {
+  const around = {
+    engine: 'e',
+    previous,
+    now: 9,
+    answerOf: ({ liveAnswer }: ContainerObservation) => liveAnswer,
+  };
+  return [...assignIdsAndNames(groupServers(servers, []), 'e')].map(([group, identity]) =>
+    toDiscoveredTopology(group, identity, around),
   );
 }
 
@@ -49,12 +57,12 @@ it('is a topology like ours: shape, roles, places, ids', () => {
   const views = (t: TopologySnapshot) =>
     t.nodes.flatMap((n) => (n.answer.kind === 'sentinel' ? n.answer.views.map((v) => v.masterName) : []));
   expect([views(one), views(other)]).toEqual([['mymaster'], ['other']]);
-  expect(monitoredName(one)).toBe('mymaster');
+  expect(monitoredMasterName(one)).toBe('mymaster');
 });
 
 it('counts who says that it is master, after a failover too', () => {
-  const stopped = server(row('m', '172.17.0.2', { state: 'exited' }), undefined, { before: 'T' });
-  const next = { ...server(row('r', '172.17.0.3'), master('y')), before: 'T' };
+  const stopped = server(row('m', '172.17.0.2', { state: 'exited' }), undefined, { lastTopologyId: 'T' });
+  const next = { ...server(row('r', '172.17.0.3'), master('y')), lastTopologyId: 'T' };
   const [one] = topologies([stopped, next]);
   expect(one?.nodes.map((n) => [n.name, n.intended, n.answer.kind])).toEqual([
     ['m', 'replica', 'notRunning'],
@@ -81,7 +89,7 @@ it('gives the shards of a cluster the same numbers whoever leads them', () => {
 it('takes 127.0.0.1 for each replica’s own container, also if several use it', () => {
   const lost = (name: string, ip: string) =>
     server(row(name, ip), replica('127.0.0.1', 6379, { up: false, replicationId: name }), {
-      together: 'all',
+      explicitGroupKey: 'all',
     });
   const [one] = topologies([lost('a', '172.17.0.2'), lost('b', '172.17.0.3')]);
   expect(one?.nodes.map((node) => masterOf(node, one)?.name)).toEqual(['a', 'b']);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { directivesIn, tlsIn } from '../../../../src/core/startup/configuration';
+import { parseDirectives, readTlsDirectives } from '../../../../src/core/startup/configuration';
 
 const FILES = 'tls-cert-file s.crt\ntls-key-file s.key\ntls-ca-cert-file ca.crt\n';
-const read = (content: string) => tlsIn(directivesIn(content));
+const read = (content: string) => readTlsDirectives(parseDirectives(content));
 
 test.each([
   ['nothing of TLS', 'port 0', undefined],
@@ -14,7 +14,7 @@ test.each([
   ['a port that only its shell knows', 'port 0\ntls-port "$p"', { port: undefined, wanted: true }],
 ])('%s', (_, content, told) => {
   if (told) expect(read(content)).toMatchObject(told);
-  else expect(read(content)?.wanted ?? false).toBe(false);
+  else expect(read(content)?.shouldUseTls ?? false).toBe(false);
 });
 
 test('clients are asked for certificates unless it is said that they are not', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { diagnosedHealth, topologyHealth } from '../../../../src/core/model/health/topology-health';
-import { currentFinding, findingToRepair } from '../../../../src/core/model/rules/rule';
+import { findCurrentFinding, findingToRepair } from '../../../../src/core/model/rules/rule';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import {
@@ -45,6 +45,6 @@ test('the id for one node still repairs that node alone', () => {
   const found = findingsOf(withoutVolumes);
   expect(found.map(({ what }) => render(what))).toEqual(['The data of n0, n1, n2 is not on a volume']);
   expect(found[0]?.id).toBe('no-volume/nodes');
-  for (const find of [findingToRepair, currentFinding])
+  for (const find of [findingToRepair, findCurrentFinding])
     expect(find(found, 'no-volume/t/n1')?.remedy).toMatchObject({ repair: { nodes: ['t/n1'] } });
 });

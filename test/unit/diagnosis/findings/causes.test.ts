@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { describeTopologyInRow } from '../../../../src/core/model/health/describe';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
-import { repairWith } from '../../../../src/core/model/rules/remedy';
+import { repairRemedy } from '../../../../src/core/model/rules/remedy';
 import { type Finding, findingToRepair, repairableFindings } from '../../../../src/core/model/rules/rule';
 import type { RuleId } from '../../../../src/core/model/rules/rule-id';
 import { render, text } from '../../../../src/core/model/text';
@@ -12,7 +12,7 @@ import { changed, container, replication, stopped, withEvidence } from '../../..
 
 const finding = (id: string, explains: string[] = [], change: Partial<Finding> = {}): Finding => ({
   ...{ id, rule: id, about: '', severity: 'warning', since: 0, nodes: ['n0'], evidence: [] },
-  ...{ what: text('{0}', id), why: text('{0}', id), remedy: repairWith({ kind: 'spreadReplicas' }) },
+  ...{ what: text('{0}', id), why: text('{0}', id), remedy: repairRemedy({ kind: 'spreadReplicas' }) },
   explains: [{ rules: explains as RuleId[], on: ['n0'] }],
   ...change,
 });

@@ -7,8 +7,8 @@ import type {
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
-import { bareMaster } from '../../../../src/diagnosis/findings/cluster/cluster-slots';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { masterWithoutReplica } from '../../../../src/diagnosis/findings/cluster/cluster-slots';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import {
   type ClusterChange,
@@ -130,7 +130,7 @@ const CASES: Case[] = [
     'the loopback address, for all servers of one container',
     { peer: (p) => ({ ...p, ip: '127.0.0.1' }) },
     [],
-    (t) => ({ ...t, nodes: t.nodes.map((n) => ({ ...n, container: { ...containerOf(n), id: 'c' } })) }),
+    (t) => ({ ...t, nodes: t.nodes.map((n) => ({ ...n, container: { ...requireContainer(n), id: 'c' } })) }),
   ],
   [
     'an address at which nobody answers',
@@ -287,6 +287,6 @@ test('a master whose predecessor is a pod that is down waits for that pod, not f
   const pod = { state: 'running' } as NonNullable<NodeSnapshot['pod']>;
   const answer = { kind: 'unreachable', since: 1, reason: 'refused', cause: 'refused' } as const;
   const down = changed(replaced, { n3: (n) => ({ ...n, pod, answer }) });
-  const [bare] = bareMaster.find(down);
+  const [bare] = masterWithoutReplica.find(down);
   expect(bare?.remedy.kind === 'advice' && render(bare.remedy.text)).toMatch(/^Get n3 running first/);
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { clusterView } from '../../../../src/core/model/parse/cluster-nodes';
+import { parseClusterView } from '../../../../src/core/model/parse/cluster-nodes';
 import {
   type ClusterMember,
-  distinctEntries,
+  distinctPeerEntries,
 } from '../../../../src/diagnosis/findings/cluster/cluster-views';
 import { observed } from '../../../fixtures/offline/observed';
 
@@ -12,7 +12,7 @@ function member(me: string, lost?: string): ClusterMember {
     const flags = id === me ? 'myself,master' : 'master';
     return `${id} 10.0.0.${i}:7000@17000 ${flags} - 0 0 ${i} ${id === lost ? 'disconnected' : 'connected'}`;
   });
-  const view = clusterView(
+  const view = parseClusterView(
     lines.join('\n'),
     'cluster_state:ok\ncluster_slots_assigned:0\ncluster_current_epoch:0',
   );
@@ -24,10 +24,10 @@ function member(me: string, lost?: string): ClusterMember {
 test('what members report about each other is collected once, and again when any view changes', () => {
   const [a, b, c] = [member('a'), member('b'), member('c')];
   const linksToA = (members: ClusterMember[]) =>
-    distinctEntries(members)
+    distinctPeerEntries(members)
       .get('a')
       ?.map(({ linkConnected }) => linkConnected);
-  expect(distinctEntries([a, b, c])).toBe(distinctEntries([{ ...a }, b, c]));
+  expect(distinctPeerEntries([a, b, c])).toBe(distinctPeerEntries([{ ...a }, b, c]));
   expect(linksToA([a, b, c])).toEqual([true]);
   expect(linksToA([a, b, member('c', 'a')])).toEqual([true, false]);
   expect(linksToA([a, b])).toEqual([true]);

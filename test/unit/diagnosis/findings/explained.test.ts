@@ -1,37 +1,37 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { restarting, stopping } from '../../../../src/core/model/health/effects';
-import { explainsFinding } from '../../../../src/core/model/health/explained';
-import { shownOutage, shownState } from '../../../../src/core/model/health/shown-state';
+import { restartEffects, stopEffects } from '../../../../src/core/model/health/effects';
+import { isFindingExplained } from '../../../../src/core/model/health/explained';
+import { displayOutage, displayStateOf } from '../../../../src/core/model/health/shown-state';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { silentLog } from '../../../../src/core/model/log';
-import type { Effects, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeSnapshot, OperationEffects, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { Store } from '../../../../src/core/monitor/store';
 import { Diagnostics } from '../../../../src/diagnosis/evidence/diagnostics';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { applicationOn, createMonitor } from '../../../../src/features';
+import { createEngineApplication, createMonitor } from '../../../../src/features';
 import { runOperation } from '../../../../src/topologies/run-operation';
 import { topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { answering, changed, cluster, replication, stopped } from '../../../fixtures/offline/broken';
 import { master, replica } from '../../../fixtures/offline/observed';
 
 const doing = text('Restarting {0}', 'n0');
-const during = (effects: Effects, topology: TopologySnapshot): TopologySnapshot => ({
+const during = (effects: OperationEffects, topology: TopologySnapshot): TopologySnapshot => ({
   ...topology,
-  activities: [{ doing, effects, since: 100 }],
+  runningOperations: [{ doing, effects, since: 100 }],
 });
 const exited =
   (code: number) =>
   (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
-    container: { ...containerOf(node), state: 'exited', status: `Exited (${code})` },
+    container: { ...requireContainer(node), state: 'exited', status: `Exited (${code})` },
     answer: { kind: 'notRunning', since: 200 },
   });
 const unlinked = answering(replica(0, 'down'));
-const restart = restarting(replication(), ['t/n0']);
+const restart = restartEffects(replication(), ['t/n0']);
 const shown = (topology: TopologySnapshot, foundAt = 300): string => {
-  const { level, sentence } = shownState(topology, evaluateNow(topology, foundAt)).health;
+  const { level, sentence } = displayStateOf(topology, evaluateNow(topology, foundAt)).health;
   return `${level}: ${render(sentence)}`;
 };
 const away = changed(replication(), { n0: exited(0), n1: unlinked, n2: unlinked });
@@ -43,7 +43,7 @@ test('a restart explains its master’s absence to the views, and changes no ver
 });
 
 test('it explains neither a kill of that master, nor another node’s exit, nor an earlier finding', () => {
-  expect(shownOutage(during(restart, changed(away, { n0: exited(137) })))?.lost?.name).toBe('n0');
+  expect(displayOutage(during(restart, changed(away, { n0: exited(137) })))?.lostMaster?.name).toBe('n0');
   expect(shown(during(restart, changed(away, { n2: exited(0) })))).toMatch(/^(warning|error): .*n2: stopped/);
   expect(shown(during(restart, away), 50)).toMatch(/^error/);
 });
@@ -51,14 +51,14 @@ test('it explains neither a kill of that master, nor another node’s exit, nor 
 test('an operation explains the hold that it sets on a replica, but not one from before', () => {
   const topology = cluster();
   const hold = (since: number) => ({ rule: 'failover-disabled', nodes: ['t/n3'], since }) as never;
-  for (const effects of [restarting(topology, ['t/n0', 't/n3']), { stops: ['t/n3'] }]) {
-    expect(explainsFinding(hold(300), during(effects, topology))).toBe(true);
-    expect(explainsFinding(hold(50), during(effects, topology))).toBe(false);
+  for (const effects of [restartEffects(topology, ['t/n0', 't/n3']), { stops: ['t/n3'] }]) {
+    expect(isFindingExplained(hold(300), during(effects, topology))).toBe(true);
+    expect(isFindingExplained(hold(50), during(effects, topology))).toBe(false);
   }
 });
 
 test('stopping only the master explains nothing', () => {
-  expect(stopping(replication(), ['t/n0'])).toBeUndefined();
+  expect(stopEffects(replication(), ['t/n0'])).toBeUndefined();
 });
 
 test('a move explains only the slots that it moves', () => {
@@ -69,7 +69,7 @@ test('a move explains only the slots that it moves', () => {
 
 test('an operation explains nothing once it has failed or is canceled, and only for a while after a success', async () => {
   vi.useFakeTimers();
-  const app = applicationOn(createMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
+  const app = createEngineApplication(createMonitor({ endpoint: offline, log: silentLog }), 'here', '0');
   onTestFinished(() => {
     app.sessions.dispose();
     vi.useRealTimers();
@@ -77,7 +77,7 @@ test('an operation explains nothing once it has failed or is canceled, and only 
   const { store } = app.monitor;
   const topology = changed(replication(), { n1: unlinked });
   store.setTopologies([topology]);
-  const level = () => store.topologies.map((one) => shownState(one, []).health.level).join();
+  const level = () => store.topologies.map((one) => displayStateOf(one, []).health.level).join();
   const run = (act: (cancel: () => void) => Promise<void>): Promise<void> => {
     const control = new AbortController();
     const operation = { signal: control.signal, step: () => {} };
@@ -105,19 +105,19 @@ test('a topology’s row stops saying that there is no master with the first ans
     store,
     log: silentLog,
     now: () => now,
-    askAll: offline,
+    queryNodes: offline,
     connectionTo: offline,
     targetTo: () => undefined,
-    isLookedAt: () => true,
+    isViewed: () => true,
   });
   onTestFinished(() => diagnostics.dispose());
   store.setTopologies([changed(away, { n0: stopped })]);
   for (; now < 20_000; now += 4000) await diagnostics.examine('t');
-  expect(diagnostics.of('t').map(({ rule }) => rule)).toContain('no-master');
+  expect(diagnostics.findingsOf('t').map(({ rule }) => rule)).toContain('no-master');
   store.setNodes(
     't',
     changed(away, { n1: answering(master(100, [[2, 100]])), n2: answering(replica(1)) }).nodes,
   );
-  const [row] = store.topologies.map((one) => topologyRow(one, diagnostics.of('t')));
+  const [row] = store.topologies.map((one) => topologyRow(one, diagnostics.findingsOf('t')));
   expect(row?.view).toMatchObject({ level: 'warning', spoken: expect.stringContaining('n1 is master') });
 });

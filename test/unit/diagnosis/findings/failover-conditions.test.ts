@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { failoverLines, headline } from '../../../../src/cli/topologies/failover-lines';
+import { failoverConditionLines, healthHeadline } from '../../../../src/cli/topologies/failover-lines';
 import { aclPermits } from '../../../../src/core/model/config/acl-rules';
 import { outageOf } from '../../../../src/core/model/health/outage';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
 import type { AclLogEntry, NodeEvidence } from '../../../../src/core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { failoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
 import { failoverOutlook } from '../../../../src/diagnosis/findings/outlook/failover-outlook';
-import { foreignSentinels } from '../../../../src/diagnosis/findings/sentinel/foreign-sentinels';
+import { findForeignSentinels } from '../../../../src/diagnosis/findings/sentinel/foreign-sentinels';
 import { diagnosticsReport } from '../../../../src/diagnosis/reports/diagnostics-report';
 import {
   answering,
@@ -145,7 +145,10 @@ test.each<[string, Record<string, Change>, string[]]>([
   expect([diagnosedHealth(t, findingsOf(t)).level, doubtsOf(t)]).toEqual(['ok', doubts]);
 });
 
-const inContainerOfMaster: Change = (node) => ({ ...node, container: { ...containerOf(node), id: 'c0' } });
+const inContainerOfMaster: Change = (node) => ({
+  ...node,
+  container: { ...requireContainer(node), id: 'c0' },
+});
 
 const onValkey9: Change = (node) =>
   node.answer.kind === 'sentinel'
@@ -230,14 +233,17 @@ test.each<[string, Record<string, Change>, RegExp]>([
   expect(render(failoverOutlook(conditionsOf(changed(working(), changes))))).toMatch(answer);
 });
 
-const paused: Change = (node) => ({ ...stopped(node), container: { ...containerOf(node), state: 'paused' } });
+const paused: Change = (node) => ({
+  ...stopped(node),
+  container: { ...requireContainer(node), state: 'paused' },
+});
 
 /** A stopped container has no address by which the others’ reports could be matched to it. */
 const gone: Change = (node) => ({
   ...stopped(node),
   evidence: { at: 1 },
   addresses: [],
-  container: { ...containerOf(stopped(node)), ip: undefined },
+  container: { ...requireContainer(stopped(node)), ip: undefined },
 });
 
 const silent = answering({ kind: 'unreachable', since: 1, reason: 'timeout', cause: 'no reply' });
@@ -302,13 +308,13 @@ test('a cluster that was created without replicas is healthy, but promises no fa
     .map((n) => ({ ...n, intended: 'master' as const }));
   const t = { ...whole, nodes };
   const conditions = conditionsOf(t);
-  expect(headline(diagnosedHealth(t, findingsOf(t)), conditions)).toBe(
+  expect(healthHeadline(diagnosedHealth(t, findingsOf(t)), conditions)).toBe(
     '✔ All 16384 slots are served by 3 masters; automatic failover is not assured',
   );
-  expect(failoverLines(conditions).join('\n')).toMatch(
+  expect(failoverConditionLines(conditions).join('\n')).toMatch(
     /violated +Every master has a replica.*\n +n0, n2, n4 would have no replica to elect/,
   );
-  expect(diagnosticsReport(t, [], { now: 0, engine: '', extension: '', conditions })).toContain(
+  expect(diagnosticsReport(t, [], { now: 0, engine: '', extensionVersion: '', conditions })).toContain(
     '| Every master has a replica that can be elected | violated: n0, n2, n4 would have no replica to elect |',
   );
 });
@@ -340,7 +346,7 @@ test.each([
 test('sentinels are foreign if they share votes or a replica, but not in the middle of a failover', () => {
   const own = saying({})(observed(3, { kind: 'pending' }));
   const foreign = (n: number, view: Partial<SentinelView>): number =>
-    foreignSentinels(own, [
+    findForeignSentinels(own, [
       saying({ masterRunId: 'other', replicas: [], ...view })(observed(n, { kind: 'pending' })),
     ]).length;
   expect(foreign(4, {})).toBe(1);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { connectionInfo } from '../../../../src/core/model/connection-info';
-import { failoverCourses } from '../../../../src/core/model/health/failover-progress';
+import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
 import { outageOf } from '../../../../src/core/model/health/outage';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
 import type {
@@ -97,7 +97,7 @@ test('sentinels that wait before they try again are not said to promote a replic
 const downForLong = sentinelsSay({ flags: ['master', 's_down', 'o_down'], downForMs: 20_000 });
 
 test('no failover is listed as running while the sentinels wait to try again', () => {
-  expect(failoverCourses(changed(watched(), { n0: stopped, ...downForLong }))).toEqual([]);
+  expect(failoversInProgress(changed(watched(), { n0: stopped, ...downForLong }))).toEqual([]);
 });
 
 test('no manual failover is advised while a sentinel that only the others reach may lead one', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Settings, settingsIn } from '../../../../src/core/model/observed/evidence';
-import { causesIn } from '../../../../src/core/model/rules/rule';
+import { type ObservedSettings, pickObservedSettings } from '../../../../src/core/model/observed/evidence';
+import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import {
@@ -21,7 +21,7 @@ import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 const set = (
   t: TopologySnapshot,
-  settingsOf: (node: NodeSnapshot) => Settings | undefined,
+  settingsOf: (node: NodeSnapshot) => ObservedSettings | undefined,
 ): TopologySnapshot => ({
   ...t,
   nodes: t.nodes.map((n) => ({
@@ -31,7 +31,7 @@ const set = (
 });
 
 const alarms = (t: TopologySnapshot): string[] =>
-  causesIn(findingsOf(t)).flatMap((f) => (f.severity === 'info' ? [] : `${f.rule}: ${render(f.what)}`));
+  rootCausesIn(findingsOf(t)).flatMap((f) => (f.severity === 'info' ? [] : `${f.rule}: ${render(f.what)}`));
 
 const DOWN = ['s_down', 'disconnected'];
 
@@ -65,7 +65,7 @@ const LINKS = {
   },
 };
 
-const tls = ({ port }: NodeSnapshot): Settings => ({
+const tls = ({ port }: NodeSnapshot): ObservedSettings => ({
   port: '0',
   'tls-port': String(port),
   'tls-replication': 'yes',
@@ -73,7 +73,7 @@ const tls = ({ port }: NodeSnapshot): Settings => ({
 });
 
 for (const [kind, { to, rule, t }] of Object.entries(LINKS)) {
-  test.each<[string, (node: NodeSnapshot, isTarget: boolean) => Settings, RegExp]>([
+  test.each<[string, (node: NodeSnapshot, isTarget: boolean) => ObservedSettings, RegExp]>([
     ['another address family', (_, is) => (is ? { bind: '::' } : {}), /not listen on IPv4 \(bind ::\)/],
     ['another interface', (_, is) => (is ? { bind: '10.9.9.9' } : {}), /\(bind 10.9.9.9\)/],
     ['TLS at the target only', (n, is) => (is ? tls(n) : {}), /lacks “tls-(replication|cluster) yes”/],
@@ -113,7 +113,7 @@ test('bus ports on which nothing listens are one cause with one repair', () => {
 });
 
 test('a router’s address is blamed only once a node has failed to reach it', () => {
-  const mapped = (): Settings => ({
+  const mapped = (): ObservedSettings => ({
     'cluster-announce-ip': '192.168.1.5',
     'cluster-announce-bus-port': '7001',
   });
@@ -135,10 +135,10 @@ test('a missing password is also named while the replica tries again', () => {
 });
 
 test('of a user’s line, only whether it is on becomes evidence', () => {
-  expect(settingsIn([['user', 'default', 'off', '>secret']])).toEqual({ 'user default': 'off' });
+  expect(pickObservedSettings([['user', 'default', 'off', '>secret']])).toEqual({ 'user default': 'off' });
 });
 
-test.each<['auth' | 'refused', Settings, string[]]>([
+test.each<['auth' | 'refused', ObservedSettings, string[]]>([
   ['refused', { port: '0' }, ['not-listening: n2 has “port 0” and no tls-port']],
   ['refused', { bind: '::1' }, ['not-listening: n2 does not listen on IPv4 (bind ::1)']],
   [

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { FATAL_MESSAGES, meaningOf } from '../../../../src/core/logs/known-messages';
+import { FATAL_MESSAGES, findKnownMessage } from '../../../../src/core/logs/known-messages';
 import {
-  fatalLine,
-  lastFatalLine,
-  linkErrorLine,
-  unresolvedNames,
+  findFatalLine,
+  findLastFatalLine,
+  findLinkErrorLine,
+  findUnresolvedNames,
 } from '../../../../src/core/logs/log-causes';
 import { MAX_LOG_LINES, MAX_MESSAGE_LENGTH, parseLog } from '../../../../src/core/logs/parse-log';
 import { pickOne, randomNumbers } from '../../../lab/random';
@@ -108,34 +108,34 @@ const EXITS: [cause: string, log: string[]][] = [
 ];
 
 const causeOf = (lines: readonly string[]): string | undefined =>
-  meaningOf(fatalLine(parse(lines)), FATAL_MESSAGES)?.cause.key;
+  findKnownMessage(findFatalLine(parse(lines)), FATAL_MESSAGES)?.cause.key;
 
 test.each(EXITS)('the cause of an exit: %s', (cause, log) => {
   expect(causeOf(log)).toContain(cause);
 });
 
 test('an unknown fatal line is quoted, and a log without one yields nothing', () => {
-  expect(fatalLine(parse([...STOPPED, 'The vault is sealed']))).toBe('The vault is sealed');
-  expect(fatalLine(parse(failedStart('The moon is in the wrong phase')))).toBe(
+  expect(findFatalLine(parse([...STOPPED, 'The vault is sealed']))).toBe('The vault is sealed');
+  expect(findFatalLine(parse(failedStart('The moon is in the wrong phase')))).toBe(
     'The moon is in the wrong phase',
   );
-  expect(fatalLine(parse(STOPPED))).toBeUndefined();
+  expect(findFatalLine(parse(STOPPED))).toBeUndefined();
   expect(
-    fatalLine(parse([...SERVING, warning('Connection with replica 10.0.0.3:6379 lost.')])),
+    findFatalLine(parse([...SERVING, warning('Connection with replica 10.0.0.3:6379 lost.')])),
   ).toBeUndefined();
-  expect(fatalLine(parse([...SERVING, warning("Failed to resolve hostname 'master'")]))).toBeUndefined();
+  expect(findFatalLine(parse([...SERVING, warning("Failed to resolve hostname 'master'")]))).toBeUndefined();
 });
 
 test('an error on stderr is found wherever the engine puts a line from stdout', () => {
   const error = rejected('sentinel monitor m master 6379 2', "Can't resolve instance hostname.");
   for (let i = 0; i <= error.length; i++) {
     const log = error.toSpliced(i, 0, warning("Failed to resolve hostname 'master'"));
-    expect(fatalLine(parse(log))).toMatch(/line 2 .*'sentinel monitor .* instance hostname/);
+    expect(findFatalLine(parse(log))).toMatch(/line 2 .*'sentinel monitor .* instance hostname/);
   }
 });
 
 test('a container that was just restarted is explained by its previous run', () => {
-  expect(lastFatalLine(parse([...failedStart('Fatal error'), ...START]))).toBe('Fatal error');
+  expect(findLastFatalLine(parse([...failedStart('Fatal error'), ...START]))).toBe('Fatal error');
 });
 
 test('a link error is the most specific line of the latest failed attempt, until one succeeds', () => {
@@ -149,9 +149,9 @@ test('a link error is the most specific line of the latest failed attempt, until
     ],
     connecting,
   ];
-  expect(linkErrorLine(parse(log))).toBe("Can't handle RDB format version 12");
+  expect(findLinkErrorLine(parse(log))).toBe("Can't handle RDB format version 12");
   expect(
-    linkErrorLine(parse([...log, notice('PRIMARY <-> REPLICA sync: Finished with success')])),
+    findLinkErrorLine(parse([...log, notice('PRIMARY <-> REPLICA sync: Finished with success')])),
   ).toBeUndefined();
 });
 
@@ -163,12 +163,12 @@ test.each([
     notice(`Connecting to MASTER ${host}:6379`),
     warning('Unable to connect to MASTER: Invalid argument'),
   ];
-  expect([...unresolvedNames(parse(log)).keys()]).toEqual(names);
+  expect([...findUnresolvedNames(parse(log)).keys()]).toEqual(names);
 });
 
 test('a failed lookup counts until the TILT mode that it caused has been over for a while', () => {
   const at = (time: string, message: string) => `1:X 03 Mar 2025 10:${time} # ${message}`;
-  const namesIn = (log: string[]) => [...unresolvedNames(parse(log)).keys()];
+  const namesIn = (log: string[]) => [...findUnresolvedNames(parse(log)).keys()];
   const failed = at('00:00.000', "Failed to resolve hostname 'master'");
   const tilted = [
     failed,
@@ -228,7 +228,7 @@ describe.each([1, 2, 3])('random logs with seed %i', (seed) => {
           ({ message }) => message.length > MAX_MESSAGE_LENGTH || /[\p{Cc}\p{Cf}]/u.test(message),
         ),
       ).toEqual([]);
-      expect([undefined, ...entries.map(({ message }) => message)]).toContain(fatalLine(entries));
+      expect([undefined, ...entries.map(({ message }) => message)]).toContain(findFatalLine(entries));
     }
   });
 

@@ -3,13 +3,13 @@ import { outageOf } from '../../../../src/core/model/health/outage';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { assertStable } from '../../../../src/topologies/apply/plan-apply';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
 import { additionObstacle } from '../../../../src/topologies/scaling/plan-addition';
-import { planRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import {
   answering,
   changed,
@@ -29,7 +29,7 @@ const on = (machines: string, t: TopologySnapshot, away = ''): TopologySnapshot 
   ...t,
   nodes: t.nodes.map((node, i) => {
     const machine = machines[i] ?? '';
-    return { ...node, container: { ...containerOf(node), machine, machineIsAway: machine === away } };
+    return { ...node, container: { ...requireContainer(node), machine, machineIsAway: machine === away } };
   }),
 });
 
@@ -53,10 +53,10 @@ test('most masters are on one machine: one of them fails over to another machine
   expect(advice(t)).toEqual(['spreadMasters']);
   const planned = planRepair({ kind: 'spreadMasters' }, t, new Map());
   if (planned.kind !== 'repair') throw new Error(planned.kind);
-  expect(planned.steps.map((step) => [step.kind, step.node.name, ...shownStep(step)])).toEqual([
+  expect(planned.steps.map((step) => [step.kind, step.node.name, ...formatStepCommands(step)])).toEqual([
     ['failOver', 'n1', 'CLUSTER FAILOVER'],
   ]);
-  expect(planned.givesUp.map((text) => render(text))).toContain('No acknowledged write is lost');
+  expect(planned.costs.map((text) => render(text))).toContain('No acknowledged write is lost');
 });
 
 test.each([
@@ -70,7 +70,9 @@ test.each([
   const t = on(machines, cluster());
   const plan = planFailover(t, t.nodes[1]?.id);
   if (plan.kind === 'cannot') throw new Error(render(plan.why));
-  expect(plan.cost.map((text) => render(text)).filter((line) => line.includes('masters'))).toEqual(warnings);
+  expect(plan.consequences.map((text) => render(text)).filter((line) => line.includes('masters'))).toEqual(
+    warnings,
+  );
 });
 
 function sevenSentinels(quorum: number): TopologySnapshot {
@@ -89,7 +91,7 @@ test.each([
   ['a master whose replica is beside another master', on('abbcca', cluster()), 0, ['b']],
   ['a master whose replica has its own machine', on('adbcca', cluster()), 0, []],
 ])('a removal warns only if it makes a machine vital: %s', (_, t, index, machines) => {
-  const removal = planRemoval(t, t.nodes[index]?.id ?? '');
+  const removal = planNodeRemoval(t, t.nodes[index]?.id ?? '');
   if (removal.kind === 'cannot') throw new Error(render(removal.why));
   const remarks = removal.plans[0]?.remarks.map((remark) => render(remark));
   expect(remarks?.filter((remark) => remark.includes('machines'))).toEqual(

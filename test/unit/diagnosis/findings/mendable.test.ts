@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { currentFinding, type RepairableFinding } from '../../../../src/core/model/rules/rule';
+import { findCurrentFinding, type RepairableFinding } from '../../../../src/core/model/rules/rule';
 import { text } from '../../../../src/core/model/text';
 
 const finding = (rule: string, about: string): RepairableFinding => ({
@@ -34,6 +34,6 @@ test.each([
     undefined,
   ],
 ])('a finding told before is, now, %s', (_, now, id, wanted) => {
-  const found = currentFinding(now, id);
+  const found = findCurrentFinding(now, id);
   expect(typeof wanted === 'string' ? found?.id : found).toBe(wanted);
 });

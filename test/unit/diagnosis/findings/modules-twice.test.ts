@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import type { ModulesEvidence } from '../../../../src/core/model/observed/evidence';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { modulesTwice } from '../../../../src/diagnosis/findings/containers/containers';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { changed, replication, stopped, withEvidence } from '../../../fixtures/offline/broken';
 
 const modules: ModulesEvidence = {
@@ -19,7 +19,7 @@ const ended = (n: NodeSnapshot) =>
   withEvidence({ modules: { ...modules, ended: "Can't load module" } })(stopped(n));
 const restarting = (n: NodeSnapshot): NodeSnapshot => ({
   ...ended(n),
-  container: { ...containerOf(n), state: 'restarting' },
+  container: { ...requireContainer(n), state: 'restarting' },
 });
 const repairs = (changes: Parameters<typeof changed>[1]) =>
   modulesTwice.find(changed(replication(), changes)).map(({ severity, remedy }) => ({ severity, remedy }));
@@ -41,7 +41,8 @@ test('the repair recreates the containers that need it, with an entry point that
   const plan = (snapshot: ReturnType<typeof replication>) =>
     planRepair({ kind: 'loadModulesOnce', nodes: ['t/n1', 't/n2'] }, snapshot, new Map());
   const planned = plan(changed(replication(), { n1: affected }));
-  const shown = planned.kind === 'repair' ? planned.steps.map((s) => [s.node.name, ...shownStep(s)]) : [];
+  const shown =
+    planned.kind === 'repair' ? planned.steps.map((s) => [s.node.name, ...formatStepCommands(s)]) : [];
   expect(shown).toHaveLength(1);
   expect(shown[0]?.join('\n')).toContain('sed -i "\\|^loadmodule /modules/|d" /data/redis.conf; exec "$@"');
   expect(plan(replication())).toMatchObject({ kind: 'cannot' });

@@ -38,7 +38,7 @@ function diagnosticsOf(
 const tick = () => vi.advanceTimersByTime(1000);
 
 function whyVotesAreUnknown(diagnostics: Diagnostics, { id }: TopologySnapshot) {
-  const votes = diagnostics.conditions(id).find((condition) => condition.id === 'votes');
+  const votes = diagnostics.failoverConditionsOf(id).find((condition) => condition.id === 'votes');
   expect(votes?.outcome).toBe('notChecked');
   return votes?.reason && render(votes.reason);
 }
@@ -50,7 +50,7 @@ test('a command is not called unavailable on nodes that had not answered when th
     nodes: answered.nodes.map((node) => ({ ...node, answer: SILENCE })),
   };
   const diagnostics = diagnosticsOf(() => topology);
-  const notChecked = () => JSON.stringify(diagnostics.notChecked(topology.id) ?? '');
+  const notChecked = () => JSON.stringify(diagnostics.describeUnchecked(topology.id) ?? '');
 
   await diagnostics.examine(topology.id);
   topology = answered;
@@ -75,7 +75,9 @@ test('the failover outlook blames no command while the evidence of the sentinels
   );
 
   const examination = diagnostics.examine(topology.id);
-  await vi.waitUntil(() => diagnostics.examined(topology.id)?.nodes[0]?.evidence, { timeout: 10_000 });
+  await vi.waitUntil(() => diagnostics.examinedTopology(topology.id)?.nodes[0]?.evidence, {
+    timeout: 10_000,
+  });
   tick();
   expect(whyVotesAreUnknown(diagnostics, topology)).toBe('not checked yet');
 

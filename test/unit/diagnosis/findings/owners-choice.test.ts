@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { StartsWith } from '../../../../src/core/model/observed/evidence';
-import { isOwnersChoice, startsWithIn } from '../../../../src/core/model/rules/owners-choice';
+import type { StartupChoices } from '../../../../src/core/model/observed/evidence';
+import { isOwnersChoice, pickStartupChoices } from '../../../../src/core/model/rules/owners-choice';
 import { findingToRepair } from '../../../../src/core/model/rules/rule';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
 import { findingsToRepair } from '../../../../src/diagnosis/repair/plans/rounds';
 import { choiceRemarks } from '../../../../src/diagnosis/repair/preview-repairs';
 import {
@@ -20,7 +20,7 @@ import {
 const discovered = (t: TopologySnapshot): TopologySnapshot => ({ ...t, origin: 'discovered' });
 
 const started =
-  (startsWith: StartsWith | undefined, answer?: Answer) =>
+  (startsWith: StartupChoices | undefined, answer?: NodeAnswer) =>
   (node: NodeSnapshot): NodeSnapshot => ({
     ...node,
     answer: answer ?? node.answer,
@@ -29,13 +29,13 @@ const started =
 
 const WRITABLE = replicaWith(0, { readOnly: false });
 
-const writable = (startsWith: StartsWith | undefined): TopologySnapshot =>
+const writable = (startsWith: StartupChoices | undefined): TopologySnapshot =>
   changed(replication(), { n1: started(startsWith, WRITABLE) });
 
 const chained = (t: TopologySnapshot, replicaof: string): TopologySnapshot =>
   changed(t, { n2: started({ replicaof }, replicaWith(1, {})) });
 
-const neverFailingOver = (startsWith: StartsWith): TopologySnapshot =>
+const neverFailingOver = (startsWith: StartupChoices): TopologySnapshot =>
   changed(cluster({ peer: (p) => (p.id === 'b' ? { ...p, flags: [...p.flags, 'nofailover'] } : p) }), {
     n1: started(startsWith),
   });
@@ -68,8 +68,8 @@ test.each<[string, string, TopologySnapshot]>([
   expect(choices.map((one) => one.rule)).toEqual([rule]);
   expect(findingsToRepair(findings)).toEqual([]);
   expect(findingToRepair(findings, choices[0]?.id ?? '')?.rule).toBe(rule);
-  expect(recheck(t, t, findings, []).resolved).toBe(true);
-  expect(recheck(t, t, findings, choices).resolved).toBe(false);
+  expect(recheckAfterRepair(t, t, findings, []).resolved).toBe(true);
+  expect(recheckAfterRepair(t, t, findings, choices).resolved).toBe(false);
   // No file of the user belongs to a topology that was created here.
   expect(findingsToRepair(findingsOf(ours)).map((one) => one.rule)).toEqual([rule]);
 });
@@ -95,8 +95,8 @@ test('the last line counts, under any of its names, unless a file is included', 
     ['replica-read-only', 'yes'],
     ['SLAVE-READ-ONLY', 'No'],
   ];
-  expect(startsWithIn(lines)).toEqual({ 'replica-read-only': 'no' });
-  expect(startsWithIn([...lines, ['include', 'more.conf']])).toBeUndefined();
+  expect(pickStartupChoices(lines)).toEqual({ 'replica-read-only': 'no' });
+  expect(pickStartupChoices([...lines, ['include', 'more.conf']])).toBeUndefined();
 });
 
 test('the editor points to Repair… only on a choice that has that button', () => {

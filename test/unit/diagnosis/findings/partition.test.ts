@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { plainTopology } from '../../../../src/api/core/plain-topology';
 import { statusLines } from '../../../../src/cli/diagnosis/status-lines';
 import { describeNode, describeTopologyInRow } from '../../../../src/core/model/health/describe';
-import { failoverCourses } from '../../../../src/core/model/health/failover-progress';
+import { failoversInProgress } from '../../../../src/core/model/health/failover-progress';
 import { diagnosedHealth, topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
@@ -130,7 +130,7 @@ describe('without a record', () => {
   test.each([clusterSplitBrain, cutOffSentinel])(
     'the suspicion of a node that is cut off is no failover: %#',
     (make) => {
-      expect(failoverCourses(unrecorded(make()))).toEqual([]);
+      expect(failoversInProgress(unrecorded(make()))).toEqual([]);
     },
   );
 
@@ -141,7 +141,9 @@ describe('without a record', () => {
         i > 0 && peer.id === hexOf('orders0', 40) ? { ...peer, flags: ['master', 'fail'] } : peer,
       ),
     );
-    expect(failoverCourses(whole({ ...rest, nodes: agreed })).map(({ of }) => of)).toEqual(['orders-7000']);
+    expect(
+      failoversInProgress(whole({ ...rest, nodes: agreed })).map(({ masterName }) => masterName),
+    ).toEqual(['orders-7000']);
   });
 
   test('an old master will become a replica only if a sentinel reaches it', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mayBeOutOfSight, placeOf } from '../../../../src/core/model/rules/address-place';
+import { classifyAddress, mayRunOutsideEngine } from '../../../../src/core/model/rules/address-place';
 import { answering, changed, replication, replicaWith } from '../../../fixtures/offline/broken';
 import { found, outside } from '../../../fixtures/offline/machines';
 
@@ -25,12 +25,12 @@ test.each([
   ['10.0.1.2', 'unknown'],
   ['redis-old', 'unknown'],
 ])('the place of %s is %s', (host, place) => {
-  expect(placeOf(host, together)).toBe(place);
+  expect(classifyAddress(host, together)).toBe(place);
 });
 
 test('a private address is another machine’s once a node is connected to a server there', () => {
-  expect(placeOf('192.168.1.20', followingFrom('192.168.1.20', 'up'))).toBe('elsewhere');
-  expect(placeOf('192.168.1.20', followingFrom('192.168.1.20', 'down'))).toBe('unknown');
+  expect(classifyAddress('192.168.1.20', followingFrom('192.168.1.20', 'up'))).toBe('elsewhere');
+  expect(classifyAddress('192.168.1.20', followingFrom('192.168.1.20', 'down'))).toBe('unknown');
 });
 
 test.each([
@@ -46,5 +46,5 @@ test.each([
   ],
   ['the name of a removed container', 'redis-old', followingFrom('redis-old', 'down'), false],
 ])('whether a silent server may be out of sight: %s', (_, host, topology, expected) => {
-  expect(mayBeOutOfSight(host, topology)).toBe(expected);
+  expect(mayRunOutsideEngine(host, topology)).toBe(expected);
 });

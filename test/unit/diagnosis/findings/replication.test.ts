@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, ServerFacts, UnreachableReason } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import {
   answering,
   changed,
@@ -186,7 +186,7 @@ test.each<[string, Record<string, Change>, string[]]>([
   ['one name, two images', { n1: inContainer({ imageId: 'sha256:2' }) }, ['differing-images']],
   [
     'restarting',
-    { n1: both(stopped, (n) => ({ ...n, container: { ...containerOf(n), state: 'restarting' } })) },
+    { n1: both(stopped, (n) => ({ ...n, container: { ...requireContainer(n), state: 'restarting' } })) },
     ['restarting'],
   ],
   ['killed for memory', { n1: both(stopped, inContainer({ oomKilled: true })) }, ['out-of-memory']],
@@ -195,7 +195,7 @@ test.each<[string, Record<string, Change>, string[]]>([
   ['busy, but its port is closed', { n1: both(silent('refused'), withEvidence({ coreShare: 0.98 })) }, []],
   [
     'paused',
-    { n1: both(stopped, (n) => ({ ...n, container: { ...containerOf(n), state: 'paused' } })) },
+    { n1: both(stopped, (n) => ({ ...n, container: { ...requireContainer(n), state: 'paused' } })) },
     ['paused'],
   ],
   [

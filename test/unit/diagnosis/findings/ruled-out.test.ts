@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseLog } from '../../../../src/core/logs/parse-log';
-import type { NodeEvidence, Settings } from '../../../../src/core/model/observed/evidence';
+import type { NodeEvidence, ObservedSettings } from '../../../../src/core/model/observed/evidence';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import {
@@ -92,7 +92,7 @@ test.each<[string, Known, Known, string[]]>([
   );
 });
 
-const TLS: Settings = {
+const TLS: ObservedSettings = {
   port: '0',
   'tls-port': '6379',
   'tls-replication': 'yes',
@@ -108,7 +108,7 @@ test('certificates are not ruled out, and the next command tries those of the re
   );
 });
 
-test.each<[string, Settings, Settings, string]>([
+test.each<[string, ObservedSettings, ObservedSettings, string]>([
   ['is the cause', {}, {}, 'sync-fails'],
   ['is the cause if client certificates are optional', {}, { 'tls-auth-clients': 'optional' }, 'sync-fails'],
   ['is not if the master asks for none', {}, { 'tls-auth-clients': 'no' }, 'link-unexplained'],

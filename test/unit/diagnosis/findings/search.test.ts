@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { bundlesAnnouncedSearch, isAnnouncedSearch } from '../../../../src/core/model/config/loopback-relay';
+import {
+  bundledSearchNeedsRelay,
+  searchVersionNeedsRelay,
+} from '../../../../src/core/model/config/loopback-relay';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { searchVersionIn } from '../../../../src/core/redis/queries/query-evidence';
 import { searchCutOff } from '../../../../src/diagnosis/findings/cluster/modules';
@@ -31,10 +34,10 @@ test.each([
   ['Valkey server v=8.1.0', 10_000, false],
 ])('%s with search %d dials announced endpoints: %s', (said, version, dials) => {
   const server = parseServerVersion(said);
-  expect(server && bundlesAnnouncedSearch(server)).toBe(dials);
+  expect(server && bundledSearchNeedsRelay(server)).toBe(dials);
   const modules = [
     ['name', 'bf', 'ver', 80_000],
     ['name', 'search', 'ver', version],
   ];
-  expect(isAnnouncedSearch(searchVersionIn(modules) ?? 0)).toBe(dials);
+  expect(searchVersionNeedsRelay(searchVersionIn(modules) ?? 0)).toBe(dials);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ServerAccess } from '../../../../src/core/model/observed/evidence';
-import { readSentinelFile } from '../../../../src/core/model/parse/sentinel';
+import type { ServerAuthRules } from '../../../../src/core/model/observed/evidence';
+import { parseSentinelFile } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
@@ -34,7 +34,7 @@ const file =
     evidence: {
       ...n.evidence,
       at: 1,
-      file: readSentinelFile('/etc/s.conf', content),
+      file: parseSentinelFile('/etc/s.conf', content),
       container: { ...container, mounts },
     },
   });
@@ -61,11 +61,11 @@ const alsoFor =
     return { ...n, evidence: { ...n.evidence, at: 1, monitored: [...(n.evidence?.monitored ?? []), other] } };
   };
 /** All data nodes let in the same users, and can log in to each other. */
-function letIn(access: ServerAccess): Record<string, Change> {
+function letIn(access: ServerAuthRules): Record<string, Change> {
   const change = withConfig({ access, masterLogin: { user: access.users?.[0] } });
   return { n0: change, n1: change, n2: change };
 }
-const BY_NAME: ServerAccess = { unnamed: 'closed', users: ['admin', 'sentinel'] };
+const BY_NAME: ServerAuthRules = { unnamed: 'closed', users: ['admin', 'sentinel'] };
 const bindFile = [{ type: 'bind', destination: '/etc/s.conf', source: '/home/me/s.conf', writable: true }];
 
 test.each<[string, Record<string, Change>, string[]]>([
@@ -235,7 +235,7 @@ test('which user is refused, and by whom, is told without a secret', () => {
 });
 
 test('a configuration file is read without its passwords', () => {
-  const read = readSentinelFile(
+  const read = parseSentinelFile(
     '/s.conf',
     'sentinel monitor "t" h 1 2\nsentinel auth-pass "t" s3cret\nsentinel auth-user t "watcher"\n' +
       'sentinel myid abc\n# sentinel x y',

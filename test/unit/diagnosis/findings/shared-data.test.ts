@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Mount, Settings } from '../../../../src/core/model/observed/evidence';
+import type { ContainerMount, ObservedSettings } from '../../../../src/core/model/observed/evidence';
 import { render } from '../../../../src/core/model/text';
 import {
   changed,
@@ -11,12 +11,12 @@ import {
 } from '../../../fixtures/offline/broken';
 
 interface Server {
-  readonly settings?: Settings;
-  readonly mount?: Partial<Mount>;
+  readonly settings?: ObservedSettings;
+  readonly mount?: Partial<ContainerMount>;
   readonly dir?: string;
 }
 
-const DEFAULTS: Settings = {
+const DEFAULTS: ObservedSettings = {
   save: '3600 1',
   dbfilename: 'dump.rdb',
   appendonly: 'no',
@@ -40,7 +40,7 @@ const remarksOn = (master: Server, replica: Server) =>
     ({ rule }) => rule === 'shared-data',
   );
 
-const AOF: Settings = { appendonly: 'yes', save: '' };
+const AOF: ObservedSettings = { appendonly: 'yes', save: '' };
 
 test.each<[string, Server, Server, string]>([
   ['the defaults', {}, {}, '/srv/dump.rdb'],

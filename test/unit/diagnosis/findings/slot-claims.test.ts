@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import {
-  claimedAt,
-  membersIn,
+  claimOfSlot,
+  clusterMembersIn,
   slotClaims,
   slotsWhere,
 } from '../../../../src/diagnosis/findings/cluster/cluster-views';
@@ -23,20 +23,20 @@ test('who claims a slot is told in pieces as it would be slot by slot', async ()
         slots: (id, by) => lists['abc'.indexOf(id) + (by === 'a' ? 0 : 3)] ?? [],
       });
       const claims = slotClaims(snapshot);
-      const members = membersIn(snapshot);
+      const members = clusterMembersIn(snapshot);
       const has = (ranges: readonly SlotRange[], slot: number) =>
         ranges.some(([first, last]) => first <= slot && slot <= last);
 
       expect(claims.map((c) => c.first)).toEqual([0, ...claims.slice(0, -1).map((c) => c.last + 1)]);
       expect(claims.at(-1)?.last).toBe(LAST);
       for (const slot of [0, LAST, ...asked]) {
-        const claimed = claimedAt(claims, slot);
+        const claimed = claimOfSlot(claims, slot);
         const own = members.filter((m) => m.self.flags.includes('master') && has(m.self.slots, slot));
         const listed = members.flatMap((m) =>
           m.view.peers.filter((p) => has(p.slots, slot)).map((p) => p.id),
         );
         expect(claimed?.claimants).toEqual(own);
-        expect(claimed?.listed).toEqual(new Set(listed));
+        expect(claimed?.listedOwnerIds).toEqual(new Set(listed));
       }
     }),
     { numRuns: 60 },

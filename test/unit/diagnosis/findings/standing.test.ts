@@ -108,7 +108,7 @@ test('a diagnosis tells of versions, nodes, findings and views, and of no secret
   const told = diagnosticsReport(t, evaluateNow(t, 1), {
     now: 0,
     engine: 'Docker 27',
-    extension: '0.1.0',
+    extensionVersion: '0.1.0',
     access,
   });
   expect(told).toContain('A client on this machine: can connect (tried from the computer “vm”)');
@@ -118,7 +118,7 @@ test('a diagnosis tells of versions, nodes, findings and views, and of no secret
   expect(told).toContain('| n0 | master · slots 0–5460 | redis 8.0.2 | 10.0.0.2:6379 |');
   expect(told).toContain('a 10.0.0.2:6379@16379 master - 1 connected 0-5460');
   expect(told).not.toContain('s3cret');
-  expect(diagnosticsReport(watched(), [], { now: 0, engine: '', extension: '' })).toContain(
+  expect(diagnosticsReport(watched(), [], { now: 0, engine: '', extensionVersion: '' })).toContain(
     'n3: t 10.0.0.2:6379 master; quorum 2',
   );
 });

@@ -1,10 +1,10 @@
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
-import type { Input, Rule } from '../../../../src/core/model/rules/rule';
+import type { FindingRule, RuleInput } from '../../../../src/core/model/rules/rule';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
 
 /** The input that each field comes from. Undefined: INFO, or the commands that give a node's answer. */
-const INPUTS: Record<keyof NodeEvidence, Input | undefined> = {
+const INPUTS: Record<keyof NodeEvidence, RuleInput | undefined> = {
   at: undefined,
   counters: undefined,
   earlier: undefined,
@@ -65,10 +65,13 @@ const INPUTS: Record<keyof NodeEvidence, Input | undefined> = {
 const ADDRESS = ['ip', 'name', 'cutOffFrom'];
 
 /** Runs each rule, and names what it reads without declaring it. */
-export function undeclaredReads(topology: TopologySnapshot, rules: readonly Rule[] = ALL_RULES): string[] {
+export function undeclaredReads(
+  topology: TopologySnapshot,
+  rules: readonly FindingRule[] = ALL_RULES,
+): string[] {
   const found = new Set<string>();
   for (const { id, needs, uses = [], find } of rules) {
-    const watch = <T extends object>(facts: T, inputOf: (field: string) => Input | undefined) =>
+    const watch = <T extends object>(facts: T, inputOf: (field: string) => RuleInput | undefined) =>
       new Proxy(facts, {
         get(target, field) {
           const input = inputOf(String(field));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { causesIn } from '../../../../src/core/model/rules/rule';
+import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import {
   changed,
   container,
@@ -18,6 +18,6 @@ test.each([
     fatalLine,
     unreadConfig: { path: '/etc/s.conf', source: '/srv/s.conf', isFolder: true },
   });
-  const [first] = causesIn(findingsOf(changed(watched(), { n3: (n) => exited(stopped(n)) })));
+  const [first] = rootCausesIn(findingsOf(changed(watched(), { n3: (n) => exited(stopped(n)) })));
   expect(first).toMatchObject({ rule, severity: 'error' });
 });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { findingLines } from '../../../../src/cli/diagnosis/finding-lines';
-import { nodeLines } from '../../../../src/cli/diagnosis/status-lines';
+import { nodeTableLines } from '../../../../src/cli/diagnosis/status-lines';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import { commandOn, logCommand } from '../../../../src/diagnosis/findings/next-step';
+import { logCommand, shellCommandFor } from '../../../../src/diagnosis/findings/next-step';
 import {
   answering,
   changed,
@@ -80,7 +80,7 @@ test('a long cause is said once, and does not widen the table', () => {
     answer: { kind: 'unreachable', since: 1, reason: 'timeout', cause },
   });
   const t = changed(watched(), { n3: silent, n4: silent, n5: silent });
-  const lines = nodeLines(t);
+  const lines = nodeTableLines(t);
   expect(lines.pop()).toBe(`… n3, n4, n5: not responding: ${cause}`);
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(100);
   expect(headlineOf(t).split(cause)).toHaveLength(2);
@@ -90,7 +90,7 @@ test('the next command names the engine and the login with which we reach the no
   const docker = ['docker', '-H', 'unix:///run/other.sock'];
   const client = { docker, options: ['-p', '6379', '--user', 'ops'], user: 'ops', needsPassword: true };
   const [node = expect.unreachable()] = changed(replication(), { n0: withEvidence({ client }) }).nodes;
-  expect(commandOn(node, 'SLOWLOG', 'GET')).toBe(
+  expect(shellCommandFor(node, 'SLOWLOG', 'GET')).toBe(
     'docker -H unix:///run/other.sock exec -it n0 redis-cli -p 6379 --user ops --askpass SLOWLOG GET',
   );
   expect(logCommand(node)).toBe('docker -H unix:///run/other.sock logs --tail 50 n0');

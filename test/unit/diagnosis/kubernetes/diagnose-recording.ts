@@ -3,15 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import { diagnosedHealth } from '../../../../src/core/model/health/topology-health';
-import { causesIn } from '../../../../src/core/model/rules/rule';
+import { rootCausesIn } from '../../../../src/core/model/rules/rule';
 import { render } from '../../../../src/core/model/text';
-import { addressedTopology } from '../../../../src/diagnosis/discovery/grouping/addressed-topology';
+import { toAddressTopology } from '../../../../src/diagnosis/discovery/grouping/addressed-topology';
 import { ALL_RULES, evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { gapsIn } from '../../../../src/diagnosis/findings/inputs';
 import { failoverConditions } from '../../../../src/diagnosis/findings/outlook/failover-conditions';
-import { asCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
+import { withRepairAsCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
 import type { NamespaceListing } from '../../../../src/diagnosis/kubernetes/api-types';
-import { candidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
+import { serverCandidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
 import { groupPods } from '../../../../src/diagnosis/kubernetes/group-pods';
 
 export const recording = (name: string) =>
@@ -20,18 +20,20 @@ export const recording = (name: string) =>
 export function diagnose(from: string | object, change = (listing: NamespaceListing) => listing) {
   const { answers, evidence, ...recorded } = typeof from === 'string' ? recording(from) : from;
   const listing = change(recorded.listing);
-  const asked = candidatesIn(listing).map((candidate) => {
+  const asked = serverCandidatesIn(listing).map((candidate) => {
     const answer = answers[candidate.name];
     return { candidate, answer, lastAnswer: answer.server && answer, usesTls: false };
   });
   return groupPods(asked, listing).map((group) => {
-    const found = addressedTopology(group, { id: 't', name: 't', origin: 'kubernetes', tls: undefined });
+    const found = toAddressTopology(group, { id: 't', name: 't', origin: 'kubernetes', tls: undefined });
     const topology = {
       ...found,
       nodes: found.nodes.map((node) => ({ ...node, evidence: evidence[node.name] })),
     };
-    const findings = evaluateNow(topology, 0).map((finding) => asCommands(finding, topology, () => []));
-    const problems = causesIn(findings).filter(({ severity }) => severity !== 'info');
+    const findings = evaluateNow(topology, 0).map((finding) =>
+      withRepairAsCommands(finding, topology, () => []),
+    );
+    const problems = rootCausesIn(findings).filter(({ severity }) => severity !== 'info');
     return {
       level: diagnosedHealth(topology, findings).level,
       nodes: topology.nodes.map((node) => node.name),

@@ -1,6 +1,6 @@
 // Changes to the recorded replies of `sidecars`, in which cache-0 is master of cache-1 and cache-2.
 import { expect, test } from 'vitest';
-import { lastFatalLine } from '../../../../src/core/logs/log-causes';
+import { findLastFatalLine } from '../../../../src/core/logs/log-causes';
 import { parseLog } from '../../../../src/core/logs/parse-log';
 import type { ApiPod, ApiService } from '../../../../src/diagnosis/kubernetes/api-types';
 import { diagnose, recording } from './diagnose-recording';
@@ -225,7 +225,7 @@ test('a damaged nodes.conf is named, although its message takes two lines', () =
 1:C 31 Dec 2026 23:16:00.101 # WARNING: Changing databases number from 16 to 1 since we are in cluster mode
 1:M 31 Dec 2026 23:16:00.102 # Unrecoverable error: corrupted cluster config file "02799db3 10.244.0.138:6379@1
 ".`);
-  expect(lastFatalLine(log)).toContain('corrupted cluster config file');
+  expect(findLastFatalLine(log)).toContain('corrupted cluster config file');
 });
 
 test('a sentinel that restarted with a changed Secret does not speak for the pods with the old one', () => {

@@ -23,7 +23,7 @@ test('a refused port is reported as such, even if a command is written while the
   const tunnels = new WebSocketServer({ server });
   const accepted = once(tunnels, 'connection');
   await once(server, 'listening');
-  const stream = await openPodSocket({ socket } as ApiProxy, '/');
+  const stream = await openPodSocket({ socketPath: socket } as ApiProxy, '/');
   const [, request] = await accepted;
   stream.on('data', () => queueMicrotask(() => stream.write('PING\r\n')));
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { sourceCan } from '../../../../src/core/model/sources';
 import type { ApiContainer, ApiPod } from '../../../../src/diagnosis/kubernetes/api-types';
-import { candidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
-import { parseSelector } from '../../../../src/diagnosis/kubernetes/pod-list';
-import { passwordSecrets, passwordsIn } from '../../../../src/diagnosis/kubernetes/secret-sources';
+import { serverCandidatesIn } from '../../../../src/diagnosis/kubernetes/candidates';
+import { parseLabelSelector } from '../../../../src/diagnosis/kubernetes/pod-list';
+import { findPodPasswords, passwordSecretNamesOf } from '../../../../src/diagnosis/kubernetes/secret-sources';
 
 const pod = (spec: ApiPod['spec']): ApiPod => ({ metadata: { name: 'p', uid: 'u' }, spec });
 
@@ -28,7 +28,12 @@ test.each([
   [[container('haproxy', 'haproxy:3', 6379)], []],
   [[container('app', 'redis-team/shop', 8080)], []],
 ])('the servers in %j are %j', (containers, wanted) => {
-  const found = candidatesIn({ namespace: 'n', kubectl: [], services: [], pods: [pod({ containers })] });
+  const found = serverCandidatesIn({
+    namespace: 'n',
+    kubectl: [],
+    services: [],
+    pods: [pod({ containers })],
+  });
   expect(found.map((one) => `${one.name} ${one.container.name} ${one.port}`)).toEqual(wanted);
 });
 
@@ -38,7 +43,7 @@ test('a server may be a native sidecar, but no other init container', () => {
     { ...container('cache', 'redis:8', 6379), restartPolicy: 'Always' },
   ];
   const pods = [pod({ containers: [container('app', 'shop', 8080)], initContainers })];
-  const found = candidatesIn({ namespace: 'n', kubectl: [], services: [], pods });
+  const found = serverCandidatesIn({ namespace: 'n', kubectl: [], services: [], pods });
   expect(found.map((one) => one.container.name)).toEqual(['cache']);
 });
 
@@ -56,13 +61,13 @@ test('a password comes from what the pod refers to, and not from the logins for 
     initContainers: [{ name: 'init', volumeMounts: [{ name: 'users', mountPath: '/users' }] }],
     volumes: [{ name: 'users', secret: { secretName: 'users' } }],
   });
-  expect(passwordSecrets(spec, own)).toEqual(['a', 'users']);
+  expect(passwordSecretNamesOf(spec, own)).toEqual(['a', 'users']);
   const secrets = new Map<string, Record<string, string>>([
     ['a', { k: 'first' }],
     ['db', { k: 'no' }],
     ['users', { default: 'second\n' }],
   ]);
-  expect(passwordsIn(spec, own, secrets)).toEqual([
+  expect(findPodPasswords(spec, own, secrets)).toEqual([
     { password: 'first', inPod: '"$AUTH"' },
     { password: 'second' },
   ]);
@@ -77,7 +82,7 @@ test.each([
   ['app=redis,tier', false],
   ['constructor', false],
 ])('the selector “%s” matches app=redis: %s', (selector, matches) => {
-  expect(parseSelector(selector)({ app: 'redis' })).toBe(matches);
+  expect(parseLabelSelector(selector)({ app: 'redis' })).toBe(matches);
 });
 
 test('a source that says nothing about itself is read-only', () => {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { requireExisting } from '../../../../src/core/model/failure';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { asCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
+import { withRepairAsCommands } from '../../../../src/diagnosis/findings/repairs/repair-commands';
 import { cluster, replication, replicaWith } from '../../../fixtures/offline/broken';
 
-function orphan(replicationId: string, offset: number): Answer {
+function orphan(replicationId: string, offset: number): NodeAnswer {
   const answer = replicaWith(0, {
     link: 'down',
     linkDownSeconds: 9,
@@ -18,8 +18,8 @@ function orphan(replicationId: string, offset: number): Answer {
 }
 
 /** The first finding about a dead master and two replicas. */
-function withoutMaster(...replicas: Answer[]) {
-  const dead: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: '' };
+function withoutMaster(...replicas: NodeAnswer[]) {
+  const dead: NodeAnswer = { kind: 'unreachable', since: 0, reason: 'refused', cause: '' };
   const nodes = replication().nodes.map((n, i) => ({
     ...n,
     host: n.container?.ip,
@@ -27,7 +27,7 @@ function withoutMaster(...replicas: Answer[]) {
     answer: replicas[i - 1] ?? dead,
   }));
   const t: TopologySnapshot = { ...replication(), origin: 'address', nodes };
-  return evaluateNow(t, 0).map((finding) => asCommands(finding, t, (id) => ['-h', id]))[0];
+  return evaluateNow(t, 0).map((finding) => withRepairAsCommands(finding, t, (id) => ['-h', id]))[0];
 }
 
 test('the commands promote the replica that is ahead', () => {
@@ -53,8 +53,12 @@ test('keys of a slot that two masters have are moved by hand, because redis-cli 
     origin: 'address',
   };
   const repair = { kind: 'closeSlots', slots: [7] } as const;
-  const any = existing(withoutMaster(orphan('x', 10), orphan('x', 20)));
-  const { remedy } = asCommands({ ...any, commands: [], remedy: { kind: 'action', repair } }, t, () => []);
+  const any = requireExisting(withoutMaster(orphan('x', 10), orphan('x', 20)));
+  const { remedy } = withRepairAsCommands(
+    { ...any, commands: [], remedy: { kind: 'action', repair } },
+    t,
+    () => [],
+  );
   const advice = remedy.kind === 'advice' ? render(remedy.text) : '';
   expect(advice).toMatch(/MIGRATE them .* Do not use “redis-cli --cluster fix”/);
 });

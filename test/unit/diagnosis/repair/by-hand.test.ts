@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { NodeEvidence } from '../../../../src/core/model/observed/evidence';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
-import { commandsOf } from '../../../../src/diagnosis/repair/plans/by-hand';
+import { manualCommandsOf } from '../../../../src/diagnosis/repair/plans/by-hand';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
@@ -27,7 +27,7 @@ function commandsFor(nodes: NodeSnapshot[], origin: TopologySnapshot['origin'] =
   const snapshot = { ...topology('replication', nodes), origin };
   const planned = planRepair({ kind: 'repoint', replicas: ['t/n1'], master: 't/n0' }, snapshot, new Map());
   return planned.kind === 'cannot'
-    ? commandsOf(planned, snapshot).flatMap((one) => one.split(' &&\n'))
+    ? manualCommandsOf(planned, snapshot).flatMap((one) => one.split(' &&\n'))
     : expect.unreachable();
 }
 
@@ -54,7 +54,11 @@ test('there are no commands if no copy can be made', () => {
 
 test('a stopped master is started with our own command, which protects its replicas', () => {
   const answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: '' } as const;
-  const stopped: NodeSnapshot = { ...first, answer, container: { ...containerOf(first), state: 'exited' } };
+  const stopped: NodeSnapshot = {
+    ...first,
+    answer,
+    container: { ...requireContainer(first), state: 'exited' },
+  };
   expect(commandsFor([stopped, rival({ client, settings })])).toEqual(['redis-topology-lab start t n0']);
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import type { SentinelView, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { checkRepair } from '../../../../src/diagnosis/repair/await-effect';
@@ -19,7 +19,7 @@ async function remainingAfter(...looks: [seconds: number, TopologySnapshot, ...r
   };
   const monitor = {
     now: () => now,
-    askAll: async () => before,
+    queryNodes: async () => before,
     relist: async () => {},
     store: { topologies: [] },
   };
@@ -30,7 +30,7 @@ async function remainingAfter(...looks: [seconds: number, TopologySnapshot, ...r
     [finding('unresolved-name')],
     {},
     {
-      signal: NEVER,
+      signal: NEVER_ABORTED,
       step() {},
     },
   );
@@ -90,13 +90,13 @@ test('a node that was grouped elsewhere in the middle of a repair is asked again
     now += 600_000;
     return { topology: store.topologies[0] ?? whole, findings: [], gaps: [] };
   };
-  const monitor = { now: () => now, askAll, relist: async () => {}, store };
+  const monitor = { now: () => now, queryNodes: askAll, relist: async () => {}, store };
   const { unchecked } = await checkRepair(
     { monitor, diagnostics: { diagnose } },
     whole,
     [],
     {},
-    { signal: NEVER, step() {} },
+    { signal: NEVER_ABORTED, step() {} },
   );
   expect(unchecked).toEqual([]);
 });

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { repairableFindings } from '../../../../src/core/model/rules/rule';
 import type { ClusterPeer, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
-import { newRisk } from '../../../../src/diagnosis/repair/plans/rounds';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { findNewRisk } from '../../../../src/diagnosis/repair/plans/rounds';
 import {
   answering,
   changed,
@@ -24,7 +24,9 @@ const commandsFor = (snapshot: TopologySnapshot): string[] =>
   repairableFindings(findingsOf(snapshot)).flatMap(({ remedy }) => {
     const planned = planRepair(remedy.repair, snapshot, new Map());
     const steps = planned.kind === 'repair' ? planned.steps : [];
-    return steps.flatMap((step) => shownStep(step).map((command) => `${step.node.name}: ${command}`));
+    return steps.flatMap((step) =>
+      formatStepCommands(step).map((command) => `${step.node.name}: ${command}`),
+    );
   });
 
 const withoutAddress = (peer: ClusterPeer): ClusterPeer => ({
@@ -66,7 +68,9 @@ test('nodes that all announce a wrong address are corrected, then meet, and are 
   const planned = finding && planRepair(finding.remedy.repair, snapshot, new Map());
   const steps = planned?.kind === 'repair' ? planned.steps : [];
   expect(others).toEqual([]);
-  expect(steps.map((step) => [step.node.name, shownStep(step)[0], step.until !== undefined])).toEqual([
+  expect(
+    steps.map((step) => [step.node.name, formatStepCommands(step)[0], step.until !== undefined]),
+  ).toEqual([
     ['n0', 'CONFIG SET cluster-announce-ip ""', false],
     ['n1', 'CONFIG SET cluster-announce-ip ""', false],
     ['n2', 'CONFIG SET cluster-announce-ip ""', false],
@@ -106,7 +110,7 @@ test('meeting again is no new risk on a network in which addresses cannot be fix
   );
   const planned = planRepair({ kind: 'fixAddress', nodes: ['t/n0'] }, snapshot, new Map(), ['net']);
   expect(planned).toMatchObject({ repair: { kind: 'reintroduceNodes' }, givesUp: [expect.anything()] });
-  expect(planned.kind === 'repair' ? newRisk(planned, []) : planned).toBeUndefined();
+  expect(planned.kind === 'repair' ? findNewRisk(planned, []) : planned).toBeUndefined();
 });
 
 test.each([
@@ -118,7 +122,7 @@ test.each([
   const snapshot = changed(cluster({ peer: (p) => (p.id === 'c' ? { ...p, ip, port } : p) }), {
     n2: (node) => ({
       ...node,
-      container: { ...containerOf(node), publishedPort: port },
+      container: { ...requireContainer(node), publishedPort: port },
       evidence: evidence({
         config: { ...config, announceIp: ip, announced },
         misannounced: { ip, port, met: 'no reply' },
@@ -126,7 +130,7 @@ test.each([
     }),
   });
   const planned = planRepair({ kind: 'correctAnnouncement', nodes: ['t/n2'] }, snapshot, new Map());
-  expect(planned.kind === 'repair' && planned.steps.flatMap(shownStep)).toEqual(commands);
+  expect(planned.kind === 'repair' && planned.steps.flatMap(formatStepCommands)).toEqual(commands);
   expect(planned).toMatchObject({ remarks: [{ args: ['n2'] }] });
 });
 

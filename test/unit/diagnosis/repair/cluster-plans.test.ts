@@ -3,8 +3,8 @@ import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, OpenSlot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { Planned } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
+import type { RepairPlanResult } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
 import type { KeyCounts } from '../../../../src/diagnosis/repair/plans/settle-slots';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
@@ -38,9 +38,9 @@ const keys = (held: Record<string, Record<number, number>>): KeyCounts =>
       new Map(Object.entries(slots).map(([s, count]) => [Number(s), count])),
     ]),
   );
-const lines = (planned: Planned): string[] =>
+const lines = (planned: RepairPlanResult): string[] =>
   planned.kind === 'repair'
-    ? planned.steps.map((s) => `${s.node.name}: ${shownStep(s).join('; ')}`)
+    ? planned.steps.map((s) => `${s.node.name}: ${formatStepCommands(s).join('; ')}`)
     : [planned.kind === 'cannot' ? `cannot: ${render(planned.why)}` : 'choose'];
 
 describe('covering slots', () => {

@@ -3,9 +3,9 @@ import type { ContainerEvidence } from '../../../../src/core/model/observed/evid
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { serversBeside } from '../../../../src/core/model/topology';
+import { otherNodesInContainer } from '../../../../src/core/model/topology';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { Planned } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import type { RepairPlanResult } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import {
   changed,
   cluster,
@@ -26,9 +26,9 @@ const nodes = ['t/n1'];
 const plan = (repair: Repair, snapshot = drifted()) => planRepair(repair, snapshot, new Map());
 
 /** What is repaired how, or why nothing can be. */
-function inShort(planned: Planned): string[] {
+function inShort(planned: RepairPlanResult): string[] {
   if (planned.kind === 'cannot') return [render(planned.why)];
-  const ways = planned.kind === 'choose' ? planned.ways.map((way) => way.plan) : [planned];
+  const ways = planned.kind === 'choose' ? planned.strategies.map((way) => way.plan) : [planned];
   return ways.map(({ repair, steps }) => `${repair.kind}: ${steps.map((step) => step.kind).join(', ')}`);
 }
 
@@ -68,7 +68,7 @@ test('a container with several servers is not recreated with the data of one', (
   const [one, other] = replication().nodes;
   if (!one || !other) throw new Error('two nodes');
   // Like a sentinel that monitors two topologies, the first is there twice.
-  const beside = serversBeside(one, [
+  const beside = otherNodesInContainer(one, [
     one,
     { ...one, id: 'u/n0' },
     other,

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
-import type { Answer, NodeSnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-function having(keys: number, answer: Answer, facts: object = {}): Answer {
+function having(keys: number, answer: NodeAnswer, facts: object = {}): NodeAnswer {
   if (answer.kind !== 'data') throw new Error('not a data node');
   return { ...answer, server: { ...answer.server, keys }, replication: { ...answer.replication, ...facts } };
 }
@@ -16,7 +16,7 @@ const silent = observed(2, { kind: 'unreachable', since: 0, cause: 'cut off', re
 function costOf(repair: Repair, ...nodes: NodeSnapshot[]): string[] {
   const planned = planRepair(repair, topology('replication', nodes), new Map());
   if (planned.kind !== 'repair') throw new Error(JSON.stringify(planned));
-  return planned.givesUp.map((sentence) => render(sentence));
+  return planned.costs.map((sentence) => render(sentence));
 }
 
 test('a silent replica does not prevent the repair of the others', () => {

@@ -4,7 +4,7 @@ import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { lastingEdits } from '../../../../src/diagnosis/repair/plans/lasting-edits';
-import { plan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { createRepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import { LEFT_OUT, SETUPS } from '../../../engine/diagnosis/repair/lasting/setups';
 import { inContainer, watched } from '../../../fixtures/offline/broken';
@@ -33,7 +33,7 @@ function adviceFor({ version = '8.0.0', isFixed = false, service, sentinel }: Ci
     return inContainer({ networks, ...sentinel })(running);
   });
   const commands = [['SENTINEL', 'MONITOR', 't', '10.0.0.2', '6379', '2']] as const;
-  const planned = plan({ kind: 'monitorMaster', sentinels: ['t/n3'], masterName: 't' }, [
+  const planned = createRepairPlan({ kind: 'monitorMaster', sentinels: ['t/n3'], masterName: 't' }, [
     {
       kind: 'command',
       what: text('{0}', 'step'),

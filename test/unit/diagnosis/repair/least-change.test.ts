@@ -33,7 +33,7 @@ function choice(users: string[], known: string[], facts: Partial<LoginFacts> = {
     peerUsers: [],
     ...facts,
   });
-  return chosen && `${chosen.user}${chosen.isMeant ? '' : ', unsaved'}`;
+  return chosen && `${chosen.user}${chosen.isMeantForLinks ? '' : ', unsaved'}`;
 }
 
 test('a link keeps its user, or else its password, or else does as its peers do', () => {

@@ -1,14 +1,20 @@
 import { expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { plannedSettings } from '../../../../src/diagnosis/repair/plans/planned-settings';
-import { plan } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { PASSWORD } from '../../../../src/diagnosis/repair/plans/repair-step';
-import { nodeRef, REWRITE, type RedisCommand } from '../../../../src/topologies/failover/failover-plan';
+import { createRepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { PASSWORD_PLACEHOLDER } from '../../../../src/diagnosis/repair/plans/repair-step';
+import {
+  nodeRef,
+  REWRITE_COMMAND,
+  type RedisCommand,
+} from '../../../../src/topologies/failover/failover-plan';
 import { observed, replica } from '../../../fixtures/offline/observed';
 
 function settingsOf(...commands: RedisCommand[]) {
   const node = nodeRef(observed(1, replica(0)));
-  return plannedSettings(plan({ kind: 'rebuild' }, [{ kind: 'command', what: text('n1'), node, commands }]));
+  return plannedSettings(
+    createRepairPlan({ kind: 'rebuild' }, [{ kind: 'command', what: text('n1'), node, commands }]),
+  );
 }
 
 test.each<[RedisCommand, string, string[] | undefined]>([
@@ -24,11 +30,11 @@ test.each<[RedisCommand, string, string[] | undefined]>([
   [['SENTINEL', 'SET', 'shop', 'failover-timeout', '9'], 'sentinel failover-timeout shop', ['9']],
   [['SENTINEL', 'CONFIG', 'SET', 'announce-ip', ''], 'sentinel announce-ip', undefined],
 ])('%j changes the line %s', (command, name, values) => {
-  expect(settingsOf(command, REWRITE)).toEqual([{ nodeId: 't/n1', name, values, isPassword: false }]);
+  expect(settingsOf(command, REWRITE_COMMAND)).toEqual([{ nodeId: 't/n1', name, values, isPassword: false }]);
 });
 
 test('a password is only marked as one', () => {
-  expect(settingsOf(['CONFIG', 'SET', 'masterauth', PASSWORD])).toEqual([
+  expect(settingsOf(['CONFIG', 'SET', 'masterauth', PASSWORD_PLACEHOLDER])).toEqual([
     { nodeId: 't/n1', name: 'masterauth', values: [], isPassword: true },
   ]);
 });

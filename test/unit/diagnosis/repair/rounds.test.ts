@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { advise, type Repair, repairWith } from '../../../../src/core/model/rules/remedy';
+import { adviceRemedy, type Repair, repairRemedy } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
-import { plan, type RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { createRepairPlan, type RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import type { RepairStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import {
+  findingsFingerprint,
   findingsToRepair,
-  joinKey,
-  joinRepairs,
-  newRisk,
-  stateOf,
+  findNewRisk,
+  mergeRepairs,
+  repairMergeKey,
 } from '../../../../src/diagnosis/repair/plans/rounds';
 
 const node = { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 };
@@ -19,24 +19,24 @@ const setting = (value: string, ...nodes: string[]): Repair => ({
   nodes,
   settings: { hz: value },
 });
-const harmless = plan(setting('1', 't/a'), [command]);
+const harmless = createRepairPlan(setting('1', 't/a'), [command]);
 const cost = text('It costs {0}', 'something');
-const costly = { ...harmless, givesUp: [cost] };
+const costly = { ...harmless, costs: [cost] };
 
 function risk(later: RepairPlan, ...agreed: RepairPlan[]): string | undefined {
-  const found = newRisk(later, agreed);
+  const found = findNewRisk(later, agreed);
   return found && render(found);
 }
 
 test('a later plan may have routine remarks, and costs that were agreed to, but no others', () => {
   expect(risk(harmless)).toBeUndefined();
-  expect(risk({ ...costly, routine: [cost] })).toBeUndefined();
+  expect(risk({ ...costly, routineCosts: [cost] })).toBeUndefined();
   expect(risk(costly, costly)).toBeUndefined();
   expect(risk(costly, harmless)).toBe('It costs something');
 });
 
 test.each<Partial<RepairPlan>>([
-  { discards: ['t/a'] },
+  { replicasLosingKeys: ['t/a'] },
   { overwrites: [{ node: 't/a', by: 't/b', needsConsent: false }] },
   { repair: { kind: 'forgetNodes', clusterIds: ['x'] } },
 ])('a loss is a new risk even if the same was agreed to before: %j', (loss) => {
@@ -49,20 +49,20 @@ test('a restart is a new risk even if its plan names no cost', () => {
 });
 
 test('only repairs that do the same to each node are joined', () => {
-  expect(joinKey(setting('1', 't/a'))).toBe(joinKey(setting('1', 't/b')));
-  expect(joinKey(setting('1', 't/a'))).not.toBe(joinKey(setting('2', 't/a')));
-  expect(joinKey({ kind: 'separateTwins', nodes: ['t/a', 't/b'] })).toBeUndefined();
-  expect(joinRepairs(setting('1', 't/a'), [setting('1', 't/b', 't/a')])).toEqual(setting('1', 't/a', 't/b'));
+  expect(repairMergeKey(setting('1', 't/a'))).toBe(repairMergeKey(setting('1', 't/b')));
+  expect(repairMergeKey(setting('1', 't/a'))).not.toBe(repairMergeKey(setting('2', 't/a')));
+  expect(repairMergeKey({ kind: 'separateTwins', nodes: ['t/a', 't/b'] })).toBeUndefined();
+  expect(mergeRepairs(setting('1', 't/a'), [setting('1', 't/b', 't/a')])).toEqual(setting('1', 't/a', 't/b'));
 });
 
 const found = (id: string, repair: Repair) =>
-  ({ id, severity: 'error', remedy: repairWith(repair) }) as Finding;
+  ({ id, severity: 'error', remedy: repairRemedy(repair) }) as Finding;
 
 test('a symptom is repaired with its cause only if it needs the same repair', () => {
   const symptom = (id: string, withheld: Repair): Finding => ({
     ...found(id, withheld),
     causedBy: 'cause',
-    remedy: advise(text('Fix the cause first')),
+    remedy: adviceRemedy(text('Fix the cause first')),
     withheld,
   });
   const all = [
@@ -75,8 +75,8 @@ test('a symptom is repaired with its cause only if it needs the same repair', ()
 
 test('a round has changed something if a repair has become smaller, but not if findings only change places', () => {
   const [a, b] = [found('a', setting('1', 't/a', 't/b')), found('b', setting('2', 't/a'))];
-  expect(stateOf([a, b])).toBe(stateOf([b, a]));
-  expect(stateOf([found('a', setting('1', 't/a')), b])).not.toBe(stateOf([a, b]));
+  expect(findingsFingerprint([a, b])).toBe(findingsFingerprint([b, a]));
+  expect(findingsFingerprint([found('a', setting('1', 't/a')), b])).not.toBe(findingsFingerprint([a, b]));
 });
 
 test('a cluster replica may be told the address of the master that was agreed to, unless it is known to lose keys', () => {
@@ -90,7 +90,7 @@ test('a cluster replica may be told the address of the master that was agreed to
   for (const later of [
     { ...connecting, overwrites: [{ ...overwrite, by: 't/c' }] },
     { ...connecting, overwrites: [{ ...overwrite, needsConsent: true }] },
-    { ...connecting, discards: ['t/b'] },
+    { ...connecting, replicasLosingKeys: ['t/b'] },
   ])
     expect(risk(later, connecting)).toBe('It costs something');
 });

@@ -1,18 +1,18 @@
 // Real servers cannot be made to ignore a repair, or to produce a given problem after one.
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { Cancelled, Failure, nothingChanged } from '../../../../src/core/model/failure';
-import { NEVER } from '../../../../src/core/model/operation-context';
-import { type Repair, repairWith } from '../../../../src/core/model/rules/remedy';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
+import { type Repair, repairRemedy } from '../../../../src/core/model/rules/remedy';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { render, text } from '../../../../src/core/model/text';
-import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
 import * as checks from '../../../../src/diagnosis/repair/await-effect';
-import { plan } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { createRepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import type { RepairStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import * as preparation from '../../../../src/diagnosis/repair/prepare-repair';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';
 import * as repairs from '../../../../src/diagnosis/repair/run-repair';
-import { applicationOn } from '../../../../src/features';
+import { createEngineApplication } from '../../../../src/features';
 import { nodeRef } from '../../../../src/topologies/failover/failover-plan';
 import * as operations from '../../../../src/topologies/run-operation';
 import { localize } from '../../../../src/ui/core/localize';
@@ -26,7 +26,7 @@ const t = topology('replication', [observed(0, master(100, [[1, 100]])), observe
 const finding = (about: string): Finding => ({
   ...{ id: `rule/${about}`, rule: 'rule', about, severity: 'error', since: 0, nodes: [], evidence: [] },
   ...{ what: text(about), why: text(about) },
-  remedy: repairWith({ kind: 'attachReplica', master: about }),
+  remedy: repairRemedy({ kind: 'attachReplica', master: about }),
 });
 
 const aboutOf = (repair: Repair): string => (repair.kind === 'attachReplica' ? repair.master : '');
@@ -42,28 +42,28 @@ async function repair(
   first = 'first',
   say = render,
 ) {
-  const app = applicationOn(offlineMonitor(), 'here', '1.4.0');
+  const app = createEngineApplication(offlineMonitor(), 'here', '1.4.0');
   onTestFinished(() => app.sessions.dispose());
   let findings = [finding(first)];
   const ran: string[] = [];
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
   vi.spyOn(operations, 'runOperation').mockImplementation((_app, _topology, _shown, own, act) => act(own));
-  vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheck(t, t, findings, []));
+  vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheckAfterRepair(t, t, findings, []));
   vi.spyOn(preparation, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
     aboutOf(wanted) === 'open'
       ? {
           kind: 'choose',
           question: text('Finish or undo?'),
           preferred: undefined,
-          ways: (['finish', 'undo'] as const).map((name) => ({
+          strategies: (['finish', 'undo'] as const).map((name) => ({
             name,
             label: text(name),
-            plan: plan(wanted, []),
+            plan: createRepairPlan(wanted, []),
           })),
         }
       : aboutOf(wanted) === 'lossy'
-        ? { ...plan(wanted, [], [text('n1 discards its data')]), discards: ['t/n1'] }
-        : plan(wanted, []),
+        ? { ...createRepairPlan(wanted, [], [text('n1 discards its data')]), replicasLosingKeys: ['t/n1'] }
+        : createRepairPlan(wanted, []),
   );
   vi.spyOn(repairs, 'runRepair').mockImplementation(async (_context, _id, agreed, { acceptLoss }) => {
     const about = aboutOf(agreed.repair);
@@ -72,7 +72,7 @@ async function repair(
     findings = [next(about) ?? []].flat().map(finding);
     return [];
   });
-  const operation = { signal: NEVER, step() {}, acceptLoss: true };
+  const operation = { signal: NEVER_ABORTED, step() {}, acceptLoss: true };
   const { resolved, remarks } = await repairTopology(app, t.id, { finding: named }, operation);
   return { resolved, ran, notes: remarks.map((remark) => say(remark)).join() };
 }
@@ -158,15 +158,15 @@ const PROMOTION: RepairStep = {
  * @param second what has become of the second plan when its turn comes: other steps, or an error
  */
 function repairBoth(second: readonly RepairStep[] | Error) {
-  const app = applicationOn(offlineMonitor(), 'here', '1.4.0');
+  const app = createEngineApplication(offlineMonitor(), 'here', '1.4.0');
   onTestFinished(() => app.sessions.dispose());
   let findings = ['first', 'second'].map(finding);
   const [ran, said]: [string[], string[]] = [[], []];
   vi.spyOn(app.diagnostics, 'diagnose').mockImplementation(async () => ({ topology: t, findings }));
   vi.spyOn(operations, 'runOperation').mockImplementation((_app, _topology, _shown, own, act) => act(own));
-  vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheck(t, t, findings, []));
+  vi.spyOn(checks, 'checkRepair').mockImplementation(async () => recheckAfterRepair(t, t, findings, []));
   vi.spyOn(preparation, 'prepareRepair').mockImplementation(async (_means, _id, wanted) =>
-    plan(wanted, ran.length > 0 && !(second instanceof Error) ? second : [START]),
+    createRepairPlan(wanted, ran.length > 0 && !(second instanceof Error) ? second : [START]),
   );
   vi.spyOn(repairs, 'runRepair').mockImplementation(async (_context, _id, { repair: done, steps }) => {
     if (aboutOf(done) === 'second' && second instanceof Error) throw second;
@@ -178,7 +178,7 @@ function repairBoth(second: readonly RepairStep[] | Error) {
     app,
     t.id,
     {},
-    { signal: NEVER, step: (what) => void said.push(render(what)) },
+    { signal: NEVER_ABORTED, step: (what) => void said.push(render(what)) },
   );
   return { result, ran, said };
 }

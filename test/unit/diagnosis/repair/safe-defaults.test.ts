@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { Failure, failureSentence } from '../../../../src/core/model/failure';
+import { Failure, formatFailure } from '../../../../src/core/model/failure';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { TopologySnapshot, UnreachableReason } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import type { ConfigSource } from '../../../../src/core/startup/container';
-import { recheck } from '../../../../src/diagnosis/findings/repairs/remaining';
+import { recheckAfterRepair } from '../../../../src/diagnosis/findings/repairs/remaining';
 import { lastingEdits } from '../../../../src/diagnosis/repair/plans/lasting-edits';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
 import type { RepairPlan } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
 import {
   chooseStrategy,
   type StrategyChoice,
@@ -33,7 +33,8 @@ function planOf(repair: Repair, snapshot: TopologySnapshot, strategy?: StrategyC
   return plan;
 }
 
-const commandsOf = (...args: Parameters<typeof planOf>): string[] => planOf(...args).steps.flatMap(shownStep);
+const commandsOf = (...args: Parameters<typeof planOf>): string[] =>
+  planOf(...args).steps.flatMap(formatStepCommands);
 
 describe('strategies', () => {
   const setQuorum = (quorum: number): Repair => ({
@@ -87,7 +88,7 @@ test('a sentinel monitors the master by name if the others do', () => {
 });
 
 describe('the check after a repair', () => {
-  const check = (after: TopologySnapshot) => recheck(replication(), after, findingsOf(after), []);
+  const check = (after: TopologySnapshot) => recheckAfterRepair(replication(), after, findingsOf(after), []);
 
   test('passes if all nodes are healthy', () => expect(check(replication()).resolved).toBe(true));
 
@@ -138,5 +139,5 @@ describe('the line to change', () => {
 
 test('the strategies follow a question without a colon', () => {
   const needed = new StrategyNeeded(text('Finish or undo?'), [{ name: 'finish', label: text('Finish') }]);
-  expect(failureSentence(needed)).toBe('Finish or undo? finish (Finish)');
+  expect(formatFailure(needed)).toBe('Finish or undo? finish (Finish)');
 });

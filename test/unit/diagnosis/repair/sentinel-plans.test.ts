@@ -3,14 +3,14 @@ import type { Repair } from '../../../../src/core/model/rules/remedy';
 import type { NodeSnapshot, SentinelView } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import type { Planned } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
-import { moveSentinelFile } from '../../../../src/diagnosis/repair/plans/sentinels';
+import type { RepairPlanResult } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import { rewriteSentinelFile } from '../../../../src/diagnosis/repair/plans/sentinels';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 
-const lines = (planned: Planned): string[] =>
+const lines = (planned: RepairPlanResult): string[] =>
   planned.kind === 'repair'
-    ? planned.steps.map((s) => `${s.node.name}: ${shownStep(s).join('; ')}`)
+    ? planned.steps.map((s) => `${s.node.name}: ${formatStepCommands(s).join('; ')}`)
     : [planned.kind === 'cannot' ? `cannot: ${render(planned.why)}` : 'choose'];
 
 const watcher = (number: number, change: Partial<SentinelView> = {}): NodeSnapshot =>
@@ -68,7 +68,7 @@ describe('resetting', () => {
     if (planned.kind !== 'repair') throw new Error('a plan');
     expect(lines(planned)).toEqual(['n2: SENTINEL RESET t', 'n3: SENTINEL RESET t']);
     expect(planned.steps.map((s) => s.restMs)).toEqual([30_000, undefined]);
-    const lacks = planned.steps[0]?.until?.lacks;
+    const lacks = planned.steps[0]?.until?.describeUnmet;
     expect(lacks?.(topology('sentinel', [...data, watcher(2), watcher(3)]))).toBe(
       'n2 knows 0 of 1 replicas and 0 of 1 sentinels',
     );
@@ -146,13 +146,15 @@ describe('a sentinel’s file in its new place', () => {
     'port 1\nsentinel monitor mymaster 10.0.0.2 6379 2\nsentinel down-after-milliseconds master 5000\nsentinel myid old\nsentinel auth-pass mymaster p\n';
 
   it('gives a setting for a strange name to the one that is monitored', () => {
-    expect(moveSentinelFile(FILE, undefined)).toContain('sentinel down-after-milliseconds mymaster 5000\n');
-    expect(moveSentinelFile(FILE, undefined)).toContain('sentinel myid old\n');
+    expect(rewriteSentinelFile(FILE, undefined)).toContain(
+      'sentinel down-after-milliseconds mymaster 5000\n',
+    );
+    expect(rewriteSentinelFile(FILE, undefined)).toContain('sentinel myid old\n');
   });
 
   it('leaves it alone where several are monitored: nobody knows which was meant', () => {
     const two = `${FILE}sentinel monitor other 10.0.0.9 6379 2\n`;
-    expect(moveSentinelFile(two, undefined)).toContain('sentinel down-after-milliseconds master 5000\n');
+    expect(rewriteSentinelFile(two, undefined)).toContain('sentinel down-after-milliseconds master 5000\n');
   });
 
   it('writes down what the sentinel knows and could not save', () => {
@@ -164,7 +166,7 @@ describe('a sentinel’s file in its new place', () => {
       configEpoch: 4,
     });
     if (answer.kind !== 'sentinel') throw new Error('a sentinel');
-    const moved = moveSentinelFile(FILE, { myId: 'new', views: answer.views }).split('\n');
+    const moved = rewriteSentinelFile(FILE, { myId: 'new', views: answer.views }).split('\n');
     expect(moved).toEqual([
       'sentinel myid new',
       'port 1',

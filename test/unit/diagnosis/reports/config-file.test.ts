@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { MASK } from '../../../../src/core/model/mask';
-import { changedSince, linesThatSay } from '../../../../src/diagnosis/reports/config-section';
+import { findRuntimeChanges, maskedConfigLines } from '../../../../src/diagnosis/reports/config-section';
 
 const file = `# comment
 port 7000
@@ -13,7 +13,7 @@ requirepass "s3cret word"
 `;
 
 test('a file’s comments and empty lines say nothing', () => {
-  expect(linesThatSay(file)).toEqual([
+  expect(maskedConfigLines(file)).toEqual([
     'port 7000',
     'maxmemory 64mb',
     'dir "/data"',
@@ -35,24 +35,24 @@ describe('changes since', () => {
     ['unheard-of', '7'],
   ]);
 
-  test('the same in other words is no change', () => expect(changedSince(file, same)).toEqual([]));
+  test('the same in other words is no change', () => expect(findRuntimeChanges(file, same)).toEqual([]));
 
   test('a change of what the file says, and of a known default, is told', () => {
     const running = new Map([...same, ['maxmemory', '100'], ['maxclients', '50']]);
-    expect(changedSince(file, running)).toEqual([
+    expect(findRuntimeChanges(file, running)).toEqual([
       { directive: 'maxmemory', inFile: true, expected: '64mb', running: '100' },
       { directive: 'maxclients', inFile: false, expected: '10000', running: '50' },
     ]);
   });
 
   test('a changed password is told without either of them', () => {
-    const [change] = changedSince(file, new Map([...same, ['requirepass', 'other']]));
+    const [change] = findRuntimeChanges(file, new Map([...same, ['requirepass', 'other']]));
     expect(change).toEqual({ directive: 'requirepass', inFile: true, expected: MASK, running: MASK });
   });
 });
 
 test('a password that reads like prose or like a placeholder is hidden too', () => {
   expect(
-    linesThatSay('requirepass "<abc>"\nsentinel auth-pass m failed\nsentinel sentinel-pass pair'),
+    maskedConfigLines('requirepass "<abc>"\nsentinel auth-pass m failed\nsentinel sentinel-pass pair'),
   ).toEqual(['requirepass •••', 'sentinel auth-pass m •••', 'sentinel sentinel-pass •••']);
 });

@@ -1,11 +1,11 @@
 import { marked } from 'marked';
 import { expect, test } from 'vitest';
-import { markdownText, note, type SectionPart } from '../../../../src/core/document';
+import { notePart, renderMarkdown, type SectionPart } from '../../../../src/core/document';
 import { render, text } from '../../../../src/core/model/text';
-import { quotedReplies } from '../../../../src/diagnosis/reports/topology-reports';
+import { quotedReplyParts } from '../../../../src/diagnosis/reports/topology-reports';
 
 const markdownOf = (parts: readonly SectionPart[], words = 'x'): string =>
-  markdownText(
+  renderMarkdown(
     { heading: words, lead: [text('{0}', words)], sections: [{ title: text('{0}', words), parts }] },
     (t) => render(t),
   );
@@ -14,7 +14,7 @@ const markdownOf = (parts: readonly SectionPart[], words = 'x'): string =>
 function everywhere(words: string): string {
   const said = text('{0}', words);
   const parts: SectionPart[] = [
-    note(said),
+    notePart(said),
     { kind: 'lines', lines: [words] },
     { kind: 'heading', title: said },
     { kind: 'commands', lines: [words] },
@@ -62,7 +62,7 @@ test('the replies of a large cluster are cut short with a note, unless the check
     reply: ['master', 7, [['a', 'b']]],
   }));
   const quoted = (outcome: 'passed' | 'failed'): string =>
-    markdownOf(quotedReplies({ what: text('x'), outcome, evidence: [], exchanges }));
+    markdownOf(quotedReplyParts({ what: text('x'), outcome, evidence: [], exchanges }));
   expect(quoted('passed')).toContain('The first 12 of 20 replies');
   expect(quoted('passed')).not.toContain('n12>');
   expect(quoted('failed')).toContain(

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { markdownText, width } from '../../../../src/core/document';
-import { clusterView } from '../../../../src/core/model/parse/cluster-nodes';
+import { displayWidth, renderMarkdown } from '../../../../src/core/document';
+import { parseClusterView } from '../../../../src/core/model/parse/cluster-nodes';
 import { parseInfo } from '../../../../src/core/model/parse/info';
-import { fieldsOf, sentinelView } from '../../../../src/core/model/parse/sentinel';
+import { flatReplyToMap, parseSentinelView } from '../../../../src/core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
-import type { Inspected } from '../../../../src/diagnosis/evidence/container-evidence';
-import type { NodeFindings, ServerFound } from '../../../../src/diagnosis/reports/node-report';
+import type { InspectedContainer } from '../../../../src/diagnosis/evidence/container-evidence';
+import type { NodeDetails, ServerDetails } from '../../../../src/diagnosis/reports/node-report';
 import { nodeDocument } from '../../../../src/diagnosis/reports/node-report';
-import { verifyDocument } from '../../../../src/diagnosis/reports/verify-report';
+import { verificationDocument } from '../../../../src/diagnosis/reports/verify-report';
 
 const node: NodeSnapshot = {
   id: 't1/orders-7000',
@@ -62,21 +62,21 @@ const container = {
     Ports: { '7000/tcp': [{ HostIp: '127.0.0.1', HostPort: '7000' }], '6379/tcp': null },
   },
   Mounts: [{ Name: 'orders-7000', Destination: '/data' }],
-} as unknown as Inspected;
-const data: ServerFound = {
+} as unknown as InspectedContainer;
+const data: ServerDetails = {
   kind: 'data',
   info: parseInfo(
     'redis_version:8.0.2\r\nrole:master\r\nmaster_repl_offset:1000\r\nslave0:ip=172.18.0.3,port=7001,state=online,offset=900,lag=1\r\ndb0:keys=3,expires=1,avg_ttl=0\r\nused_memory:2048\r\nmaxmemory:0',
   ),
   config: new Map([['hz', '20']]),
-  cluster: clusterView(
+  cluster: parseClusterView(
     'aaaa 172.18.0.2:7000@17000 myself,master - 0 0 1 connected 0-5460 [5->-bbbb]\nbbbb 172.18.0.4:7002@17002 slave aaaa 0 0 1 disconnected',
     'cluster_state:ok\r\ncluster_slots_assigned:16384\r\ncluster_current_epoch:1',
   ),
 };
 
-const write = (findings: Partial<NodeFindings>, say = (t: Parameters<typeof render>[0]) => render(t)) =>
-  markdownText(
+const write = (findings: Partial<NodeDetails>, say = (t: Parameters<typeof render>[0]) => render(t)) =>
+  renderMarkdown(
     nodeDocument(node, topology, {
       at: Date.UTC(2026, 10, 22, 15, 4, 5),
       container: { kind: 'known', value: container },
@@ -124,7 +124,7 @@ test('a container that is gone says so and hides nothing else', () => {
 });
 
 test('a sentinel: what it monitors and knows', () => {
-  const master = fieldsOf([
+  const master = flatReplyToMap([
     'name',
     'orders',
     'ip',
@@ -136,7 +136,7 @@ test('a sentinel: what it monitors and knows', () => {
     'quorum',
     '2',
   ]);
-  const view = sentinelView(
+  const view = parseSentinelView(
     master ?? new Map(),
     [['ip', '172.18.0.9', 'port', '7001', 'flags', 's_down,slave', 'master-link-status', 'err']],
     [['ip', '172.18.0.7', 'port', '26380', 'runid', 'ffff', 'flags', 'sentinel']],
@@ -156,11 +156,11 @@ test('a sentinel: what it monitors and knows', () => {
 });
 
 test('columns stand under each other with wide characters too', () => {
-  expect([width('Name'), width('名称'), width('复制 a')]).toEqual([4, 4, 6]);
+  expect([displayWidth('Name'), displayWidth('名称'), displayWidth('复制 a')]).toEqual([4, 4, 6]);
   const lines = write({}, (t) => render(t, (key) => (key === 'Image' ? '镜像' : key))).split('\n');
   const column = (word: string) => {
     const line = lines.find((l) => l.includes(word)) ?? '';
-    return width(line.slice(0, line.indexOf(word)));
+    return displayWidth(line.slice(0, line.indexOf(word)));
   };
   expect(column('redis:8.0')).toBe(column('fedcba987654'));
 });
@@ -173,8 +173,8 @@ test('what a server says cannot begin a line or a section of its own', () => {
 });
 
 test('a verify report gives each check with its evidence', () => {
-  const written = markdownText(
-    verifyDocument(
+  const written = renderMarkdown(
+    verificationDocument(
       'orders',
       [
         { what: text('Every replica is linked'), outcome: 'passed', evidence: ['a: up'] },

@@ -1,15 +1,15 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failureMessage } from '../../../../src/cli/core/advice';
-import { parseAccepted } from '../../../../src/cli/diagnosis/accepted-findings';
-import { markdownText } from '../../../../src/core/document';
+import { parseAcceptedFindings } from '../../../../src/cli/diagnosis/accepted-findings';
+import { renderMarkdown } from '../../../../src/core/document';
 import type { Failure } from '../../../../src/core/model/failure';
-import { keyName } from '../../../../src/core/model/slots/key-names';
+import { printableKey } from '../../../../src/core/model/slots/key-names';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
-import { fixesOf, taggedKeys } from '../../../../src/drills/cluster-check/advice';
+import { describeClusterFixes, taggedKeys } from '../../../../src/drills/cluster-check/advice';
 import { clusterCheckReport } from '../../../../src/drills/cluster-check/cluster-check-report';
-import { findingId } from '../../../../src/drills/cluster-check/finding';
+import { clusterFindingId } from '../../../../src/drills/cluster-check/finding';
 import { FindingTally } from '../../../../src/drills/cluster-check/finding-tally';
 
 function findingsOf(uses: readonly (readonly string[])[], accepted: readonly string[] = []) {
@@ -35,7 +35,7 @@ test.for([
   ['draft published', '{app}:draft, {app}:published', true],
 ] as const)('%s become %s; warns of one slot: %s', ([keys, tagged, warns]) => {
   const fix = findingsOf([keys.split(' ')])
-    .flatMap(fixesOf)
+    .flatMap(describeClusterFixes)
     .map((one) => render(one))
     .join();
   expect(fix).toContain(tagged);
@@ -67,7 +67,7 @@ test('the suggested keys always share a slot', async () => {
 test('accepting the ids of a report accepts all of its findings', async () => {
   await fc.assert(
     fc.property(anyUses, (uses) =>
-      findingsOf(uses, findingsOf(uses).map(findingId)).every(({ accepted }) => accepted),
+      findingsOf(uses, findingsOf(uses).map(clusterFindingId)).every(({ accepted }) => accepted),
     ),
   );
 });
@@ -88,11 +88,11 @@ test('keys without a pattern give few findings, and all are counted', () => {
 });
 
 test('key names stay text, also in Markdown, and hide nothing that follows them', () => {
-  expect(keyName(`${Buffer.from('用户\u202e').toString('latin1')} \x1b\xff`)).toBe(
+  expect(printableKey(`${Buffer.from('用户\u202e').toString('latin1')} \x1b\xff`)).toBe(
     '用户\\xe2\\x80\\xae\\x20\\x1b\\xff',
   );
   const findings = findingsOf([['csrf_token', '<b>[x](y)']]);
-  const report = markdownText(
+  const report = renderMarkdown(
     clusterCheckReport(
       '',
       { commands: 1, findings, unused: [], unrecorded: [], missed: [], forwarded: 'all', refused: [] },
@@ -111,7 +111,7 @@ test.for([
 ] as const)('a wrong list of accepted findings is refused with its place: %j', ([content, place]) => {
   expect.assertions(1);
   try {
-    parseAccepted(content, 'a.json');
+    parseAcceptedFindings(content, 'a.json');
   } catch (error) {
     expect(failureMessage(error as Failure)).toContain(place);
   }

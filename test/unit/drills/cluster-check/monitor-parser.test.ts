@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { wordsOf } from '../../../../src/core/model/slots/key-positions';
+import { sliceArgs } from '../../../../src/core/model/slots/key-positions';
 import { MonitorParser } from '../../../../src/core/redis/command-feed';
 
 const CLIENT = `id=7 addr=h:1 flags=N name=${'n'.repeat(80)}\n`;
@@ -26,7 +26,7 @@ function parse(chunkBytes: number, maxCommandBytes?: number): unknown[] {
       if (event.kind === 'clients') return event.clients.map(({ name }) => name.length);
       if (event.kind !== 'command') return (event.kind === 'reply' && event.refusal?.message) || event.kind;
       const { at, database, source } = event.command;
-      return [at, database, source, ...wordsOf(event.command, 0)];
+      return [at, database, source, ...sliceArgs(event.command, 0)];
     });
 }
 

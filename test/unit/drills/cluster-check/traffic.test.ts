@@ -1,22 +1,25 @@
 import { expect, test } from 'vitest';
-import { markdownText } from '../../../../src/core/document';
-import { keyPositions, keysOf } from '../../../../src/core/model/slots/key-positions';
+import { renderMarkdown } from '../../../../src/core/document';
+import { commandKeysOf, parseKeyPositions } from '../../../../src/core/model/slots/key-positions';
 import { render } from '../../../../src/core/model/text';
-import { fixesOf } from '../../../../src/drills/cluster-check/advice';
-import { checkSummary, clusterCheckReport } from '../../../../src/drills/cluster-check/cluster-check-report';
+import { describeClusterFixes } from '../../../../src/drills/cluster-check/advice';
+import {
+  clusterCheckReport,
+  clusterCheckSummary,
+} from '../../../../src/drills/cluster-check/cluster-check-report';
 import {
   type ClusterCheck,
   type ClusterFinding,
-  findingId,
-  findingLabel,
+  clusterFindingId,
+  clusterFindingLabel,
 } from '../../../../src/drills/cluster-check/finding';
 import { FindingTally } from '../../../../src/drills/cluster-check/finding-tally';
 import { ForwardedTraffic } from '../../../../src/drills/cluster-check/forwarded-traffic';
 import { ServerTraffic } from '../../../../src/drills/cluster-check/server-traffic';
-import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
 
 /** As COMMAND lists them. The modules declare only their first key. */
-const POSITIONS = keyPositions([
+const POSITIONS = parseKeyPositions([
   ...'get set incr sadd rpush json.mget cms.merge ts.createrule'
     .split(' ')
     .map((name) => [name, 0, [], 1, 1, 1]),
@@ -47,18 +50,18 @@ function executed(
       length: words.length,
       word: (i: number) => words[i] ?? '',
     };
-    traffic.add(command, keysOf(command, POSITIONS) ?? []);
+    traffic.add(command, commandKeysOf(command, POSITIONS) ?? []);
   }
-  traffic.listed([]);
+  traffic.onClientList([]);
   return { findings: tally.findings, traffic };
 }
 
 const briefly = (findings: readonly ClusterFinding[]): string[] =>
-  findings.map((one) => `${one.outcome} ${one.rule} ${findingId(one)}`);
+  findings.map((one) => `${one.outcome} ${one.rule} ${clusterFindingId(one)}`);
 
 const adviceOf = (findings: readonly ClusterFinding[]): string =>
   findings
-    .flatMap(fixesOf)
+    .flatMap(describeClusterFixes)
     .map((fix) => render(fix))
     .join(' ');
 
@@ -153,11 +156,13 @@ test.for([
 test('a report gives a fix once, invents no command, and counts only what was found', () => {
   const commands = 'MGET u:1:a u:1:b, MSET u:2:a 1 u:2:b 2, MULTI, INCR orders, INCR stock:1, EXEC';
   const check = checkOf(executed(commands).findings);
-  const report = markdownText(clusterCheckReport('', check, ''), render);
-  expect(render(checkSummary(check))).toBe('Not ready for a cluster: 3 refused. 9 commands were checked.');
+  const report = renderMarkdown(clusterCheckReport('', check, ''), render);
+  expect(render(clusterCheckSummary(check))).toBe(
+    'Not ready for a cluster: 3 refused. 9 commands were checked.',
+  );
   expect(report.match(/Fix:/g)).toHaveLength(2);
   expect(report).toContain('MULTI ... EXEC: orders stock:*');
-  for (const nameOf of [findingId, findingLabel])
+  for (const nameOf of [clusterFindingId, clusterFindingLabel])
     expect(executed(commands, 'ioredis', check.findings.map(nameOf)).findings).toMatchObject(
       Array(3).fill({ accepted: true }),
     );
@@ -173,11 +178,11 @@ const resp = (commands: string): string =>
 /** @param chunks from the client if they are strings; a number stands for that many replies */
 function forwarded(chunks: readonly (string | number)[], library = 'ioredis'): string[] {
   const tally = new FindingTally([]);
-  const listener = new ForwardedTraffic(POSITIONS, (incident) => tally.add(incident)).open();
-  const conversation = new Conversation(listener);
+  const listener = new ForwardedTraffic(POSITIONS, (incident) => tally.add(incident)).createListener();
+  const conversation = new ReplyMatcher(listener);
   for (const chunk of [resp(`client setinfo lib-name ${library}`), 1, ...chunks]) {
-    if (typeof chunk === 'string') conversation.fromClient(Buffer.from(chunk), 0);
-    else conversation.fromServer(Buffer.from('+OK\r\n'.repeat(chunk)), 0);
+    if (typeof chunk === 'string') conversation.onClientData(Buffer.from(chunk), 0);
+    else conversation.onServerData(Buffer.from('+OK\r\n'.repeat(chunk)), 0);
   }
   listener.onClientEnd(0);
   return briefly(tally.findings);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { failedRoute, NoRoute } from '../../../../src/core/redis/dial';
+import { NoRoute, toFailedRoute } from '../../../../src/core/redis/dial';
 import { ConnectionLost, NoReply, ServerError } from '../../../../src/core/redis/reply';
-import { clientError } from '../../../../src/drills/drill/drill-client';
+import { describeClientError } from '../../../../src/drills/drill/drill-client';
 
-const tunnel = failedRoute('tunnel', new Error(`"sh" could not be run in container ${'f'.repeat(64)}`));
-const refused = failedRoute('published', new Error('connect ECONNREFUSED 127.0.0.1:6379'));
+const tunnel = toFailedRoute('tunnel', new Error(`"sh" could not be run in container ${'f'.repeat(64)}`));
+const refused = toFailedRoute('published', new Error('connect ECONNREFUSED 127.0.0.1:6379'));
 
 test.each([
   ['kill', 'ECONNREFUSED', new NoRoute('a', [tunnel])],
@@ -14,5 +14,5 @@ test.each([
   ['busy', 'ETIMEDOUT', new AggregateError([new Error('not the master'), new NoReply('no reply')])],
   ['full', 'OOM', new ServerError('OOM command not allowed')],
 ] as const)('during "%s", a report lists %s as a program would get it', (fault, code, error) => {
-  expect(clientError(error, fault)).toMatch(new RegExp(`^${code} [a-z ]+$`));
+  expect(describeClientError(error, fault)).toMatch(new RegExp(`^${code} [a-z ]+$`));
 });

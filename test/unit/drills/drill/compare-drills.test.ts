@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
 import { isDrillReport } from '../../../../src/core/stored/activity';
-import { baselineFor, compareDrills } from '../../../../src/drills/drill/compare-drills';
+import { compareDrills, findBaselineDrill } from '../../../../src/drills/drill/compare-drills';
 import { sentinelDrill } from '../../../page/snapshots/drill';
 
 const drill = (changes: Partial<DrillReport>): DrillReport => ({ ...sentinelDrill, ...changes });
@@ -36,6 +36,6 @@ test('a drill is compared with the previous one of the same fault, or else with 
     drill({ at: 9 }),
   ];
   const all = [first, second, other, last];
-  expect(all.map((one) => baselineFor(one, all)?.at)).toEqual([5, 1, 9, 5]);
-  expect(baselineFor(first, [first])).toBeUndefined();
+  expect(all.map((one) => findBaselineDrill(one, all)?.at)).toEqual([5, 1, 9, 5]);
+  expect(findBaselineDrill(first, [first])).toBeUndefined();
 });

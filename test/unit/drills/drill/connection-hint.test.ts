@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { composeHint } from '../../../../src/cli/drills/compose-hint';
-import { withSpring } from '../../../../src/cli/topologies/run/spring-variables';
+import { withSpringVariables } from '../../../../src/cli/topologies/run/spring-variables';
 import { silentLog } from '../../../../src/core/model/log';
 import { render } from '../../../../src/core/model/text';
 import { connectionHint } from '../../../../src/drills/drill/with-programs/connection-hint';
@@ -18,7 +18,7 @@ test.each<[string, Record<string, string>, RegExp]>([
   ['node', { REDIS_CLUSTER_NODES: '127.0.0.1:7000' }, /:7000, .* REDIS_CLUSTER_NODES/],
   ['java', {}, /--spring/],
   ['gradlew.bat bootRun', {}, /--spring/],
-  ['mvnw', withSpring(ONE, { spring: true }), /REDIS_URL\.$/],
+  ['mvnw', withSpringVariables(ONE, { spring: true }), /REDIS_URL\.$/],
   ['docker', {}, /--endpoint-host 0\.0\.0\.0/],
   [
     'docker',
@@ -41,7 +41,7 @@ test('the command for Compose keeps what was given, but for a query, and adds on
   const hint = await hintFor(
     'run --spring --endpoint --drill kill --request http://localhost/?token=secret --',
     'missing/docker compose -f a.yaml up --build web',
-    withSpring(ONE, { spring: true }),
+    withSpringVariables(ONE, { spring: true }),
   );
   expect(hint).toMatch(/in place of “app”.*SPRING_DATA_REDIS_URL: "\$\{REDIS_CONTAINER_URL\}"/s);
   expect(hint?.split('\n').at(-1)?.trim()).toBe(

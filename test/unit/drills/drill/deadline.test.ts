@@ -4,7 +4,7 @@ import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/activity';
 import { latestFaultEnd } from '../../../../src/drills/drill/deadline';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
 test.each([
   ['never without a deadline', undefined, 'freeze', Number.POSITIVE_INFINITY],
@@ -50,7 +50,7 @@ test.each<[string, Partial<ProgramImpact>, string, string]>([
 });
 
 test('a program that was not given its time is not said to have stayed away', () => {
-  expect(render(programsOutcome([{ ...BACK, outcome: 'gone', cutShort: true }]))).toBe(
+  expect(render(summarizePrograms([{ ...BACK, outcome: 'gone', cutShort: true }]))).toBe(
     'It is not certain that shop came back without losing anything.',
   );
 });

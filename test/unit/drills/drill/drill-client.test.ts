@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { NoReply } from '../../../../src/core/redis/reply';
-import { type ClientConnections, Writer } from '../../../../src/drills/drill/drill-client';
+import { type ClientConnections, DrillWriter } from '../../../../src/drills/drill/drill-client';
 
 const forever = () => new Promise<never>(() => {});
 
@@ -19,7 +19,7 @@ test.concurrent.for([
     let isFrozen = false;
     const reach = async (name: string) => (isFrozen && name === 'old' ? forever() : undefined);
     const connections = {
-      to: (name: string) => ({ connect: () => reach(name) }),
+      connectionTo: (name: string) => ({ connect: () => reach(name) }),
       run: async ({ name }: NodeSnapshot) => {
         await reach(name);
         if (name === 'old' && written.length > 0) {
@@ -29,7 +29,12 @@ test.concurrent.for([
         written.push(name);
       },
     } as unknown as ClientConnections;
-    const writer = new Writer('key', async () => searches.shift()?.() ?? node('new'), connections, 'freeze');
+    const writer = new DrillWriter(
+      'key',
+      async () => searches.shift()?.() ?? node('new'),
+      connections,
+      'freeze',
+    );
     context.onTestFinished(() => void writer.stop());
     writer.start();
     await context.expect.poll(() => written.slice(0, 2), { timeout: 10_000 }).toEqual(['old', 'new']);

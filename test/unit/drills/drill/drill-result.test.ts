@@ -1,11 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { eventsSince } from '../../../../src/core/activity/timeline';
-import { markdownText } from '../../../../src/core/document';
+import { renderMarkdown } from '../../../../src/core/document';
 import type { ClientImpact, DrillReport, Fault } from '../../../../src/core/model/observed/drill-report';
 import { render, text } from '../../../../src/core/model/text';
 import { isDrillReport } from '../../../../src/core/stored/activity';
 import { drillDocument } from '../../../../src/drills/drill/drill-reports';
-import { countMoments, drillOutcome, drillVerdict, lessons } from '../../../../src/drills/drill/drill-result';
+import {
+  countPerInterval,
+  describeDrillOutcome,
+  drillLessons,
+  drillVerdict,
+} from '../../../../src/drills/drill/drill-result';
 
 const felt = (master: string, changes: Partial<ClientImpact> = {}): ClientImpact => ({
   master,
@@ -48,7 +53,7 @@ describe('the outcome in a sentence, and the verdict', () => {
       'Clients could not write for 6.4 s, and it is unknown whether data was lost',
     ],
   ])('%#', (outcome, sentence, verdict) => {
-    expect(render(drillOutcome(outcome))).toBe(sentence);
+    expect(render(describeDrillOutcome(outcome))).toBe(sentence);
     expect(render(drillVerdict(outcome.felt))).toBe(verdict);
   });
 });
@@ -56,9 +61,9 @@ describe('the outcome in a sentence, and the verdict', () => {
 test('writes are counted per 100 ms, from a second before the fault to the last 100 ms that were complete', () => {
   const fault = 5000;
   const writes = [3999, 4000, 4099, 4100, 5000, 5249, 5250, 9000];
-  expect(countMoments(writes, fault, 5250)).toEqual([2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0]);
-  expect(countMoments(writes, fault, 3000)).toEqual([]);
-  expect(countMoments([], fault, fault + 3_600_000)).toHaveLength(1800);
+  expect(countPerInterval(writes, fault, 5250)).toEqual([2, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0]);
+  expect(countPerInterval(writes, fault, 3000)).toEqual([]);
+  expect(countPerInterval([], fault, fault + 3_600_000)).toHaveLength(1800);
 });
 
 test('a report is known again after it was stored; one that is malformed is not', () => {
@@ -79,7 +84,7 @@ test('a report is known again after it was stored; one that is malformed is not'
 });
 
 describe('what is learnt', () => {
-  const told = (outcome: DrillReport) => lessons(outcome).map((lesson) => render(lesson));
+  const told = (outcome: DrillReport) => drillLessons(outcome).map((lesson) => render(lesson));
 
   test('nothing from a drill that nobody noticed', () => {
     expect(told(result(felt('a')))).toEqual([]);
@@ -141,7 +146,7 @@ test('the report has a row for each wait, and what writes were told', () => {
   const refusals = [{ words: 'connect ECONNREFUSED', times: 34 }];
   const events = [{ afterMs: 5100, what: text('r is master') }];
   const report = drillDocument('orders', { ...result(felt('a', { waits, refusals })), events });
-  const written = markdownText(report, (words) => render(words));
+  const written = renderMarkdown(report, (words) => render(words));
   expect(written).toContain(
     '    a                  6.4 s   +0.01 s   1,234                0\n                       300 ms  +12.00 s\n',
   );

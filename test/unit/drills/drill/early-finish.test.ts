@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { RequestLoad } from '../../../../src/drills/drill/with-programs/request-load';
 
 test('a web server that is slow to recover gets the time that an early demotion has saved', {
@@ -19,7 +19,7 @@ test('a web server that is slow to recover gets the time that an early demotion 
     load.stop();
     server.close();
   });
-  await load.start(5000, { signal: NEVER, step() {} });
+  await load.start(5000, { signal: NEVER_ABORTED, step() {} });
   await once(server, 'request');
-  expect((await load.finish(0, NEVER)).summary).toMatchObject({ failed: 14, recovered: true });
+  expect((await load.finish(0, NEVER_ABORTED)).summary).toMatchObject({ failed: 14, recovered: true });
 });

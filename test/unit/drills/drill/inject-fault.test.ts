@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
 import type { Engine } from '../../../../src/core/docker/engine';
 import type { DrillRecord } from '../../../../src/core/model/observed/interrupted-drill';
-import { LockLost, NEVER, type OperationContext } from '../../../../src/core/model/operation-context';
+import { LockLost, NEVER_ABORTED, type OperationContext } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
 import type { Provisioner } from '../../../../src/core/monitor/roles';
 import { NodeConnection } from '../../../../src/core/redis/connection';
@@ -77,7 +77,7 @@ const record: DrillRecord = {
   keys: [],
 };
 const victim = { id: 't/a', name: 'a', ip: '10.0.0.2', port: 6379 };
-const operation: OperationContext = { signal: NEVER, step: () => {} };
+const operation: OperationContext = { signal: NEVER_ABORTED, step: () => {} };
 
 test('a node with a bad connection is away for one second in every four, until another process takes over', async () => {
   const flaky: DrillRecord = { ...record, fault: 'flaky' };

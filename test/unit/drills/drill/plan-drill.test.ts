@@ -3,12 +3,12 @@ import type { Fault } from '../../../../src/core/model/observed/drill-report';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Persistence } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import {
   type DrillPlan,
+  expectedRecoveryOf,
   planDrill as plan,
   possibleFaults,
-  rescueOf,
 } from '../../../../src/drills/drill/plan-drill';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
@@ -49,28 +49,30 @@ function cluster(masters: number, replicas = true): TopologySnapshot {
 describe('who helps when a node goes away', () => {
   test('nobody in a replication group', () => {
     const t = topology('replication', replicated);
-    expect(rescueOf(t, first(t)).kind).toBe('none');
+    expect(expectedRecoveryOf(t, first(t)).kind).toBe('none');
   });
 
   test('a replica under sentinels that reach their quorum, after the silence that they wait for', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
-    expect(rescueOf(t, first(t))).toMatchObject({ kind: 'failover', silenceMs: 3000 });
+    expect(expectedRecoveryOf(t, first(t))).toMatchObject({ kind: 'failover', silenceMs: 3000 });
     const lonely = topology('sentinel', [...replicated, watcher(5, 'NOQUORUM 1 usable Sentinels.')]);
-    expect(render(rescueOf(lonely, first(lonely)).expect)).toBe(
+    expect(render(expectedRecoveryOf(lonely, first(lonely)).expect)).toBe(
       'No replica takes over: the sentinels cannot reach their quorum.',
     );
   });
 
   test('a replica in a cluster, if enough masters are left to vote and there is one', () => {
     const [three, two, bare] = [cluster(3), cluster(2), cluster(3, false)];
-    expect(rescueOf(three, first(three))).toMatchObject({ kind: 'failover', silenceMs: 15_000 });
-    expect(render(rescueOf(two, first(two)).expect)).toMatch(/too few masters/);
-    expect(render(rescueOf(bare, first(bare)).expect)).toMatch(/n0 has no replica that could take over/);
+    expect(expectedRecoveryOf(three, first(three))).toMatchObject({ kind: 'failover', silenceMs: 15_000 });
+    expect(render(expectedRecoveryOf(two, first(two)).expect)).toMatch(/too few masters/);
+    expect(render(expectedRecoveryOf(bare, first(bare)).expect)).toMatch(
+      /n0 has no replica that could take over/,
+    );
   });
 
   test('a replica and a sentinel are not needed for writing', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
-    for (const node of t.nodes.slice(1)) expect(rescueOf(t, node).kind).toBe('unneeded');
+    for (const node of t.nodes.slice(1)) expect(expectedRecoveryOf(t, node).kind).toBe('unneeded');
   });
 });
 
@@ -79,13 +81,17 @@ describe('a plan', () => {
     const t = cluster(5);
     const third = t.nodes.find((n) => n.name === 'n7');
     if (!third) throw new Error('no replica');
-    expect(planned(planDrill(t, third, 'kill')).written.map((p) => p.name)).toEqual(['n2', 'n0', 'n1']);
+    expect(planned(planDrill(t, third, 'kill')).mastersToWrite.map((p) => p.name)).toEqual([
+      'n2',
+      'n0',
+      'n1',
+    ]);
   });
 
   test('lasts long enough for a failover, and only a moment where there is none', () => {
     const t = cluster(3);
-    expect(planned(planDrill(t, first(t), 'freeze')).atMostMs).toBe(50_000);
-    expect(planned(planDrill(t, first(t), 'restart')).atMostMs).toBe(5000);
+    expect(planned(planDrill(t, first(t), 'freeze')).maxFaultMs).toBe(50_000);
+    expect(planned(planDrill(t, first(t), 'restart')).maxFaultMs).toBe(5000);
   });
 
   test('is refused for what does not run, and where nobody can write anyway', () => {
@@ -106,14 +112,16 @@ describe('a plan', () => {
       'no sentinel names a master, so clients already cannot write',
     );
     const found = topology('sentinel', [...replicated, idle, stopped, watcher(7)]);
-    expect(planned(planDrill(found, first(found), 'kill')).written.map(({ name }) => name)).toEqual(['n0']);
+    expect(planned(planDrill(found, first(found), 'kill')).mastersToWrite.map(({ name }) => name)).toEqual([
+      'n0',
+    ]);
   });
 
   test('writes only to the master that the sentinels name, whichever node fails', () => {
     const stray = observed(2, master());
     const t = topology('sentinel', [...replicated, stray, watcher(5), watcher(6), watcher(7)]);
     for (const victim of [first(t), stray])
-      expect(planned(planDrill(t, victim, 'freeze')).written.map(({ name }) => name)).toEqual(['n0']);
+      expect(planned(planDrill(t, victim, 'freeze')).mastersToWrite.map(({ name }) => name)).toEqual(['n0']);
   });
 
   test('nobody is killed who alone has the data, unless it is all on disk', () => {
@@ -161,7 +169,7 @@ describe('a plan', () => {
     expect(refusal(planDrill(t, first(t), 'cannotSave', 'none'))).toMatch(/the node keeps no data on disk/);
     for (const node of t.nodes.slice(1))
       expect(refusal(planDrill(t, node, 'cannotSave'))).toBe('this fault can only be applied to a master');
-    const onBuiltIn = { ...first(t), container: { ...containerOf(first(t)), ip: '127.18.0.2' } };
+    const onBuiltIn = { ...first(t), container: { ...requireContainer(first(t)), ip: '127.18.0.2' } };
     expect(refusal(planDrill(t, onBuiltIn, 'cannotSave'))).toMatch(/built-in engine/);
   });
 
@@ -177,20 +185,23 @@ describe('a plan', () => {
     const t = topology('sentinel', [...replicated, watcher(5)]);
     const flaky = planned(planDrill(t, first(t), 'flaky'));
     expect(flaky.rescue.kind).toBe('none');
-    expect(flaky.atMostMs).toBe(9000);
+    expect(flaky.maxFaultMs).toBe(9000);
   });
 
   test('a machine is frozen with all its nodes; what clients notice depends on its masters and voters', () => {
     const on = (t: TopologySnapshot, machines: string): TopologySnapshot => {
-      const place = (node: NodeSnapshot, i: number) => ({ ...containerOf(node), machine: machines[i] ?? '' });
+      const place = (node: NodeSnapshot, i: number) => ({
+        ...requireContainer(node),
+        machine: machines[i] ?? '',
+      });
       return { ...t, nodes: t.nodes.map((node, i) => ({ ...node, container: place(node, i) })) };
     };
     // Each master is followed by its replica.
     const spread = on(cluster(3), 'abbcca');
     const [, replicaOfFirst] = spread.nodes;
     if (!replicaOfFirst) throw new Error('no replica');
-    const { victim, written, rescue } = planned(planDrill(spread, replicaOfFirst, 'machine'));
-    expect([victim.name, written[0]?.name, rescue.kind]).toEqual(['n3', 'n1', 'failover']);
+    const { victim, mastersToWrite, rescue } = planned(planDrill(spread, replicaOfFirst, 'machine'));
+    expect([victim.name, mastersToWrite[0]?.name, rescue.kind]).toEqual(['n3', 'n1', 'failover']);
     expect(planned(planDrill(on(cluster(3), 'ababcc'), first(spread), 'machine')).rescue.kind).toBe('none');
     expect(refusal(planDrill(on(cluster(3), 'abcdef'), first(spread), 'machine'))).toMatch(/no other node/);
     expect(possibleFaults(first(cluster(3)), cluster(3))).not.toContain('machine');
@@ -209,7 +220,7 @@ describe('a plan', () => {
     const found = { ...t, origin: 'discovered' } as const;
     for (const fault of ['cutOff', 'flaky'] as const)
       expect(possibleFaults(first(t), found)).not.toContain(fault);
-    const onBuiltIn = { ...first(t), container: { ...containerOf(first(t)), ip: '127.18.0.2' } };
+    const onBuiltIn = { ...first(t), container: { ...requireContainer(first(t)), ip: '127.18.0.2' } };
     expect(possibleFaults(onBuiltIn, t)).toEqual(['kill', 'freeze', 'restart', 'full', 'busy', 'slow']);
     expect(refusal(planDrill(t, onBuiltIn, 'cutOff'))).toMatch(/built-in engine/);
     expect(refusal(planDrill(found, first(t), 'cutOff'))).toMatch(/different address/);
@@ -218,7 +229,7 @@ describe('a plan', () => {
 
 test('a drill on a cluster waits for the node timeout that the node has now', () => {
   const t = cluster(3);
-  expect(planned(plan(t, first(t), 'freeze', 'aof', 60_000)).atMostMs).toBe(140_000);
+  expect(planned(plan(t, first(t), 'freeze', 'aof', 60_000)).maxFaultMs).toBe(140_000);
 });
 
 test('the plan warns if the keys of the drill may not fit into a master', () => {

@@ -1,18 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { plainDrill, programLines } from '../../../../src/cli/drills/client-report';
-import { expectationsOf, junitReport, runExpectations } from '../../../../src/cli/drills/drill-expectations';
+import { plainDrill, programImpactLines } from '../../../../src/cli/drills/client-report';
+import {
+  drillExpectationsOf,
+  junitReport,
+  programRunExpectations,
+} from '../../../../src/cli/drills/drill-expectations';
 import { drillLines } from '../../../../src/cli/drills/drill-lines';
 import { withFailedChecks } from '../../../../src/cli/drills/drill-verdict';
 import type { DrillReport } from '../../../../src/core/model/observed/drill-report';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { isText, render, text } from '../../../../src/core/model/text';
 import { isDrillReport } from '../../../../src/core/stored/activity';
-import { baselineFor, compareDrills } from '../../../../src/drills/drill/compare-drills';
+import { compareDrills, findBaselineDrill } from '../../../../src/drills/drill/compare-drills';
 import { programPhases } from '../../../../src/drills/drill/drill-phases';
-import { drillOutcome } from '../../../../src/drills/drill/drill-result';
+import { describeDrillOutcome } from '../../../../src/drills/drill/drill-result';
 import {
-  interruptionFigure,
-  lossFigure,
+  describeInterruption,
+  describeLostWrites,
   programsGrade,
   programsHeadline,
 } from '../../../../src/drills/drill/with-programs/program-figures';
@@ -61,7 +65,7 @@ test('the longest headline can be stored', () => {
   const drill = drillOf([...many, { ...curedProgram, lostWrites: undefined }], {
     run: { command: 'node', exitCode: 1 },
   });
-  expect([isText(drillOutcome(drill)), isDrillReport(JSON.parse(JSON.stringify(drill)))]).toEqual([
+  expect([isText(describeDrillOutcome(drill)), isDrillReport(JSON.parse(JSON.stringify(drill)))]).toEqual([
     true,
     true,
   ]);
@@ -88,7 +92,7 @@ test('a program only passes if it kept running, answered its requests, and the t
 
 test('figures do not call an open end or an unknown loss exact', () => {
   const drill = drillOf([...programs, { ...curedProgram, lostWrites: undefined }]);
-  expect([interruptionFigure(drill), lossFigure(drill)].map((one) => render(one))).toEqual([
+  expect([describeInterruption(drill), describeLostWrites(drill)].map((one) => render(one))).toEqual([
     'more than 21 s',
     'unknown',
   ]);
@@ -126,15 +130,15 @@ describe('a comparison', () => {
 
   test('prefers the previous drill of the same command', () => {
     const all = ['a', 'b', 'a'].map((command, at) => drillOf([hungProgram], { at, run: { command } }));
-    expect(baselineFor(all[2] as DrillReport, all)?.at).toBe(0);
+    expect(findBaselineDrill(all[2] as DrillReport, all)?.at).toBe(0);
   });
 });
 
 describe('in a terminal', () => {
   const run = { command: 'node app.js', exitCode: 1 };
   const checksOf = (drill: DrillReport) => [
-    ...expectationsOf(drill, { maxProgramOutage: 5000 }),
-    ...runExpectations('node', run, 5000),
+    ...drillExpectationsOf(drill, { maxProgramOutage: 5000 }),
+    ...programRunExpectations('node', run, 5000),
   ];
 
   test.each(['ioredis 6.0.0', 'node-redis 6.3.1'])(
@@ -178,7 +182,7 @@ test.each<[string, Partial<ProgramImpact>, DrillReport['shape'], string]>([
 ])('the code for %s with %j in a %s topology is a block of its own', (library, seen, shape, code) => {
   const all = [{ ...hungProgram, library, ...seen }];
   const block = code.replace(/^/gm, '    ');
-  const lines = programLines(all, shape);
+  const lines = programImpactLines(all, shape);
   expect(lines.join('\n')).toContain(`.\n${block}`);
   expect(lines.filter((line) => line.length > 100)).toEqual([]);
   expect(plainDrill('sessions', drillOf(all, { shape })).report).toContain(`.\n\n${block}\n`);
@@ -190,7 +194,7 @@ test('writes that may not have been lost do not read as a loss', () => {
     { ...hungProgram, lostWrites: 0, possiblyLostWrites: 49, lostCommands: [doubtful] },
   ]);
   const { report } = plainDrill('sessions', drill);
-  expect(render(lossFigure(drill))).toBe('possibly up to 49');
+  expect(render(describeLostWrites(drill))).toBe('possibly up to 49');
   expect(report).toContain('the old master may have acknowledged and then dropped up to 49 × SET a.');
   expect(report).not.toMatch(/\b0 to \d|master acknowledged and then/);
 

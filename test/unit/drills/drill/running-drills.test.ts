@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
 import { Store } from '../../../../src/core/monitor/store';
-import { runningDrills, trackedBy } from '../../../../src/drills/drill/running-drills';
+import { runningDrills, withDrillTracker } from '../../../../src/drills/drill/running-drills';
 import { sampledPositions } from '../../../../src/drills/programs/forwarded/program-positions';
 import type { ProgramRecord } from '../../../../src/drills/programs/sampled/program-log';
-import { ShownDrill } from '../../../../src/ui/drills/shown-drill';
+import { DashboardDrill } from '../../../../src/ui/drills/shown-drill';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 test('the start of a program and its drill are shown and canceled as one', async () => {
@@ -14,13 +14,13 @@ test('the start of a program and its drill are shown and canceled as one', async
     't',
     { stage: 'starting', fault: 'kill', command: 'npm start' },
     async (outer) => {
-      const { signal } = trackedBy(outer, { signal: NEVER, step });
+      const { signal } = withDrillTracker(outer, { signal: NEVER_ABORTED, step });
       await runningDrills.track('t', { stage: 'preparing', fault: 'kill', victim: 'a' }, async (inner) => {
-        trackedBy(inner, { signal: NEVER, step }).step(text('Killing {0}', 'a'));
+        withDrillTracker(inner, { signal: NEVER_ABORTED, step }).step(text('Killing {0}', 'a'));
         runningDrills.cancel('t');
       });
       expect(signal.aborted).toBe(true);
-      expect(runningDrills.of('t')).toMatchObject({
+      expect(runningDrills.get('t')).toMatchObject({
         stage: 'preparing',
         command: 'npm start',
         isCanceling: true,
@@ -28,7 +28,7 @@ test('the start of a program and its drill are shown and canceled as one', async
       });
     },
   );
-  expect(runningDrills.of('t')).toBeUndefined();
+  expect(runningDrills.get('t')).toBeUndefined();
 });
 
 test('a drill of another process is shown, but the record of one that has ended here is not taken for that', async () => {
@@ -36,7 +36,7 @@ test('a drill of another process is shown, but the record of one that has ended 
   const node = observed(0, master());
   const snapshot = topology('replication', [node]);
   store.setTopologies([snapshot]);
-  const shown = new ShownDrill(store, snapshot.id);
+  const shown = new DashboardDrill(store, snapshot.id);
   const list = (id: string) =>
     store.setDrills([], [{ id, node: node.id, container: 'c', fault: 'freeze', networks: [], keys: [] }]);
   list('first');

@@ -7,13 +7,13 @@ import { Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
 import { type DrillPlan, planDrill } from '../../../../src/drills/drill/plan-drill';
 import { chooseDrill } from '../../../../src/ui/drills/choose-drill';
-import { needsConsent } from '../../../../src/ui/drills/drill';
+import { needsDrillConfirmation } from '../../../../src/ui/drills/drill';
 import {
+  chosenVictim,
   connectionAdvice,
   type DrillChoice,
-  setbackOf,
-  usualChoice,
-  victimOf,
+  defaultDrillChoice,
+  startProblemOf,
 } from '../../../../src/ui/drills/drill-choice';
 import {
   beginShowing,
@@ -36,7 +36,7 @@ const stateWith = (programs: readonly object[] = []): Memento =>
   ({ get: () => programs }) as unknown as Memento;
 
 async function plan(choice: DrillChoice): Promise<DrillPlan> {
-  const planned = planDrill(shop, victimOf(shop, choice), choice.fault, 'none');
+  const planned = planDrill(shop, chosenVictim(shop, choice), choice.fault, 'none');
   if ('steps' in planned) return planned;
   throw new Failure(planned);
 }
@@ -54,7 +54,7 @@ function openFolder(files: Readonly<Record<string, string>>): string {
 
 async function summary(changes: Partial<DrillChoice> = {}): Promise<DrillChoice> {
   const state = stateWith();
-  const first = { ...(await usualChoice(state, shop)), ...changes };
+  const first = { ...(await defaultDrillChoice(state, shop)), ...changes };
   return chooseDrill({ topology: shop, state, isEndpointInUse: false, plan }, first);
 }
 
@@ -88,13 +88,13 @@ test.each([
   [{ 'dev:reset': 'x', test: 'x' }, undefined],
 ])('of the scripts %j, the default is %s', async (scripts, line) => {
   openFolder({ 'package.json': JSON.stringify({ scripts }) });
-  expect((await usualChoice(stateWith(), shop)).program?.line).toBe(line);
+  expect((await defaultDrillChoice(stateWith(), shop)).program?.line).toBe(line);
 });
 
 test('Restricted Mode proposes no program', async () => {
   openFolder({ 'server.js': '' });
   workspace.isTrusted = false;
-  expect((await usualChoice(stateWith(), shop)).program).toBeUndefined();
+  expect((await defaultDrillChoice(stateWith(), shop)).program).toBeUndefined();
 });
 
 test('the default is the latest program that got as far as a drill, with its answers', async () => {
@@ -103,7 +103,7 @@ test('the default is the latest program that got as far as a drill, with its ans
     { line: 'npm start', folder: '/shop', drills: [] },
     { ...worked, drills: [{ at: 1, oldConnections: 'close' }] },
   ]);
-  expect(await usualChoice(state, shop)).toMatchObject({ program: worked, oldConnections: 'close' });
+  expect(await defaultDrillChoice(state, shop)).toMatchObject({ program: worked, oldConnections: 'close' });
 });
 
 test('each answer leads back to the summary, and no input closes before the next is open', async () => {
@@ -150,7 +150,7 @@ test('a drill that is not possible says why, and Enter does not start it', async
 
 test('after a setback, Enter changes the answer that is to blame', async () => {
   const program = { line: 'npm start', folder: '/shop' };
-  const done = summary({ program, setback: { field: 'url', url: 'http://localhost:1/' } });
+  const done = summary({ program, startProblem: { field: 'url', url: 'http://localhost:1/' } });
   (await next()).enter();
   const box = await next();
   expect([box.kind, box.value]).toEqual(['text', '']);
@@ -162,15 +162,15 @@ test('after a setback, Enter changes the answer that is to blame', async () => {
 
 test('a program that exits without the variables for sentinels is led to the row that sets them', async () => {
   const choice = {
-    ...(await usualChoice(stateWith(), shop)),
+    ...(await defaultDrillChoice(stateWith(), shop)),
     program: { line: 'npm start', folder: '/shop' },
   };
   const advice = connectionAdvice('sentinel', choice);
   expect(advice && render(advice)).toMatch(/REDIS_SENTINELS.*“Connects to”.*“Sentinels”/);
   expect(connectionAdvice('replication', choice)).toBeUndefined();
-  expect(setbackOf('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({ field: 'program' });
+  expect(startProblemOf('sentinel', { ...choice, connection: 'nodes' }, false)).toEqual({ field: 'program' });
 
-  const done = summary({ ...choice, setback: setbackOf('sentinel', choice, false) });
+  const done = summary({ ...choice, startProblem: startProblemOf('sentinel', choice, false) });
   const rows = await next();
   await vi.waitFor(() =>
     expect(rows.items.find(({ label }) => label.includes('Connects to'))?.detail).toContain(
@@ -185,10 +185,10 @@ test('a program that exits without the variables for sentinels is led to the row
 
 test('a dialog follows for other people’s servers and for warnings, and otherwise not', async () => {
   const context = contextWith();
-  const usual = await plan(await usualChoice(stateWith(), shop));
-  expect(needsConsent(context, shop, usual)).toBe(false);
-  expect(needsConsent(context, { ...shop, origin: 'discovered' }, usual)).toBe(true);
-  expect(needsConsent(context, shop, { ...usual, remarks: [text('None')] })).toBe(true);
+  const usual = await plan(await defaultDrillChoice(stateWith(), shop));
+  expect(needsDrillConfirmation(context, shop, usual)).toBe(false);
+  expect(needsDrillConfirmation(context, { ...shop, origin: 'discovered' }, usual)).toBe(true);
+  expect(needsDrillConfirmation(context, shop, { ...usual, remarks: [text('None')] })).toBe(true);
 });
 
 test('a script takes the place of the program and the fault, and one that cannot run does not start', async () => {

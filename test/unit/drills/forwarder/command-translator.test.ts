@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
 import { CommandTranslator } from '../../../../src/drills/forwarder/translate-addresses';
 
 function encode(line: string): string {
@@ -11,7 +11,7 @@ function encode(line: string): string {
 function expectInChunksOfAnySize(client: string, server: string): void {
   for (let size = 1; size <= client.length; size++) {
     const translator = new CommandTranslator(
-      new Conversation({ onCommand() {}, onReply() {}, onUnknown() {} }),
+      new ReplyMatcher({ onCommand() {}, onReply() {}, onUnknown() {} }),
       {
         isSentinel: false,
         portFor: () => undefined,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Conversation, MAX_UNANSWERED } from '../../../../src/drills/forwarder/conversation';
+import { MAX_UNANSWERED_COMMANDS, ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
 
 const bulk = (word: string): string => `$${word.length}\r\n${word}\r\n`;
 const array = (...words: string[]): string => `*${words.length}\r\n${words.map(bulk).join('')}`;
@@ -14,7 +14,7 @@ type Script = readonly [client: string, server: string, heard: readonly string[]
 function follow(client: string, server: string, sizes: readonly number[] = [Infinity]) {
   const heard: string[] = [];
   const kept: unknown[] = [];
-  const conversation = new Conversation({
+  const conversation = new ReplyMatcher({
     onCommand: (command) => kept.push(command),
     onReply: ({ name, key }, { kind, code }) => heard.push([name, key, kind, code].filter(Boolean).join(' ')),
     onUnknown: (why) => heard.push(`unknown: ${why}`),
@@ -28,8 +28,8 @@ function follow(client: string, server: string, sizes: readonly number[] = [Infi
     }
     return found;
   };
-  for (const chunk of chunks(client)) conversation.fromClient(chunk, 1);
-  for (const chunk of chunks(server)) conversation.fromServer(chunk, 2);
+  for (const chunk of chunks(client)) conversation.onClientData(chunk, 1);
+  for (const chunk of chunks(server)) conversation.onServerData(chunk, 2);
   return { heard, kept, conversation };
 }
 
@@ -158,7 +158,7 @@ test('keeps the name and library of a client, but no password or value', () => {
 });
 
 test('gives up rather than remember any number of unanswered commands', () => {
-  const { heard, conversation } = follow(send('PING').repeat(MAX_UNANSWERED + 1), '');
-  expect(heard).toEqual([`unknown: more than ${MAX_UNANSWERED} commands wait for a reply`]);
+  const { heard, conversation } = follow(send('PING').repeat(MAX_UNANSWERED_COMMANDS + 1), '');
+  expect(heard).toEqual([`unknown: more than ${MAX_UNANSWERED_COMMANDS} commands wait for a reply`]);
   expect(conversation.unanswered).toEqual([]);
 });

@@ -1,15 +1,15 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
-import { formOf, hasForm } from '../../../../src/drills/programs/forwarded/pattern-trackers';
+import { hasKeyForm, keyFormOf } from '../../../../src/drills/programs/forwarded/pattern-trackers';
 
 const key = fc.string({ unit: fc.constantFrom(...'/09:'), maxLength: 5 });
 
 test('the quick comparison of keys agrees with their forms', async () => {
   await fc.assert(
     fc.property(key, key, (one, other) => {
-      expect(hasForm(one, formOf(one))).toBe(true);
-      expect(hasForm(one, formOf(other))).toBe(formOf(one) === formOf(other));
+      expect(hasKeyForm(one, keyFormOf(one))).toBe(true);
+      expect(hasKeyForm(one, keyFormOf(other))).toBe(keyFormOf(one) === keyFormOf(other));
     }),
     { numRuns: 5000 },
   );

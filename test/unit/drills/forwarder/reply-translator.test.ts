@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
 import { ReplyTranslator } from '../../../../src/drills/forwarder/translate-addresses';
 
 type Reply = string | number | readonly Reply[];
@@ -23,10 +23,10 @@ function translated(
   isSentinel: boolean,
   sizes: number[],
 ): string {
-  const conversation = new Conversation({ onCommand() {}, onReply() {}, onUnknown() {} });
+  const conversation = new ReplyMatcher({ onCommand() {}, onReply() {}, onUnknown() {} });
   const portFor = (port: number) => (port === NODE[1] ? FORWARDER[1] : undefined);
   const translator = new ReplyTranslator(conversation, { isSentinel, portFor, nodeBehind: () => undefined });
-  conversation.fromClient(Buffer.from(commands.map((line) => encode(line.split(' '))).join('')), 1);
+  conversation.onClientData(Buffer.from(commands.map((line) => encode(line.split(' '))).join('')), 1);
   let [rest, result] = [Buffer.from(server, 'latin1'), ''];
   for (let i = 0; rest.length > 0; i++) {
     const size = sizes[i % sizes.length];

@@ -5,9 +5,9 @@ import { render } from '../../../../src/core/model/text';
 import {
   CLIENT_LIBRARIES,
   FRAMEWORKS,
-  type Recognized,
+  type RecognizedStack,
 } from '../../../../src/drills/programs/advice/catalog';
-import { stepsFor } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceStepsFor } from '../../../../src/drills/programs/advice/program-advice';
 import type { CatalogEntry } from '../../../../src/topologies/connection-code/libraries/client-library';
 import {
   FAILURE_KINDS,
@@ -83,15 +83,15 @@ const EVIDENT = [
 
 const DOUBT = /^(?:It seems|This is for .* itself|If it takes a ready-made)/;
 
-function cure(entry: CatalogEntry, failure: FailureKind, recognized: Recognized): Step[] {
+function cure(entry: CatalogEntry, failure: FailureKind, recognized: RecognizedStack): Step[] {
   if (entry.tested?.survives?.includes(failure)) return [];
   const program: ProgramImpact = {
     ...{ name: 'api', library: '', user: '', host: '', connections: 1, perSecond: 1, refusals: [] },
     ...{ outcome: 'gone', ending: undefined, node: 'a', silentMs: 9000, fromMs: 0, ...EXAMPLES[failure] },
   };
-  const steps = stepsFor(program, failure.endsWith('Cluster') ? 'cluster' : 'sentinel', recognized);
+  const steps = adviceStepsFor(program, failure.endsWith('Cluster') ? 'cluster' : 'sentinel', recognized);
   return steps
-    .filter(({ line = '' }) => !(recognized.library?.indirect && isIndirect(line)))
+    .filter(({ line = '' }) => !(recognized.library?.indirectOptions && isIndirect(line)))
     .map(({ sentences, line }) => ({
       line,
       words: sentences.map((one) => render(one)).filter((one) => !DOUBT.test(one)),
@@ -100,7 +100,11 @@ function cure(entry: CatalogEntry, failure: FailureKind, recognized: Recognized)
 }
 
 /** One item for all failures that have the same cure. Each sentence on a piece of code is said only once. Long code follows the items. */
-function itemsOf(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string[] {
+function itemsOf(
+  entry: CatalogEntry,
+  failures: readonly FailureKind[],
+  recognized: RecognizedStack,
+): string[] {
   const cured = failures
     .map((failure) => ({ name: FAILURE_KINDS[failure], steps: cure(entry, failure, recognized) }))
     .filter(({ steps }) => steps.length > 0);
@@ -122,7 +126,7 @@ function itemsOf(entry: CatalogEntry, failures: readonly FailureKind[], recogniz
   return [...items, ...listed(listings)];
 }
 
-function section(entry: CatalogEntry, failures: readonly FailureKind[], recognized: Recognized): string {
+function section(entry: CatalogEntry, failures: readonly FailureKind[], recognized: RecognizedStack): string {
   const { title, tested } = entry;
   const items = itemsOf(entry, failures, recognized);
   const untested = `This was not tested with ${title}.`;
@@ -135,10 +139,10 @@ function section(entry: CatalogEntry, failures: readonly FailureKind[], recogniz
   ].join('\n');
 }
 
-const indirectRows = CLIENT_LIBRARIES.flatMap(({ title, endpoint, indirect = [] }) =>
+const indirectRows = CLIENT_LIBRARIES.flatMap(({ title, endpoint, indirectOptions = [] }) =>
   [endpoint?.timeout ?? '', endpoint?.readOnly ?? ''].flatMap((option) => {
-    const forms = indirect
-      .filter(({ carries }) => carries.test(option))
+    const forms = indirectOptions
+      .filter(({ optionPattern }) => optionPattern.test(option))
       .map(({ line }) => `\`${line(option)}\``);
     return forms.length > 0 ? [`| ${title} | \`${/\w+/.exec(option)}\` | ${forms.join('<br>')} |`] : [];
   }),
@@ -151,7 +155,8 @@ const ALL = Object.keys(FAILURE_KINDS) as FailureKind[];
 test('the manual lists the catalog', async () => {
   const frameworks = FRAMEWORKS.map((framework) => {
     const own = ALL.filter((one) => framework.cures[one] || framework.tested?.cures.includes(one));
-    const library = framework.client ?? CLIENT_LIBRARIES.find(({ title }) => framework.reportsAs.test(title));
+    const library =
+      framework.client ?? CLIENT_LIBRARIES.find(({ title }) => framework.libNamePattern.test(title));
     return section(framework, own, { framework, library, lookalikes: [] });
   });
   const clients = CLIENT_LIBRARIES.map((library) =>

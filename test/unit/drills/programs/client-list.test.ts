@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { programCalls } from '../../../../src/core/model/health/command-rate';
 import {
   commandCounts,
-  isInternal,
+  isInternalClient,
   parseClientList,
   refusalCounts,
 } from '../../../../src/core/model/parse/client-list';
@@ -47,7 +47,7 @@ test('connections over which ioredis follows a cluster belong to the program', (
 
 test('connections between modules are no programs, and their commands are not counted', () => {
   const line = (user: string) => `id=1 addr=1.2.3.4:5 name= age=9 flags=I cmd=_FT.SEARCH user=${user}`;
-  expect(parseClientList(['(superuser)', 'importer'].map(line).join('\n')).map(isInternal)).toEqual([
+  expect(parseClientList(['(superuser)', 'importer'].map(line).join('\n')).map(isInternalClient)).toEqual([
     true,
     false,
   ]);

@@ -1,33 +1,33 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { Answer } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
-import { MasterFollower } from '../../../../src/drills/programs/forwarding';
+import { MasterTracker } from '../../../../src/drills/programs/forwarding';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
-const SILENT: Answer = { kind: 'notRunning', since: 0 };
+const SILENT: NodeAnswer = { kind: 'notRunning', since: 0 };
 
 /** A master of a cluster. The helper numbers epochs in the order of the owners. */
-function owner(slots: SlotRange, epoch: number): Answer {
+function owner(slots: SlotRange, epoch: number): NodeAnswer {
   const others = Array.from({ length: epoch }, (_, i) => [`other${i}`, []]);
   return master(1, [], view('me', { ...Object.fromEntries(others), me: [slots] }));
 }
 
 /** @returns after each round of answers, the nodes that clients should no longer use */
-function outdatedAfter(...rounds: readonly Answer[][]): string[][] {
+function outdatedAfter(...rounds: readonly NodeAnswer[][]): string[][] {
   const log = new TrafficLog('n0', new Set());
-  const follower = new MasterFollower(log);
+  const follower = new MasterTracker(log);
   for (const node of ['n0', 'n1']) new ConnectionLog(log, { node, host: '', unanswered: () => [] });
   return rounds.map((answers) => {
-    follower.follow(
+    follower.update(
       topology(
         'cluster',
         answers.map((answer, i) => observed(i, answer)),
       ),
       0,
     );
-    return [...log.connections].filter((one) => !log.isCurrent(one)).map(({ node }) => node);
+    return [...log.connections].filter((one) => !log.leadsToValidNode(one)).map(({ node }) => node);
   });
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { plainPrograms } from '../../../../src/cli/drills/client-report';
-import { programAdvice } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
 test('a program with a connection for each request survives, and waits from its first failed one', () => {
@@ -14,7 +14,7 @@ test('a program with a connection for each request survives, and waits from its 
   };
   for (const at of [29_400, 29_650, 29_900]) request(at);
   fail();
-  log.turnAway();
+  log.noteConnectFailure();
   takeOver();
   for (let at = 35_150; at < END; at += 250) request(at);
   expect(verdict()).toMatchObject({ verdict: 'survived', silentMs: 5000 });
@@ -203,11 +203,11 @@ test('commands at the start of a program are no steady traffic', () => {
   const { log, connect } = scene();
   const client = connect();
   for (const line of ['get a', 'get b', 'get c']) client.call(line, 1000);
-  expect(log.isSteady(1000)).toBe(false);
+  expect(log.hasSteadyProgram(1000)).toBe(false);
   client.repeat('ping', 3000);
-  expect(log.isSteady(3000)).toBe(false);
+  expect(log.hasSteadyProgram(3000)).toBe(false);
   client.repeat('get a', 5000);
-  expect(log.isSteady(5000)).toBe(true);
+  expect(log.hasSteadyProgram(5000)).toBe(true);
 });
 
 test('a program without a client name is labeled by its command, and recognized by work that came back', () => {
@@ -223,14 +223,14 @@ test('a program without a client name is labeled by its command, and recognized 
   expect(plain).toMatchObject({ name: '', label: 'shop' });
   expect(plain?.advice).toMatchObject([{ what: expect.stringMatching(/^shop: .*Celery/) }]);
   for (const field of ['work', 'command']) expect(plain).not.toHaveProperty(field);
-  expect(programAdvice(impacts, 'sentinel')).toHaveLength(1);
+  expect(adviceForPrograms(impacts, 'sentinel')).toHaveLength(1);
 });
 
 describe('after a planned failover, on the old master', () => {
   function handOver({ log, takeOver }: ReturnType<typeof scene>): void {
     log.beginFault('old', FAULT);
     takeOver();
-    log.reinstate('old', TAKEOVER);
+    log.noteRoleKnown('old', TAKEOVER);
     log.endFault(TAKEOVER + 1000);
   }
 

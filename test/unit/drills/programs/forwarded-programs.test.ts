@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { ForwardedPrograms } from '../../../../src/drills/drill/with-programs/drill-observers';
-import { DrillPrograms, type WatchedFault } from '../../../../src/drills/drill/with-programs/drill-programs';
+import {
+  DrillProgramWatcher,
+  type WatchedFault,
+} from '../../../../src/drills/drill/with-programs/drill-programs';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { FAULT, scene, TAKEOVER } from './traffic-scene';
 
@@ -21,19 +24,22 @@ function drill(node: string) {
     fault: 'kill',
     rescue: { kind: 'failover' },
   } as WatchedFault;
-  const watch = new DrillPrograms(new ForwardedPrograms(log, 'forwarder', plan, async () => undefined), plan);
+  const watch = new DrillProgramWatcher(
+    new ForwardedPrograms(log, 'forwarder', plan, async () => undefined),
+    plan,
+  );
   const client = connect(node);
   client.repeat('incr visits', FAULT);
   const undo = (heldMs?: number): void => {
     vi.setSystemTime(UNDONE);
-    if (heldMs !== undefined) watch.awaited(FAULT, heldMs);
+    if (heldMs !== undefined) watch.describePending(FAULT, heldMs);
     watch.beforeUndoing();
   };
   /** Each time that the drill waits for the program, 10 s pass. */
   const verdict = async (at: number) => {
     vi.setSystemTime(at);
     const report = () => void vi.setSystemTime(Date.now() + 10_000);
-    const [impact] = (await watch.settled(FAULT, { signal: NEVER, report }))([]);
+    const [impact] = (await watch.waitUntilSettled(FAULT, { signal: NEVER_ABORTED, report }))([]);
     return impact && { ...impact, verdict: programVerdict(impact) };
   };
   return { log, connect, takeOver, watch, client, undo, verdict };
@@ -47,7 +53,7 @@ test.each([
   async (isTurnedAway, expected) => {
     const { log, takeOver, watch, client, undo, verdict } = drill('other');
     await watch.beforeFault();
-    if (isTurnedAway) log.turnAway('old');
+    if (isTurnedAway) log.noteConnectFailure('old');
     takeOver();
     undo(HOLD_MS);
     client.repeat('incr visits', UNDONE + 1750);
@@ -58,7 +64,7 @@ test.each([
 test('a program on a healthy shard that stalls until the takeover was interrupted', async () => {
   const { log, takeOver, watch, client, undo, verdict } = drill('other');
   await watch.beforeFault();
-  log.turnAway('old');
+  log.noteConnectFailure('old');
   takeOver();
   for (let at = TAKEOVER + 250; at <= UNDONE; at += 250) client.call('incr visits', at);
   undo(0);
@@ -88,7 +94,7 @@ test('the fault waits for regular work that is late, and then expects it back', 
   connect().send('blpop jobs', FAULT);
   vi.setSystemTime(FAULT + 3000);
   setImmediate(() => client.call('incr visits', Date.now()));
-  await watch.seeWorking(NEVER);
+  await watch.waitUntilWorking(NEVER_ABORTED);
   await watch.beforeFault();
   expect(log.programs[0]?.workloads.get('write')?.isExpected).toBe(true);
   expect(log.hasLateWork(FAULT + 20_000)).toBe(false);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import {
+  endFaultForPrograms,
   forwardedEvidence,
-  releasePrograms,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
-import { withHandovers } from '../../../../src/drills/programs/handovers';
-import { judge } from '../../../../src/drills/programs/judge';
+import { excuseHandedOverWork } from '../../../../src/drills/programs/handovers';
+import { judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import { AFTER, BEFORE, connect, END, every, FAULT, newTrafficLog, TAKEOVER } from './scenario';
 
@@ -28,9 +28,9 @@ test.each([
   log.changeMaster('new', TAKEOVER);
   work('a', AFTER, first);
   work('b', AFTER, second);
-  releasePrograms(log, END, true);
-  const programs = withHandovers(forwardedEvidence(log, 'forwarder', END));
-  expect(programs.map((one) => programVerdict(judge(one, { at: FAULT, until: END })))).toEqual([
+  endFaultForPrograms(log, END, true);
+  const programs = excuseHandedOverWork(forwardedEvidence(log, 'forwarder', END));
+  expect(programs.map((one) => programVerdict(judgeProgram(one, { at: FAULT, until: END })))).toEqual([
     verdict,
     'survived',
   ]);

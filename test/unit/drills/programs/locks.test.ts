@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { Conversation } from '../../../../src/drills/forwarder/conversation';
-import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
+import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import type { KeyState } from '../../../../src/drills/programs/locks/watched-lock';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { END, FAULT, programsBehind, scene, TAKEOVER } from './traffic-scene';
 
 /** Each line is a command, and then its reply as the last word. */
@@ -15,12 +15,12 @@ const ROUND_MS = 500;
 function play(before: (at: number) => Round, after: (at: number) => Round, until = END) {
   const stage = scene();
   const repeat = (round: (at: number) => Round, from: number, to: number): void => {
-    const conversation = new Conversation(stage.connect());
+    const conversation = new ReplyMatcher(stage.connect());
     for (let at = from; at < to; at += ROUND_MS)
       for (const [i, line] of round(at).entries()) {
         const cut = line.lastIndexOf(' ');
-        conversation.fromClient(Buffer.from(`${line.slice(0, cut)}\r\n`), at + 20 * i);
-        conversation.fromServer(Buffer.from(`${line.slice(cut + 1)}\r\n`), at + 20 * i);
+        conversation.onClientData(Buffer.from(`${line.slice(0, cut)}\r\n`), at + 20 * i);
+        conversation.onServerData(Buffer.from(`${line.slice(cut + 1)}\r\n`), at + 20 * i);
       }
   };
   repeat(before, 25_000, FAULT);
@@ -34,11 +34,11 @@ function judged(
   { log, verdict }: ReturnType<typeof scene>,
   observed: KeyState = { type: 'string', expiresInMs: 540_000 },
 ) {
-  for (const lock of log.locks.watched) lock.observed = observed;
+  for (const lock of log.locks.watchedLocks) lock.keyState = observed;
   const impact = verdict();
   if (!impact) throw new Error('no program was seen');
-  const advice = adviceFor(impact, 'sentinel').map(({ what }) => render(what));
-  return { ...impact, advice, headline: render(programsOutcome([impact])) };
+  const advice = adviceForProgram(impact, 'sentinel').map(({ what }) => render(what));
+  return { ...impact, advice, headline: render(summarizePrograms([impact])) };
 }
 
 const always =

@@ -1,11 +1,11 @@
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { CommandCount, ListedClient } from '../../../../src/core/model/parse/client-list';
 import type { DroppedWrites } from '../../../../src/drills/programs/forwarded/dropped-writes';
-import { type JudgedPeriod, judge } from '../../../../src/drills/programs/judge';
-import { worstFirst } from '../../../../src/drills/programs/program-impact';
+import { type JudgedPeriod, judgeProgram } from '../../../../src/drills/programs/judge';
+import { compareImpactsWorstFirst } from '../../../../src/drills/programs/program-impact';
 import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
 import { sampledEvidence } from '../../../../src/drills/programs/sampled/sampled-evidence';
-import type { Period } from '../../../../src/drills/programs/sampled/sampled-workloads';
+import type { ObservationPeriod } from '../../../../src/drills/programs/sampled/sampled-workloads';
 
 export const AT = 1_000_000;
 
@@ -44,11 +44,11 @@ export function observe(nodes: Readonly<Record<string, (ms: number) => Moment | 
     for (const [node, at] of Object.entries(nodes)) {
       const moment = at(ms);
       if (!moment) {
-        log.away(node);
+        log.markUnreachable(node);
         continue;
       }
       const { clients, sets: [done, refused] = [0, 0], code = 'READONLY', others = {}, noScript } = moment;
-      log.add({
+      log.addSample({
         node,
         askedAt: AT + ms,
         at: AT + ms,
@@ -73,12 +73,12 @@ export function impactsOf(
   {
     dropped = [],
     ...more
-  }: Partial<Period & JudgedPeriod> & { readonly dropped?: readonly DroppedWrites[] } = {},
+  }: Partial<ObservationPeriod & JudgedPeriod> & { readonly dropped?: readonly DroppedWrites[] } = {},
 ): ProgramImpact[] {
   const period = { at: AT, until: AT + 10_000, shardOf: (node: string) => shards[node] ?? 0, ...more };
   return sampledEvidence(log, dropped, period)
-    .map((program) => judge(program, period))
-    .sort(worstFirst);
+    .map((program) => judgeProgram(program, period))
+    .sort(compareImpactsWorstFirst);
 }
 
 /** Ten commands a second since the beginning. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type ListedClient, parseClientList } from '../../../../src/core/model/parse/client-list';
-import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import type { DroppedWrites } from '../../../../src/drills/programs/forwarded/dropped-writes';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 import type { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
@@ -73,7 +73,7 @@ test('work on another shard does not excuse a program that has died', () => {
 
 test('a program that cannot be told from another is not advised to change', () => {
   const impacts = impactsOf(handOver('api', [OLD], [], [PYTHON]));
-  expect(impacts.flatMap((one) => adviceFor(one, 'sentinel'))).toEqual([]);
+  expect(impacts.flatMap((one) => adviceForProgram(one, 'sentinel'))).toEqual([]);
 });
 
 test('writes that the old server dropped count for the program on the new one', () => {

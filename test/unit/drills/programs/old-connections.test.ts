@@ -4,8 +4,8 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Forwarder } from '../../../../src/drills/forwarder/forwarder';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
+  endFaultForPrograms,
   forwardedEvidence,
-  releasePrograms,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import {
   BEFORE,
@@ -37,7 +37,7 @@ describe('a command that is left on the old master, while its work goes on elsew
     all.fresh.play(every(100, [TAKEOVER, UNDONE], 'INCR a'));
     // Its timeout may only be long.
     expect(forwardedEvidence(all.log, 'forwarder', UNDONE)).toMatchObject([{ isMoving: true }]);
-    releasePrograms(all.log, UNDONE, true);
+    endFaultForPrograms(all.log, UNDONE, true);
     all.old.answer(':1', UNDONE);
     afterwards(all);
     all.fresh.play(every(100, [UNDONE + 200, END], 'INCR a'));
@@ -60,7 +60,7 @@ describe('a command that is left on the old master, while its work goes on elsew
     const request = connect(log, 'old');
     request.send('INCR a', FAULT + 100);
     fresh.play(every(100, [TAKEOVER, UNDONE], 'INCR a'));
-    releasePrograms(log, UNDONE, true);
+    endFaultForPrograms(log, UNDONE, true);
     request.answer(':1', UNDONE);
     request.listener.onClientEnd(UNDONE + 1);
     fresh.play(every(100, [UNDONE, END], 'INCR a'));
@@ -71,7 +71,7 @@ describe('a command that is left on the old master, while its work goes on elsew
     const { log, old, fresh } = frozen();
     fresh.play(every(100, [TAKEOVER, UNDONE], 'INCR a'));
     old.send('INCR a', UNDONE - 100);
-    releasePrograms(log, UNDONE, true);
+    endFaultForPrograms(log, UNDONE, true);
     expect(judgeLog(log, FAULT, UNDONE)).toMatchObject({ hung: true, behavior: { keepsSending: true } });
   });
 });
@@ -85,7 +85,7 @@ test.each([
 ])('%s is named as what waited, although other work goes on', (line, expected) => {
   const { log, fresh } = frozen(line);
   fresh.play(every(100, [TAKEOVER, UNDONE], 'SET heartbeat 1'));
-  releasePrograms(log, UNDONE, true);
+  endFaultForPrograms(log, UNDONE, true);
   expect(judgeLog(log)).toMatchObject({ verdict: 'failed', waited: [{ ...expected, on: 'oldMaster' }] });
 });
 
@@ -96,7 +96,7 @@ test('a search that a healthy node holds back is not blamed on the old master', 
   log.beginFault('old', FAULT, 'freeze');
   other.send('FT.SEARCH books', FAULT);
   log.changeMaster('new', TAKEOVER);
-  releasePrograms(log, UNDONE, true);
+  endFaultForPrograms(log, UNDONE, true);
   other.answer(':1', UNDONE);
   other.play(every(100, [UNDONE, END], 'FT.SEARCH books'));
   expect(judgeLog(log)).toMatchObject({
@@ -176,8 +176,8 @@ test('a client that fills the socket buffers of a frozen master, closes and move
   first.destroy();
   log.changeMaster('new', TAKEOVER);
   await work([TAKEOVER, UNDONE]);
-  releasePrograms(log, UNDONE, true);
-  expect(toOld?.leftAt, 'the forwarder has not seen the close').toBeUndefined();
+  endFaultForPrograms(log, UNDONE, true);
+  expect(toOld?.clientClosedAt, 'the forwarder has not seen the close').toBeUndefined();
   expect(judgeLog(log, FAULT, UNDONE)).toMatchObject({ verdict: 'survived', silentMs: 5000 });
 });
 
@@ -189,7 +189,7 @@ test.each([
 ])('whether a client that asks for the slots %s refreshes them often enough', (_, questions, expected) => {
   const { log } = frozen();
   connect(log, 'other').play(questions);
-  releasePrograms(log, UNDONE, true);
+  endFaultForPrograms(log, UNDONE, true);
   expect(judgeLog(log)?.behavior?.refreshesSlots).toBe(expected);
 });
 
@@ -223,7 +223,7 @@ test('a program that is started again behind the same endpoint is learned anew',
     return client;
   };
   run([0, 5000]).listener.onClientEnd(5000);
-  log.forgetEnded(6000);
+  log.forgetEndedPrograms(6000);
   run(BEFORE);
   log.beginFault('old', FAULT, 'kill');
   log.changeMaster('new', TAKEOVER);

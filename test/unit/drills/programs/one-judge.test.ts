@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import {
   AFTER,
   BEFORE,
@@ -140,7 +140,7 @@ test.each([
   [sampled, 'api did not come back. RPUSH orders ran 10 times a second, and never again.'],
   [counted, 'api did not come back. RPUSH ran 10 times a second, and never again.'],
 ])('work that does not return is named with its rate: %$', (observe, headline) => {
-  expect(render(programsOutcome([observe([...HEARTBEAT, ...ORDERS]) ?? []].flat()))).toEqual(headline);
+  expect(render(summarizePrograms([observe([...HEARTBEAT, ...ORDERS]) ?? []].flat()))).toEqual(headline);
 });
 
 test.each([forwarded, sampled, counted])(

@@ -31,7 +31,7 @@ async function serve(name: string): Promise<number> {
 test('Open Endpoint offers a URL and code for an address that follows the master until the topology is removed', async () => {
   // It would ask the engine.
   const asking = vi
-    .spyOn(access, 'accessForPrograms')
+    .spyOn(access, 'prepareProgramAccess')
     .mockResolvedValue({ info: connectionInfo(before, 'host', false), variables: {} } as never);
   onTestFinished(() => asking.mockRestore());
   const store = new Store();
@@ -41,19 +41,19 @@ test('Open Endpoint offers a URL and code for an address that follows the master
   for (const { id, name } of before.nodes) ports.set(id, await serve(name));
   const monitor = offlineMonitor({
     store,
-    attention() {},
+    setViewing() {},
     credentials: { loginOf: async () => undefined } as never,
     connect: async () => ({}) as Engine,
     query: async () => before,
-    askAll: async () => before,
+    queryNodes: async () => before,
     connectionTo: async () => ({ run: async () => [] }) as unknown as NodeConnection,
     targetTo: (id) => ({ key: id, name: id, published: { host: '127.0.0.1', port: ports.get(id) ?? 0 } }),
   });
   const context: CommandContext = {
     monitor,
     log: silentLog,
-    sessions: { byAddress: () => undefined },
-    at: () => context,
+    sessions: { addressSessionOf: () => undefined },
+    forId: () => context,
   } as unknown as CommandContext;
   await openEndpointCommand(context, ['t']);
   notices.at(-1)?.press('Copy URL');

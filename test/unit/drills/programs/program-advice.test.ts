@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import { CLIENT_NAME } from '../../../../src/core/model/client-environment';
-import { connectionInfo, throughEndpoint } from '../../../../src/core/model/connection-info';
+import { connectionInfo, connectionThroughEndpoint } from '../../../../src/core/model/connection-info';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { markStillRunning } from '../../../../src/drills/drill/with-programs/program-figures';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
 import {
-  adviceFor as allAdviceFor,
-  programAdvice,
+  adviceForPrograms,
+  adviceForProgram as allAdviceFor,
 } from '../../../../src/drills/programs/advice/program-advice';
 import { commandPattern } from '../../../../src/drills/programs/forwarded/pattern-trackers';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
-import { CLIENTS } from '../../../../src/topologies/connection-code/clients';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
+import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { IOREDIS_REOPEN } from '../../../../src/topologies/connection-code/libraries/client-libraries';
 import {
   CLUSTER_WATCHDOG,
@@ -107,7 +107,7 @@ test('a program that was started for a drill, and sent too little, is told what 
 
 test('a pass names the work that did not run again', () => {
   const back = hanging({ ...QUIET, outcome: 'back', silentMs: 4000, unjudgedWork: ['INCR reports'] });
-  expect(render(programsOutcome([back]))).toBe(
+  expect(render(summarizePrograms([back]))).toBe(
     'api came back after 4.0 s and lost no writes. Work that did not run again was not judged: INCR reports.',
   );
 });
@@ -153,9 +153,10 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
   (way) => {
     const shape = way === 'endpoint' ? 'sentinel' : way;
     const direct = connectionInfo(topology(shape, [observed(0, master())]), 'host', false);
-    const info = way === 'endpoint' ? throughEndpoint(direct, { host: '127.0.0.1', port: 4000 }) : direct;
+    const info =
+      way === 'endpoint' ? connectionThroughEndpoint(direct, { host: '127.0.0.1', port: 4000 }) : direct;
     const pairs = CLIENT_LIBRARIES.flatMap((library) =>
-      CLIENTS.filter(({ name }) => name.startsWith(`${library.title} (`)).map(({ code }) => ({
+      CODE_GENERATORS.filter(({ name }) => name.startsWith(`${library.title} (`)).map(({ code }) => ({
         library,
         code,
       })),
@@ -163,20 +164,20 @@ test.each(['sentinel', 'cluster', 'endpoint'] as const)(
     expect(pairs).toHaveLength(8);
     for (const { library, code } of pairs) {
       const written = code(info);
-      const { endpoint, blocking, defaultTimeout } = library;
+      const { endpoint, blocking, defaultTimeoutOption } = library;
       // Jedis needs a timeout only for blocking commands.
       const timeout =
-        (defaultTimeout && blocking?.timeout?.(1)) ||
+        (defaultTimeoutOption && blocking?.timeout?.(1)) ||
         (way === 'endpoint' ? endpoint?.timeout : library.timeout);
       const lines = (
-        way === 'endpoint' ? Object.values({ ...endpoint, timeout }) : [library.leave[way], timeout]
+        way === 'endpoint' ? Object.values({ ...endpoint, timeout }) : [library.leaveOldMaster[way], timeout]
       ).filter((line) => line !== undefined);
       expect(written).toContain(CLIENT_NAME);
       // Lettuce's two handlers share one condition.
       for (const option of lines.flatMap((line) => line.split(/, |if \(|\) \{|[{}\n]/)))
         expect(written).toContain(option.trim());
-      for (const { word, line } of library.supplements ?? [])
-        if (lines.join().includes(word))
+      for (const { keyword, line } of library.supplements ?? [])
+        if (lines.join().includes(keyword))
           expect(written.replace(/^ +/gm, '')).toContain(line(0).replace(/^ +/gm, ''));
       expect(written.includes('BLPOP'), library.title).toBe(/timeout/i.test(lines.join()));
     }
@@ -289,11 +290,11 @@ test.each<[Partial<ProgramImpact>, string]>([
 
 test('a pass says that the messages of an interrupted subscriber are not counted', () => {
   const back = hanging({ ...QUIET, outcome: 'back', silentMs: 4000, work: ['PSUBSCRIBE socket.io#/#*'] });
-  expect(render(programsOutcome([back]))).toContain('Messages that subscribers missed are not counted.');
+  expect(render(summarizePrograms([back]))).toContain('Messages that subscribers missed are not counted.');
 });
 
 test('code that two programs need is given once', () => {
-  const advice = programAdvice(
+  const advice = adviceForPrograms(
     ['api', 'jobs'].map((name) => hanging({ name, library: 'ioredis' })),
     'cluster',
   );

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
-import { isProgram, OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
+import { isProgramClient, OWN_CLIENT_NAME } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
 import { isProgramImpact } from '../../../../src/core/stored/activity';
-import { programAdvice } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceForPrograms } from '../../../../src/drills/programs/advice/program-advice';
 import { programName, programRow } from '../../../../src/drills/programs/program-impact';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { client, impactsOf, observe, sent } from './looks';
 
 describe('a program whose master is replaced', () => {
@@ -32,7 +32,7 @@ describe('a program whose master is replaced', () => {
       '',
       '',
     ]);
-    expect(render(programsOutcome([api as ProgramImpact]))).toBe(
+    expect(render(summarizePrograms([api as ProgramImpact]))).toBe(
       'api came back after 4.4 s and lost no writes.',
     );
   });
@@ -71,7 +71,7 @@ describe('a program whose master is replaced', () => {
     expect(api).toMatchObject({ outcome: 'gone', ending: 'refused', node: 'a' });
     expect(api?.refusals).toEqual([{ node: 'a', code: 'READONLY', times: 100 }]);
     expect(api?.perSecond).toEqual(counts ? expect.closeTo(10, 0) : undefined);
-    const [advice] = programAdvice([api as ProgramImpact], 'sentinel');
+    const [advice] = adviceForPrograms([api as ProgramImpact], 'sentinel');
     expect(advice && render(advice.what)).toBe(
       'api: it uses the fixed address of the old master. Let it ask the sentinels for the master. Close the client with disconnect(): quit() leaves its connections to the sentinels open. This is for ioredis itself: a library that creates the client may ignore or reject it. If it takes a ready-made client, pass it your own.',
     );
@@ -95,7 +95,7 @@ describe('a program whose master is replaced', () => {
       ['ended', 'gone', 'disconnected'],
       ['waits', 'gone', 'silent'],
     ]);
-    expect(render(programsOutcome(all))).toMatch(/^\w+ did not come back\. \w+ did not come back\.$/);
+    expect(render(summarizePrograms(all))).toMatch(/^\w+ did not come back\. \w+ did not come back\.$/);
   });
 });
 
@@ -218,8 +218,8 @@ test('a program is not idle just because a new second began before the first loo
 
 test('a connection of ours that has only sent its first PING is not a program', () => {
   const greeting = client({ name: '', library: '', command: 'ping', ageSeconds: 1 });
-  expect(isProgram(greeting)).toBe(false);
-  expect(isProgram({ ...greeting, ageSeconds: 3 })).toBe(true);
+  expect(isProgramClient(greeting)).toBe(false);
+  expect(isProgramClient({ ...greeting, ageSeconds: 3 })).toBe(true);
 });
 
 test('a shard that a program used only at its start is not expected to be used again', () => {

@@ -1,15 +1,15 @@
 import { setImmediate as answered } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import type { ActivityEntry } from '../../../../src/core/activity/entry';
 import { silentLog } from '../../../../src/core/model/log';
-import type { Answer } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { ProgramList } from '../../../../src/drills/programs/connected-programs';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
-const DOWN: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
+const DOWN: NodeAnswer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
 
 /** One node, polled once a second, with a connection for each name. */
-function setUp(activity: readonly TimelineEntry[] = []) {
+function setUp(activity: readonly ActivityEntry[] = []) {
   let now = 0;
   let names: readonly string[] = [];
   const run = vi.fn(async () =>
@@ -20,8 +20,8 @@ function setUp(activity: readonly TimelineEntry[] = []) {
     () => {},
     () => activity,
   );
-  const answerOf = (runId: string): Answer => {
-    const usual = master() as Extract<Answer, { kind: 'data' }>;
+  const answerOf = (runId: string): NodeAnswer => {
+    const usual = master() as Extract<NodeAnswer, { kind: 'data' }>;
     return { ...usual, server: { ...usual.server, runId, connectedClients: names.length } };
   };
   async function after(seconds: number, connected: readonly string[] | 'down', runId = 'first') {
@@ -80,7 +80,7 @@ test('a program that has come back and is then ended is not missing, and soon le
 });
 
 test('a program that a drill has stopped is not missing, unless it fails again later', async () => {
-  const activity: TimelineEntry[] = [];
+  const activity: ActivityEntry[] = [];
   const { after } = setUp(activity);
   await after(3, ['crashed', 'other', 'shop']);
   await after(1, 'down');

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
 import { withRateLimit } from '../../../../src/drills/drill/with-programs/drill-program';
-import { endsLimited } from '../../../../src/drills/drill/with-programs/request-load';
-import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
+import { endsRateLimited } from '../../../../src/drills/drill/with-programs/request-load';
+import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
 const STOPPED: ProgramImpact = {
   name: 'shop',
@@ -27,8 +27,8 @@ const STOPPED: ProgramImpact = {
 test('work behind a rate limit is not judged, and gets no advice', () => {
   const program = withRateLimit(STOPPED, 4000);
   expect([programVerdict(program), program.silentMs]).toEqual(['unknown', 4000]);
-  expect(render(programsOutcome([program]))).toContain('SET sess:* was not judged');
-  expect(adviceFor(program, 'sentinel')).toEqual([]);
+  expect(render(summarizePrograms([program]))).toContain('SET sess:* was not judged');
+  expect(adviceForProgram(program, 'sentinel')).toEqual([]);
 });
 
 test.for<Partial<ProgramImpact>>([
@@ -44,7 +44,7 @@ test.for<Partial<ProgramImpact>>([
 
 test('only a limit that turns most of the last requests away counts', () => {
   const ends = (isLimited: (i: number) => boolean): boolean =>
-    endsLimited(
+    endsRateLimited(
       Array.from({ length: 100 }, (_, i) => ({
         sentAt: 250 * i,
         endedAt: 250 * i,

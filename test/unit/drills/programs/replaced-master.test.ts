@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import type { ListedClient } from '../../../../src/core/model/parse/client-list';
-import { writingCommands } from '../../../../src/core/model/parse/command-flags';
+import { parseWriteCommands } from '../../../../src/core/model/parse/command-flags';
 import { withoutArguments } from '../../../../src/core/model/parse/monitor';
 import { render } from '../../../../src/core/model/text';
 import { MonitorParser } from '../../../../src/core/redis/command-feed';
 import { isProgramImpact } from '../../../../src/core/stored/activity';
-import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { type DroppedWrites, WriteTally } from '../../../../src/drills/programs/forwarded/dropped-writes';
-import { identityOf } from '../../../../src/drills/programs/program-identity';
+import { programIdentityOf } from '../../../../src/drills/programs/program-identity';
 import { programRow, programVerdict } from '../../../../src/drills/programs/program-impact';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 import { worksSteadily } from '../../../../src/drills/programs/sampled/sampled-evidence';
 import { AT, client, impactsOf, type Moment, observe, sent } from './looks';
 
@@ -48,7 +48,7 @@ describe('a master that continues after it was replaced', () => {
       { held },
     );
     expect(all.map((one) => [one.outcome, programVerdict(one)])).toEqual([['back', 'failed']]);
-    expect(render(programsOutcome(all))).toMatch(/^api hung for 7\.\d s\.$/);
+    expect(render(summarizePrograms(all))).toMatch(/^api hung for 7\.\d s\.$/);
   });
 
   test('so has one that moves right afterwards', () => {
@@ -78,7 +78,7 @@ describe('a master that continues after it was replaced', () => {
     ['a writer whose subscription has moved', [writer, subscriber], [subscriber], ['socket_timeout=2']],
   ])('%s gets advice for what hangs', (_, before, moved, expected) => {
     const log = failover(before, [], (ms) => (ms < 7000 ? moved : before));
-    const advice = impactsOf(log, {}, { held }).flatMap((one) => adviceFor(one, 'sentinel'));
+    const advice = impactsOf(log, {}, { held }).flatMap((one) => adviceForProgram(one, 'sentinel'));
     expect(advice.map(({ code }) => code[0]?.line)).toEqual(expected);
   });
 
@@ -132,7 +132,7 @@ describe('a master that continues after it was replaced', () => {
   ])('acknowledgment %s, moved before: %s', (acknowledgment, hadMoved, lost, possibly) => {
     const log = failover([{}], [], (ms) => (hadMoved || ms > 7000 ? [{ id: '2' }] : []));
     const dropped = [
-      { program: identityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
+      { program: programIdentityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
     ];
     const [api] = impactsOf(log, {}, { dropped });
     expect([api?.lostWrites, api?.possiblyLostWrites]).toEqual([lost, possibly]);
@@ -143,7 +143,7 @@ describe('a master that continues after it was replaced', () => {
     (acknowledgment) => {
       const log = failover([{}], [], (ms) => (ms >= 3000 ? [{ id: '2' }] : []));
       const dropped = [
-        { program: identityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
+        { program: programIdentityOf(client({})), node: 'a', at: AT + 5000, writes: 9, acknowledgment },
       ];
       const all = impactsOf(log, {}, { dropped });
       expect(all.map((one) => [programVerdict(one), one.possiblyLostWrites])).toEqual([['unknown', 9]]);
@@ -168,7 +168,7 @@ test('a replica that is split off from a master that keeps answering replaces no
 test('connections without a name never give "all came back"', () => {
   const two = [{ name: '' }, { id: '2', name: '' }];
   const both = impactsOf(failover(two, [], () => two));
-  expect(render(programsOutcome(both))).toMatch(/cannot be told apart/);
+  expect(render(summarizePrograms(both))).toMatch(/cannot be told apart/);
   const one = impactsOf(failover(two, [], () => two.slice(1)));
   expect(one.map((program) => [program.missingConnections, programVerdict(program)])).toEqual([
     [1, 'unknown'],
@@ -230,7 +230,7 @@ describe('errors while other commands work', () => {
 test('writes are counted by connection, a script once, and no value is kept', () => {
   const tally = new WriteTally('a', (name) => ['set', 'incr'].includes(name));
   const names = ['stays', 'closed', 'reader'].map((name, i) => client({ id: `${i} h:${i}`, name }));
-  tally.listed(names, 0);
+  tally.addClientList(names, 0);
   const commands = [
     '+1.000001 [0 h:0] "SET" "key" "secret"',
     '+1.000002 [0 h:0] "eval" "secret" "0"',
@@ -244,7 +244,7 @@ test('writes are counted by connection, a script once, and no value is kept', ()
     .flatMap((event) => (event.kind === 'command' ? withoutArguments(event.command) : []));
   expect(JSON.stringify(commands)).not.toContain('secret');
   for (const command of commands) tally.add(command);
-  tally.listed(
+  tally.addClientList(
     names.map((one) => ({ ...one, closing: one.name === 'closed' })),
     2000,
   );
@@ -280,7 +280,7 @@ test('commands that write include subcommands and those of modules, but not thos
     entry('blpop', ['write']),
     entry('xgroup', [], entry('xgroup|create', ['write'])),
   ];
-  expect([...writingCommands(reply)]).toEqual(['json.set', 'xgroup|create']);
+  expect([...parseWriteCommands(reply)]).toEqual(['json.set', 'xgroup|create']);
 });
 
 test('a program in a report of 1.2.0 opens, and its losses are unknown', () => {
@@ -308,5 +308,5 @@ test('a program that sends seldom is not said to have been served without a brea
   expect(all).toMatchObject([{ silentMs: 0, pauseMs: expect.closeTo(6000, -3) }]);
   const [, , , interrupted] = all.flatMap((one) => programRow(one));
   expect(typeof interrupted === 'object' && render(interrupted)).toMatch(/^less than [56]\.\d s$/);
-  expect(render(programsOutcome(all))).toContain('too seldom');
+  expect(render(summarizePrograms(all))).toContain('too seldom');
 });

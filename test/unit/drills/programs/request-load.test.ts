@@ -2,21 +2,21 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runExpectations } from '../../../../src/cli/drills/drill-expectations';
+import { programRunExpectations } from '../../../../src/cli/drills/drill-expectations';
 import {
-  requestHeader,
-  requestRate,
-  requestStatuses,
-  requestUrl,
+  collectRequestHeader,
+  collectRequestStatuses,
+  parseRequestRate,
+  parseRequestUrlOption,
 } from '../../../../src/cli/topologies/arguments/request-options';
 import type { RequestSummary } from '../../../../src/core/model/observed/drill-report';
 import { render } from '../../../../src/core/model/text';
-import { clusterCommand } from '../../../../src/drills/cluster-check/cluster-check-report';
+import { formatClusterRunCommand } from '../../../../src/drills/cluster-check/cluster-check-report';
 import { describeRequests } from '../../../../src/drills/drill/with-programs/program-figures';
 import {
   failedUntil,
   RequestLoad,
-  type RequestOptions,
+  type RequestLoadOptions,
   summarizeRequests,
 } from '../../../../src/drills/drill/with-programs/request-load';
 import { commandLabel, shellCommandLabel } from '../../../../src/drills/programs/child-program';
@@ -30,14 +30,16 @@ const request = (sentAt: number, tookMs: number, error?: string) => ({
 const GOOD = [6000, 6250, 6500, 6750].map((at) => request(at, 10));
 
 const expectation = (summary: RequestSummary, limitMs: number) =>
-  runExpectations(
+  programRunExpectations(
     'node',
     { command: 'node', requests: { url: 'http://localhost:3000/cart', summary } },
     limitMs,
   )[1];
 
 test('a URL is reported without its query', async () => {
-  const { url } = await new RequestLoad(requestUrl('http://localhost:3000/cart?token=secret')).finish(0);
+  const { url } = await new RequestLoad(
+    parseRequestUrlOption('http://localhost:3000/cart?token=secret'),
+  ).finish(0);
   expect(url).toBe('http://localhost:3000/cart');
 });
 
@@ -71,7 +73,7 @@ test('a URL that answers only once the fault is undone gets no tick', () => {
 });
 
 /** @param statusOf is given the number of the request, and its Authorization header */
-async function load(statusOf: (n: number, token?: string) => number, options: RequestOptions) {
+async function load(statusOf: (n: number, token?: string) => number, options: RequestLoadOptions) {
   let count = 0;
   const server = createServer(({ headers }, response) =>
     response.writeHead(statusOf(++count, headers.authorization)).end(),
@@ -99,23 +101,26 @@ test('a rate limit that the requests use up is no failure of the server, and is 
 test('requests have their headers, and accepted statuses are answers', async () => {
   vi.stubEnv('API_TOKEN', 'Bearer abc');
   onTestFinished(() => void vi.unstubAllEnvs());
-  const options = { headers: requestHeader('Authorization=API_TOKEN'), accepted: requestStatuses('404,429') };
+  const options = {
+    headers: collectRequestHeader('Authorization=API_TOKEN'),
+    accepted: collectRequestStatuses('404,429'),
+  };
   const { summary } = await load((n, token) => (token === 'Bearer abc' ? (n % 2 ? 404 : 429) : 401), options);
   expect([summary.failed, summary.limited]).toEqual([0, undefined]);
 });
 
 test.each([
-  [() => requestHeader('Authorization: Bearer abc'), 'Name the header and the variable'],
-  [() => requestHeader('Authorization=NOT_SET_ANYWHERE'), 'Set that variable'],
-  [() => requestRate('0'), 'from 0.5 to 100'],
-  [() => requestRate('fast'), 'from 0.5 to 100'],
-  [() => requestStatuses('2xx'), 'from 400 to 599'],
+  [() => collectRequestHeader('Authorization: Bearer abc'), 'Name the header and the variable'],
+  [() => collectRequestHeader('Authorization=NOT_SET_ANYWHERE'), 'Set that variable'],
+  [() => parseRequestRate('0'), 'from 0.5 to 100'],
+  [() => parseRequestRate('fast'), 'from 0.5 to 100'],
+  [() => collectRequestStatuses('2xx'), 'from 400 to 599'],
 ])('a wrong option for requests is refused (%#)', (parse, message) => {
   expect(parse).toThrow(message);
 });
 
 test.each(['localhost:3000', 'http://me:secret@localhost/', '/cart'])('%s is refused as a URL', (url) => {
-  expect(() => requestUrl(url)).toThrow('Use an http or https URL');
+  expect(() => parseRequestUrlOption(url)).toThrow('Use an http or https URL');
 });
 
 test.each([
@@ -134,7 +139,9 @@ test.each([
   ['npm test', 'npm test', 'npm test'],
 ])('reports name %s by its executable and script', (line, label, repeated) => {
   expect([commandLabel(line.split(' ')), shellCommandLabel(line)]).toEqual([label, label]);
-  expect(clusterCommand([], line.split(' '))).toBe(`redis-topology-lab run --shape cluster -- ${repeated}`);
+  expect(formatClusterRunCommand([], line.split(' '))).toBe(
+    `redis-topology-lab run --shape cluster -- ${repeated}`,
+  );
 });
 
 test.each([

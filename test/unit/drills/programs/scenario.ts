@@ -3,15 +3,15 @@
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import type { ListedClient } from '../../../../src/core/model/parse/client-list';
 import { render } from '../../../../src/core/model/text';
-import { Conversation } from '../../../../src/drills/forwarder/conversation';
+import { ReplyMatcher } from '../../../../src/drills/forwarder/conversation';
 import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import {
+  endFaultForPrograms,
   forwardedEvidence,
-  releasePrograms,
 } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
-import { judge } from '../../../../src/drills/programs/judge';
+import { judgeProgram } from '../../../../src/drills/programs/judge';
 import { programSummary, programVerdict } from '../../../../src/drills/programs/program-impact';
 import type { ExecutedCommand } from '../../../../src/drills/programs/sampled/node-sample';
 import { ProgramLog } from '../../../../src/drills/programs/sampled/program-log';
@@ -55,9 +55,9 @@ export const newTrafficLog = () =>
 
 export function connect(log: TrafficLog, node: string) {
   const listener = new ConnectionLog(log, { node, host: '127.0.0.1', unanswered: () => talk.unanswered });
-  const talk: Conversation = new Conversation(listener);
-  const send = (line: string, at: number) => talk.fromClient(resp(line), at);
-  const answer = (reply: string, at: number) => talk.fromServer(Buffer.from(`${reply}\r\n`), at);
+  const talk: ReplyMatcher = new ReplyMatcher(listener);
+  const send = (line: string, at: number) => talk.onClientData(resp(line), at);
+  const answer = (reply: string, at: number) => talk.onServerData(Buffer.from(`${reply}\r\n`), at);
   const play = (exchanges: readonly Exchange[]): void => {
     for (const { at, line, reply = ':1' } of exchanges) {
       send(line, at);
@@ -74,7 +74,7 @@ const described = (impact: ProgramImpact) => ({
 });
 
 export const judgeLog = (log: TrafficLog, at = FAULT, until = END) =>
-  forwardedEvidence(log, 'forwarder', until).map((one) => described(judge(one, { at, until })))[0];
+  forwardedEvidence(log, 'forwarder', until).map((one) => described(judgeProgram(one, { at, until })))[0];
 
 const between = (all: readonly Exchange[], from: number, to: number): Exchange[] =>
   all.filter(({ at }) => at >= from && at < to).sort((a, b) => a.at - b.at);
@@ -98,7 +98,7 @@ export function forwarded(exchanges: readonly Exchange[]) {
   connections.clear();
   log.changeMaster('new', TAKEOVER);
   play(TAKEOVER, UNDONE);
-  releasePrograms(log, UNDONE, true);
+  endFaultForPrograms(log, UNDONE, true);
   play(UNDONE, END);
   return judgeLog(log);
 }
@@ -147,9 +147,9 @@ export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
     if (at <= FAULT || at > TAKEOVER)
       for (const one of between(exchanges, at - 250, at)) servers[at <= FAULT ? 'old' : 'new'].execute(one);
     for (const [node, server] of Object.entries(servers)) {
-      if (node === 'old' && at > FAULT) log.away(node);
+      if (node === 'old' && at > FAULT) log.markUnreachable(node);
       else
-        log.add({
+        log.addSample({
           ...{ node, at, askedAt: at, replicationId: 'same', lackingScripts: new Set() },
           isMaster: node === 'old' || at >= TAKEOVER,
           clients: server.clients(at),
@@ -163,7 +163,7 @@ export function sampled(exchanges: readonly Exchange[], hasMonitor = true) {
     if (at === FAULT) log.trackers.beginFault(at);
   }
   const period = { at: FAULT, until: END, shardOf: () => 0, held: [{ node: 'old', until: UNDONE }] };
-  return sampledEvidence(log, [], period).map((one) => described(judge(one, period)))[0];
+  return sampledEvidence(log, [], period).map((one) => described(judgeProgram(one, period)))[0];
 }
 
 /** The same on servers that refuse MONITOR. */

@@ -4,13 +4,13 @@ import type { ForwardedCommand, ForwardedReply } from '../../../../src/drills/pr
 import { ConnectionLog } from '../../../../src/drills/programs/forwarded/connection-log';
 import { forwardedEvidence } from '../../../../src/drills/programs/forwarded/forwarded-evidence';
 import { TrafficLog } from '../../../../src/drills/programs/forwarded/traffic-log';
-import { isBehind, judge } from '../../../../src/drills/programs/judge';
+import { hasUnrecoveredWork, judgeProgram } from '../../../../src/drills/programs/judge';
 import { programVerdict } from '../../../../src/drills/programs/program-impact';
 
 export const [FAULT, TAKEOVER, END] = [30_000, 35_000, 60_000];
 
 export const programsBehind = (log: TrafficLog, now: number) =>
-  forwardedEvidence(log, 'forwarder', now).filter(isBehind);
+  forwardedEvidence(log, 'forwarder', now).filter(hasUnrecoveredWork);
 
 /** One program whose connections are forwarded, and whose master `old` is replaced by `new`. */
 export function scene() {
@@ -54,7 +54,7 @@ export function scene() {
   const verdict = () => {
     log.endFault(END);
     const [impact] = forwardedEvidence(log, 'forwarder', END).map((one) =>
-      judge(one, { at: FAULT, until: END }),
+      judgeProgram(one, { at: FAULT, until: END }),
     );
     expect(isProgramImpact(JSON.parse(JSON.stringify(impact)))).toBe(true);
     return impact && { ...impact, verdict: programVerdict(impact) };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { ProgramImpact } from '../../../../src/core/model/observed/program-impact';
 import { render, text } from '../../../../src/core/model/text';
-import { adviceFor, codeLines } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceCodeLines, adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 import { programTable, programTitle } from '../../../../src/drills/programs/program-impact';
-import { programsOutcome } from '../../../../src/drills/programs/programs-outcome';
+import { summarizePrograms } from '../../../../src/drills/programs/programs-outcome';
 
 type Seen = Partial<ProgramImpact>;
 
@@ -13,7 +13,7 @@ const program = (seen: Seen): ProgramImpact => ({
   ...seen,
 });
 
-const advise = (seen: Seen) => adviceFor(program(seen), 'sentinel');
+const advise = (seen: Seen) => adviceForProgram(program(seen), 'sentinel');
 
 const shortReport = (seen: Seen): string =>
   advise(seen)
@@ -52,7 +52,7 @@ test.each<[Seen, string[]]>([
   ],
   [{ via: 'forwarder' }, []],
 ])('after its option, %j gets the forms %j', (seen, forms) => {
-  expect(advise(seen).flatMap(codeLines).slice(1)).toEqual(forms);
+  expect(advise(seen).flatMap(adviceCodeLines).slice(1)).toEqual(forms);
 });
 
 test.each<[string[], string?]>([
@@ -89,7 +89,7 @@ test.each<[Seen, string]>([
 
 test('a doubtful verdict does not call a program java', () => {
   const doubtful = program({ command: 'java', builtWith: 'Jedis', outcome: 'back', ending: undefined });
-  expect(render(programsOutcome([doubtful]))).toContain('not certain that your Jedis program came back');
+  expect(render(summarizePrograms([doubtful]))).toContain('not certain that your Jedis program came back');
 });
 
 test('advice names three of many commands that waited', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ProgramImpact, WaitedWork } from '../../../../src/core/model/observed/program-impact';
 import { render } from '../../../../src/core/model/text';
-import { adviceFor } from '../../../../src/drills/programs/advice/program-advice';
+import { adviceForProgram } from '../../../../src/drills/programs/advice/program-advice';
 
 type Way = 'endpoint' | 'sentinel' | 'cluster';
 type Seen = Partial<ProgramImpact>;
@@ -33,7 +33,7 @@ function advise(library: string, way: Way, seen: Seen) {
     ...{ via: way === 'endpoint' ? way : 'forwarder', hung: true, waited: [COMMAND], behavior: {} },
     ...seen,
   };
-  const advice = adviceFor(program, way === 'cluster' ? way : 'sentinel');
+  const advice = adviceForProgram(program, way === 'cluster' ? way : 'sentinel');
   return {
     lines: advice.flatMap(({ code }) => code.map(({ line }) => line)),
     words: advice.map(({ what }) => render(what)).join('\n'),

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { parseClientList } from '../../../../src/core/model/parse/client-list';
-import { waitingCommands, writingCommands } from '../../../../src/core/model/parse/command-flags';
+import { parseBlockingCommands, parseWriteCommands } from '../../../../src/core/model/parse/command-flags';
 import { CommandScanner } from '../../../../src/drills/forwarder/scanners';
-import { isConsumer } from '../../../../src/drills/programs/forwarded/connection-work';
+import { isConsumerClient } from '../../../../src/drills/programs/forwarded/connection-work';
 import type { NodeSample } from '../../../../src/drills/programs/sampled/node-sample';
-import { WorkKinds } from '../../../../src/drills/programs/work/work-kinds';
+import { WorkClassifier } from '../../../../src/drills/programs/work/work-kinds';
 
 const REPLY = [
   ['Q.POP', 2, ['write', 'blocking'], 1, 1, 1, []],
@@ -27,7 +27,7 @@ test.each([
   ['WAIT 1 0', false],
   ['SET a b', false],
 ])('a forwarded %s waits for data: %s', (line, waits) => {
-  const kinds = new WorkKinds(writingCommands(REPLY), waitingCommands(REPLY));
+  const kinds = new WorkClassifier(parseWriteCommands(REPLY), parseBlockingCommands(REPLY));
   const seen: boolean[] = [];
   new CommandScanner((command) => seen.push(kinds.blocks(command))).push(Buffer.from(`${line}\r\n`));
   expect(seen).toEqual([waits]);
@@ -37,7 +37,10 @@ test('a sampled connection is a consumer if the server says that its command wai
   const clients = parseClientList(
     'id=1 addr=h:1 idle=9 flags=b cmd=q.pop\nid=2 addr=h:2 idle=9 flags=b cmd=set',
   );
-  const sample = { isMaster: true, waiting: waitingCommands(REPLY) } as Partial<NodeSample> as NodeSample;
-  expect(clients.map((client) => isConsumer(client, sample))).toEqual([true, false]);
-  expect([...writingCommands(REPLY)]).toEqual(['set']);
+  const sample = {
+    isMaster: true,
+    waiting: parseBlockingCommands(REPLY),
+  } as Partial<NodeSample> as NodeSample;
+  expect(clients.map((client) => isConsumerClient(client, sample))).toEqual([true, false]);
+  expect([...parseWriteCommands(REPLY)]).toEqual(['set']);
 });

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render, text } from '../../../../src/core/model/text';
 import { Store } from '../../../../src/core/monitor/store';
@@ -22,32 +22,32 @@ function windowWith(after: readonly TopologySnapshot[]) {
   store.setTopologies([before]);
   const monitor = offlineMonitor({
     store,
-    attention() {},
+    setViewing() {},
     connect: vi.fn(async () => ({}) as Engine),
-    askAll: async () => {
+    queryNodes: async () => {
       store.setTopologies(after);
       return before;
     },
   });
-  const sessions = { byAddress: () => undefined };
+  const sessions = { addressSessionOf: () => undefined };
   const context: CommandContext = {
     monitor,
     log: silentLog,
     sessions,
-    at: () => context,
+    forId: () => context,
   } as unknown as CommandContext;
   return { monitor, context };
 }
 
 test('the cause of an interruption names only the nodes that were no masters before', async () => {
   const { context } = windowWith([topology('replication', [observed(0, master()), observed(1, master())])]);
-  const { cause } = await watchPrograms(context, before, NEVER);
+  const { cause } = await watchPrograms(context, before, NEVER_ABORTED);
   expect(render(cause)).toBe('n1 became master');
 });
 
 test('a watch ends when its topology is removed', async () => {
   const { context } = windowWith([]);
-  await expect(watchPrograms(context, before, NEVER)).rejects.toThrow('t was removed');
+  await expect(watchPrograms(context, before, NEVER_ABORTED)).rejects.toThrow('t was removed');
 });
 
 test('a watch can be stopped while the engine is unreachable', async () => {

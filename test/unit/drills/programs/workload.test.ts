@@ -6,7 +6,7 @@ test.each([
   [5000, false],
 ])('a consumer whose only wait ended %d ms before the fault has to come back: %s', (agoMs, isExpected) => {
   const workload = new Workload('blpop', undefined, true);
-  workload.serve('a', 3000, 3000);
+  workload.noteServed('a', 3000, 3000);
   Workload.beginFault([workload], 3000 + agoMs, 0, () => 0);
   expect(workload.isExpected).toBe(isExpected);
 });

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { nodeCompletions, wrongAddress } from '../../../../src/learn/console/addresses';
-import { annotate, namesOfNodes } from '../../../../src/learn/console/annotate';
-import { maskMonitored, StreamTail } from '../../../../src/learn/console/stream';
+import { explainWrongAddress, nodeCompletions } from '../../../../src/learn/console/addresses';
+import { annotateReply, nodeNamesById } from '../../../../src/learn/console/annotate';
+import { maskMonitorLine, StreamTail } from '../../../../src/learn/console/stream';
 import { idOf, unmet } from './surroundings';
 
 const cluster = unmet();
-const first = existing(cluster.nodes[0]);
+const first = requireExisting(cluster.nodes[0]);
 
 test.each([
   [`${idOf(1)} 10.0.0.3:7001 slave ${idOf(0)} 0`, ['n1', 'n0']],
@@ -19,7 +19,7 @@ test.each([
   ],
   [String.raw`1) "\xff\xfe" "\\xe4" "\xe2\x80\xaeabc"`, []],
 ])('%s is annotated with %j, and stays as it is', (reply, notes) => {
-  const parts = annotate(reply, new Map(namesOfNodes(cluster)));
+  const parts = annotateReply(reply, new Map(nodeNamesById(cluster)));
   expect(parts.flatMap(({ node, reading }) => node ?? reading ?? [])).toEqual(notes);
   expect(parts.map(({ text }) => text).join('')).toBe(reply);
 });
@@ -36,7 +36,7 @@ test.each([
 });
 
 test('full-width dots in an address are named', () => {
-  const wrong = existing(wrongAddress(cluster, first, '10。0。0。3', 6379));
+  const wrong = requireExisting(explainWrongAddress(cluster, first, '10。0。0。3', 6379));
   expect([render(wrong.why), wrong.meant?.name]).toEqual(['the address has full-width characters', 'n1']);
 });
 
@@ -58,5 +58,7 @@ test.each([
   ['"set" "a" "known"', '"set" "a" "•••"'],
   ['"set" "auth" "1"', '"set" "auth" "1"'],
 ])('MONITOR shows %s as %s', (sent, shown) => {
-  expect(maskMonitored(`1.5 [0 10.0.0.1:5] ${sent}`, new Set(['known']))).toBe(`1.5 [0 10.0.0.1:5] ${shown}`);
+  expect(maskMonitorLine(`1.5 [0 10.0.0.1:5] ${sent}`, new Set(['known']))).toBe(
+    `1.5 [0 10.0.0.1:5] ${shown}`,
+  );
 });

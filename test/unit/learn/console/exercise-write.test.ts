@@ -1,30 +1,30 @@
 import { expect, test } from 'vitest';
 import type { ExerciseProgress } from '../../../../src/core/model/exercise-progress';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { planStep } from '../../../../src/learn/console/exercise-step';
-import { advance, isReached } from '../../../../src/learn/exercises/goals/progress';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { planExerciseStep } from '../../../../src/learn/console/exercise-step';
+import { advanceExercise, isStepReached } from '../../../../src/learn/exercises/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
 /** @param former the history that it had before its promotion */
-function holding(keys: number, answer: Answer, former?: string): Answer {
+function holding(keys: number, answer: NodeAnswer, former?: string): NodeAnswer {
   if (answer.kind !== 'data') return answer;
   const replication = { ...answer.replication, former: former ? { id: former, until: 1 } : undefined };
   return { ...answer, server: { ...answer.server, keys }, replication };
 }
 
 /** The last step, after a window has seen n0 give these answers. The others replicate it. */
-function after(...answers: Answer[]): TopologySnapshot {
+function after(...answers: NodeAnswer[]): TopologySnapshot {
   let exercise: ExerciseProgress = { shape: 'replication', done: 2 };
   let now = topology('replication', []);
   for (const answer of answers) {
     const copy = holding(answer.kind === 'data' ? answer.server.keys : 0, replica(0));
     now = topology('replication', [observed(0, answer), observed(1, copy), observed(2, copy)]);
-    exercise = advance(exercise, { ...now, exercise });
+    exercise = advanceExercise(exercise, { ...now, exercise });
   }
   return { ...now, exercise };
 }
 
-const promoted = (keys: number): Answer => holding(keys, master(), 'old');
+const promoted = (keys: number): NodeAnswer => holding(keys, master(), 'old');
 
 test.each([
   ['was promoted', [holding(1, replica(2)), promoted(1)]],
@@ -33,8 +33,8 @@ test.each([
   ['became a master by a restart', [holding(1, replica(2)), holding(1, master())]],
 ])('a copied key is no write on a master that %s', (_, answers) => {
   const now = after(...answers);
-  expect(isReached('write', now)).toBe(false);
-  expect(planStep('write', now)).toMatchObject([{ command: ['SET', 'greeting:2', 'hello'] }]);
+  expect(isStepReached('write', now)).toBe(false);
+  expect(planExerciseStep('write', now)).toMatchObject([{ command: ['SET', 'greeting:2', 'hello'] }]);
 });
 
 test.each([
@@ -42,5 +42,5 @@ test.each([
   ['has copied another', [promoted(1), promoted(2)]],
   ['has deleted the one it copied', [promoted(1), promoted(0), promoted(1)]],
 ])('a key counts that was written on a master that %s', (_, answers) => {
-  expect(isReached('write', after(...answers))).toBe(true);
+  expect(isStepReached('write', after(...answers))).toBe(true);
 });

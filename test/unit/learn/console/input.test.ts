@@ -1,6 +1,6 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { CallResult, ConsoleCall } from '../../../../src/protocol';
 import { ConsoleModel } from '../../../../webview-ui/console/model';
 import { LIST, withSentinels } from './surroundings';
@@ -8,7 +8,7 @@ import { LIST, withSentinels } from './surroundings';
 vi.mock('../../../../webview-ui/l10n', () => ({ t: (template: string) => template }));
 
 const topology = withSentinels();
-const node = (i: number) => existing(topology.nodes[i]);
+const node = (i: number) => requireExisting(topology.nodes[i]);
 
 /** A console on n0, whose commands run until the test ends them. */
 async function openConsole() {
@@ -25,16 +25,16 @@ async function openConsole() {
   };
   const ignore = (): void => {};
   const model = new ConsoleModel(ask, ignore, ignore);
-  model.attend(node(0), topology);
+  model.setTarget(node(0), topology);
   model.commandsOf(node(0));
   await settled();
   const type = (i: number, draft: string): void => {
-    model.attend(node(i), topology);
-    model.edit(draft);
+    model.setTarget(node(i), topology);
+    model.setDraft(draft);
     void model.submit(node(i));
   };
   const end = (line: string, hasWorked: boolean): Promise<void> => {
-    existing(ends.get(line))({ ok: true, value: hasWorked });
+    requireExisting(ends.get(line))({ ok: true, value: hasWorked });
     return settled();
   };
   return { model, sent, calls, type, end };
@@ -45,8 +45,8 @@ test('a blocked node holds up no other, and Esc returns its waiting lines in ord
   for (const line of ['BLPOP q 0', 'GET a', 'GET b']) type(0, line);
   type(1, 'GET c');
   expect(sent).toEqual(['n0> BLPOP q 0', 'n1> GET c']);
-  model.attend(node(0), topology);
-  model.edit('GET d');
+  model.setTarget(node(0), topology);
+  model.setDraft('GET d');
   model.interrupt(node(0));
   await end('BLPOP q 0', false);
   expect([model.draft, sent.length]).toEqual(['GET a\nGET b\nGET d', 2]);
@@ -55,7 +55,7 @@ test('a blocked node holds up no other, and Esc returns its waiting lines in ord
 test('lines that return while the console is on another node keep their own', async () => {
   const { model, type, end } = await openConsole();
   type(0, 'INCR a\nDEL a');
-  model.attend(node(1), topology);
+  model.setTarget(node(1), topology);
   await end('INCR a', false);
   expect(model.draft).toBe('n0> DEL a');
 });
@@ -64,14 +64,14 @@ test('loading the history after a paste does not copy the paste into the input',
   const { model, calls } = await openConsole();
   model.takePaste('incr a\nincr b');
   await vi.waitFor(() => expect(calls.at(-1)).toMatchObject({ action: 'keep' }));
-  model.load();
+  model.loadHistory();
   await settled();
   expect([model.draft, model.paste.unsent]).toEqual(['', 'incr a\nincr b']);
 });
 
 test('a proposed command deletes nothing', async () => {
   const { model, sent } = await openConsole();
-  model.edit('GET a\nGET b');
+  model.setDraft('GET a\nGET b');
   model.propose('ROLE');
   model.propose('PING');
   void model.submit(node(0));
@@ -105,7 +105,7 @@ test('a paste with a server that has no node yet cannot be confirmed, and Esc re
 test('a paste cannot be confirmed before the server’s commands are known', async () => {
   const ask = vi.fn(async () => ({ ok: true, value: LIST }) as CallResult);
   const model = new ConsoleModel(ask, vi.fn(), vi.fn());
-  model.attend(node(0), topology);
+  model.setTarget(node(0), topology);
   model.takePaste('CONTAINER ID IMAGE\n\nget a');
   expect(model.paste.canRun).toBe(false);
   await settled();

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { decode } from '../../../../src/core/model/parse/typed-command';
-import { type ReadReply, ReplyReader } from '../../../../src/core/redis/reply-reader';
-import { joinWords, splitLine } from '../../../../src/learn/console/command-line';
+import { decodeUtf8 } from '../../../../src/core/model/parse/typed-command';
+import { type ParsedReply, ReplyReader } from '../../../../src/core/redis/reply-reader';
+import { joinCommandLine, splitCommandLine } from '../../../../src/learn/console/command-line';
 import { maskLine } from '../../../../src/learn/console/hide-passwords';
-import { printReply } from '../../../../src/learn/console/print-reply';
+import { formatReply } from '../../../../src/learn/console/print-reply';
 
-function read(bytes: string, size: number): ReadReply {
+function read(bytes: string, size: number): ParsedReply {
   const [reader, all] = [new ReplyReader(), Buffer.from(bytes)];
   for (let at = 0; at < all.length; at += size) {
     const reply = reader.read(all.subarray(at, at + size));
@@ -16,29 +16,29 @@ function read(bytes: string, size: number): ReadReply {
 }
 
 test.each([1, 2, 7, 1000])('a reply is read in pieces of %i bytes', (size) => {
-  const { reply, isCut } = read('*4\r\n+好\r\n*2\r\n*0\r\n$-1\r\n$0\r\n\r\n$4\r\na\r\nb\r\n', size);
-  expect(printReply(reply, [])).toEqual([
+  const { reply, isTruncated } = read('*4\r\n+好\r\n*2\r\n*0\r\n$-1\r\n$0\r\n\r\n$4\r\na\r\nb\r\n', size);
+  expect(formatReply(reply, [])).toEqual([
     '1) 好',
     '2) 1) (empty array)',
     '   2) (nil)',
     '3) ""',
     '4) "a\\r\\nb"',
   ]);
-  expect(isCut).toBe(false);
+  expect(isTruncated).toBe(false);
 });
 
 test('of a long array, the beginning is kept and the rest is read', () => {
-  const { reply, isCut } = read(`*50000\r\n${'$1\r\nx\r\n'.repeat(50_000)}`, 4096);
-  expect([isCut, printReply(reply, []).at(-1)]).toEqual([true, '  999) "x"']);
+  const { reply, isTruncated } = read(`*50000\r\n${'$1\r\nx\r\n'.repeat(50_000)}`, 4096);
+  expect([isTruncated, formatReply(reply, []).at(-1)]).toEqual([true, '  999) "x"']);
 });
 
 test.each(['get "a', "get 'a\\'", 'get "a"b'])('%s is malformed', (line) => {
-  expect(splitLine(line)).toBeUndefined();
+  expect(splitCommandLine(line)).toBeUndefined();
 });
 
 test('joined words are split into the same', () => {
   const words = ['', 'a b', '"', "it's", 'a\\b', '\n', '你\u3000好', '{0..1}'];
-  expect(splitLine(joinWords(words))?.map(decode)).toEqual(words);
+  expect(splitCommandLine(joinCommandLine(words))?.map(decodeUtf8)).toEqual(words);
 });
 
 test.each([
@@ -61,6 +61,6 @@ test.each([
   ['control characters', Buffer.from('\ufeff\x1b\u0085'), String.raw`"\xef\xbb\xbf\x1b\xc2\x85"`],
   ['bytes that are no text', Buffer.from([0xe4, 0xbd, 0xa0, 0xff]), String.raw`"\xe4\xbd\xa0\xff"`],
 ])('a value with %s is printed so that it can be typed again', (_, bytes, printed) => {
-  expect(printReply({ kind: 'string', bytes }, [])).toEqual([printed]);
-  expect(splitLine(printed)).toEqual([Uint8Array.from(bytes)]);
+  expect(formatReply({ kind: 'string', bytes }, [])).toEqual([printed]);
+  expect(splitCommandLine(printed)).toEqual([Uint8Array.from(bytes)]);
 });

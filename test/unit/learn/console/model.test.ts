@@ -30,7 +30,7 @@ test.each([
       return model.commandsOf(node);
     };
     expect([await draw(), await draw(), ask.mock.calls.length]).toEqual([[], [], 1]);
-    model.edit('g');
+    model.setDraft('g');
     expect(await draw()).toEqual(LIST);
   },
 );
@@ -38,11 +38,11 @@ test.each([
 test('earlier entries that could not be fetched are asked for again with the next line', async () => {
   const { ask, model } = consoleAfter(FAILED);
   const callsAfterDrawing = async () => {
-    model.load();
+    model.loadHistory();
     await settled();
     return ask.mock.calls.length;
   };
   expect([await callsAfterDrawing(), await callsAfterDrawing()]).toEqual([1, 1]);
-  model.edit('g');
+  model.setDraft('g');
   expect([await callsAfterDrawing(), await callsAfterDrawing()]).toEqual([2, 2]);
 });

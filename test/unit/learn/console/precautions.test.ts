@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { decode } from '../../../../src/core/model/parse/typed-command';
-import { splitLine } from '../../../../src/learn/console/command-line';
-import { needsLock } from '../../../../src/learn/console/precautions';
+import { decodeUtf8 } from '../../../../src/core/model/parse/typed-command';
+import { splitCommandLine } from '../../../../src/learn/console/command-line';
+import { needsTopologyLock } from '../../../../src/learn/console/precautions';
 
-const locks = (line: string): boolean => needsLock((splitLine(line) ?? []).map(decode));
+const locks = (line: string): boolean => needsTopologyLock((splitCommandLine(line) ?? []).map(decodeUtf8));
 
 test.each([
   'flushall',

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
-import { drawnStructure } from '../../../../src/core/model/health/replica-chains';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { requireExisting } from '../../../../src/core/model/failure';
+import { displayStructure } from '../../../../src/core/model/health/replica-chains';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { membersOf } from '../../../../src/core/model/topology';
-import { followUpOf } from '../../../../src/learn/console/follow-up';
-import { shortcomings } from '../../../../src/learn/exercises/goals/progress';
+import { shardNodesOf } from '../../../../src/core/model/topology';
+import { effectCheckFor } from '../../../../src/learn/console/follow-up';
+import { findShortcomings } from '../../../../src/learn/exercises/goals/progress';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-const exercise = (...answers: Answer[]): TopologySnapshot => ({
+const exercise = (...answers: NodeAnswer[]): TopologySnapshot => ({
   ...topology(
     'replication',
     answers.map((answer, i) => observed(i, answer)),
@@ -20,8 +20,8 @@ const ITSELF = exercise(replica(0, 'down'), replica(0, 'down'), master());
 const LOOP = exercise(replica(1, 'down'), replica(0, 'down'), master());
 
 const drawn = (snapshot: TopologySnapshot): string[] =>
-  drawnStructure(snapshot).shards.map((shard) =>
-    membersOf(shard)
+  displayStructure(snapshot).shards.map((shard) =>
+    shardNodesOf(shard)
       .map(({ name }) => name)
       .join(' '),
   );
@@ -41,19 +41,19 @@ test('outside an exercise, a loop stays in place, because the middle of a failov
 });
 
 test('one mistake gets one explanation, which covers the findings about all nodes that it affects', () => {
-  expect(shortcomings('firstReplica', ITSELF).map(({ what, nodes }) => [render(what), nodes])).toEqual([
+  expect(findShortcomings('firstReplica', ITSELF).map(({ what, nodes }) => [render(what), nodes])).toEqual([
     [expect.stringContaining('n0 is set to replicate itself'), ['t/n0', 't/n1']],
   ]);
-  expect(shortcomings('firstReplica', LOOP)).toHaveLength(1);
+  expect(findShortcomings('firstReplica', LOOP)).toHaveLength(1);
 });
 
 test('the console names the node that replicates itself as the cause', () => {
   const typed = {
-    words: ['replicaof', '10.0.0.2', '6379'],
-    node: existing(ITSELF.nodes[1]),
+    args: ['replicaof', '10.0.0.2', '6379'],
+    node: requireExisting(ITSELF.nodes[1]),
     topology: ITSELF,
   };
-  const { what, instead } = existing(followUpOf(typed))(typed, typed.node).note;
+  const { what, instead } = requireExisting(effectCheckFor(typed))(typed, typed.node).note;
   expect(render(what)).toContain('n0 is configured to replicate itself');
   expect(instead).toEqual({ node: 'n0', line: 'REPLICAOF NO ONE' });
 });

@@ -1,23 +1,23 @@
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { explainError } from '../../../../src/learn/console/explain-error';
-import { followUpOf } from '../../../../src/learn/console/follow-up';
+import { requireExisting } from '../../../../src/core/model/failure';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { explainCommandError } from '../../../../src/learn/console/explain-error';
+import { effectCheckFor } from '../../../../src/learn/console/follow-up';
 import { master, replica, sentinel } from '../../../fixtures/offline/observed';
 import { idOf, LIST, unmet, withSentinels } from './surroundings';
 
-function answering(answers: Readonly<Record<number, Answer>>): TopologySnapshot {
+function answering(answers: Readonly<Record<number, NodeAnswer>>): TopologySnapshot {
   const whole = withSentinels();
   return { ...whole, nodes: whole.nodes.map((node, i) => ({ ...node, answer: answers[i] ?? node.answer })) };
 }
 
 function suggested(topology: TopologySnapshot, on: number, line: string, error?: string): string | undefined {
-  const typed = { words: line.split(' '), node: existing(topology.nodes[on]), topology };
+  const typed = { args: line.split(' '), node: requireExisting(topology.nodes[on]), topology };
   const list = typed.node.intended === 'sentinel' ? [] : LIST;
-  const { instead } = existing(
+  const { instead } = requireExisting(
     error
-      ? explainError({ ...typed, line, error, keys: [], list, dataCommands: LIST })
-      : followUpOf(typed)?.(typed, typed.node).note,
+      ? explainCommandError({ ...typed, line, error, keys: [], commandList: list, dataCommands: LIST })
+      : effectCheckFor(typed)?.(typed, typed.node).note,
   );
   return instead && `${instead.node}> ${instead.line}`;
 }

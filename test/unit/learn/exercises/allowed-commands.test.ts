@@ -1,19 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
-import { decode } from '../../../../src/core/model/parse/typed-command';
+import { requireExisting } from '../../../../src/core/model/failure';
+import { decodeUtf8 } from '../../../../src/core/model/parse/typed-command';
 import { render } from '../../../../src/core/model/text';
-import { splitLine } from '../../../../src/learn/console/command-line';
+import { splitCommandLine } from '../../../../src/learn/console/command-line';
 import {
-  CHANGING,
-  READING,
-  whyNotAllowed,
+  ALLOWED_READ_COMMANDS,
+  ALLOWED_WRITE_COMMANDS,
+  whyCommandNotAllowed,
   whyNotSettable,
 } from '../../../../src/learn/exercises/runner/allowed-commands';
 
 /** These lines are only judged, never sent. */
 function refusalOf(line: string, isCheck = false): string | undefined {
-  const why = whyNotAllowed(existing(splitLine(line)).map(decode), isCheck);
+  const why = whyCommandNotAllowed(requireExisting(splitCommandLine(line)).map(decodeUtf8), isCheck);
   return why && render(why);
 }
 
@@ -142,6 +142,6 @@ test('the manual lists exactly the commands that are allowed', () => {
       const [name, subcommands = '', more] = list.split(' ');
       return more ? list.split(' ') : subcommands.split('|').map((one) => `${name} ${one}`);
     });
-  expect(listed('Commands that read')).toEqual(READING);
-  expect(listed('Other commands')).toEqual(CHANGING);
+  expect(listed('Commands that read')).toEqual(ALLOWED_READ_COMMANDS);
+  expect(listed('Other commands')).toEqual(ALLOWED_WRITE_COMMANDS);
 });

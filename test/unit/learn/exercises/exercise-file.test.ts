@@ -6,7 +6,7 @@ import { render } from '../../../../src/core/model/text';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import { EXERCISE_FORMAT, parseExerciseFile } from '../../../../src/learn/exercises/file/exercise-file';
 import { WIRING_PLANS } from '../../../../src/learn/exercises/plan-of';
-import { problemsInFile } from '../../../../src/topologies/topology-file/topology-file';
+import { findProblemsInFile } from '../../../../src/topologies/topology-file/topology-file';
 import { readText } from '../../../fixtures/offline/project-files';
 import { chineseStyleProblems } from '../../../lab/chinese-style';
 import { projectDir } from '../../../lab/paths';
@@ -17,7 +17,7 @@ const parse = (content: string) => parseExerciseFile(content, PATH);
 /** Each problem after the text that is underlined for it. */
 function underlined(file: object): string[] {
   const content = JSON.stringify(file);
-  return problemsInFile(content, PATH, EXERCISE_FORMAT).map(
+  return findProblemsInFile(content, PATH, EXERCISE_FORMAT).map(
     ({ offset, length, what }) => `${content.slice(offset, offset + length)} ${render(what)}`,
   );
 }

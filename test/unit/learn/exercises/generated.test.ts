@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import * as z from 'zod/mini';
 import { ALL_RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { exerciseSchema } from '../../../../src/learn/exercises/file/exercise-schema';
-import { SHAPES, topologySchema } from '../../../../src/topologies/topology-file/topology-schema';
+import { SHAPE_NAMES, topologySchema } from '../../../../src/topologies/topology-file/topology-schema';
 
 type Json = z.core.JSONSchema.JSONSchema;
 
@@ -68,7 +68,10 @@ function editorSchema(): object {
       topology: { ...topology, description: propertyOf(schema, 'topology')?.description },
     },
     defaultSnippets: [
-      { label: 'Exercise', body: { title: '$1', topology: { shape: `\${2|${SHAPES}|}` }, steps: [step] } },
+      {
+        label: 'Exercise',
+        body: { title: '$1', topology: { shape: `\${2|${SHAPE_NAMES}|}` }, steps: [step] },
+      },
     ],
   });
 }

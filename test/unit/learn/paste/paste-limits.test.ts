@@ -14,7 +14,7 @@ test.each([
   [String.raw`a$'\t\x41\'\\ $B'b`, "a\tA'\\ $Bb"],
   [`"$'x'"`, "$'x'"],
 ])('a shell passes %s on as %j', (written, value) => {
-  expect(readPaste(`redis-cli SET a ${written}`, LIST).commands[0]?.words).toEqual(['SET', 'a', value]);
+  expect(readPaste(`redis-cli SET a ${written}`, LIST).commands[0]?.args).toEqual(['SET', 'a', value]);
 });
 
 test('a line with an escape that may stand for any byte is left out', () => {

@@ -1,6 +1,6 @@
 // Tutorials whose servers all have the same prompt, several files for sentinels, or more servers than there are nodes.
 import { describe, expect, test } from 'vitest';
-import { stepsOf } from '../../../../src/learn/paste/paste-steps';
+import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
 import { idOf, unmet, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
@@ -130,7 +130,14 @@ describe('the files of sentinels', () => {
   test.each([1, 3])('have one row for each directive if one is printed %i times', (times) => {
     const { commands } = plan(`port 26379\n${monitor}\n${timeout(3000)}\n`.repeat(times), withSentinels());
     expect(commands).toHaveLength(2);
-    expect(stepsOf(commands, {}).map(({ node }) => node.name)).toEqual(['n3', 'n4', 'n5', 'n3', 'n4', 'n5']);
+    expect(pasteStepsOf(commands, {}).map(({ node }) => node.name)).toEqual([
+      'n3',
+      'n4',
+      'n5',
+      'n3',
+      'n4',
+      'n5',
+    ]);
   });
 
   test('do not turn the data server of their machine into a sentinel', () => {

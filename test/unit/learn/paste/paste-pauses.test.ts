@@ -1,9 +1,9 @@
 // A run stops where the text needs the user, and goes on with the roles that the nodes have then.
 import { expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
-import { Pasting } from '../../../../webview-ui/console/pasting';
+import { PasteController } from '../../../../webview-ui/console/pasting';
 import { master, observed, replica, sentinel } from '../../../fixtures/offline/observed';
 import { HANDOUT } from '../../../lab/handout';
 import { LIST, withSentinels } from '../console/surroundings';
@@ -29,22 +29,25 @@ function ledBy(leader: number, down?: number): TopologySnapshot {
           intended: i === 0 ? 'master' : 'replica',
         }),
   );
-  return { ...idle, nodes: [...data, { ...existing(idle.nodes[3]), answer: sentinel(view as never) }] };
+  return {
+    ...idle,
+    nodes: [...data, { ...requireExisting(idle.nodes[3]), answer: sentinel(view as never) }],
+  };
 }
 
 function paste(text: string, topology: TopologySnapshot) {
   const now = { topology, remembered: {} };
   const sent: string[] = [];
-  const pasting = new Pasting({
-    surroundings: () => ({ ...now, current: existing(now.topology.nodes[0]), list: LIST }),
+  const pasting = new PasteController({
+    pasteContext: () => ({ ...now, current: requireExisting(now.topology.nodes[0]), list: LIST }),
     modes: () => ({}),
     send: async ({ node, line }) => {
       sent.push(`${node.name}> ${line}`);
       return 'done';
     },
     cancel: () => {},
-    remember: (names) => Object.assign(now, { remembered: names }),
-    changed: () => {},
+    rememberNames: (names) => Object.assign(now, { remembered: names }),
+    onChange: () => {},
   });
   pasting.add(text);
   const run = async () => {
@@ -53,7 +56,7 @@ function paste(text: string, topology: TopologySnapshot) {
   };
   const due = (next = now.topology) => {
     now.topology = next;
-    return `${pasting.due?.action} ${pasting.due?.node?.name}: ${pasting.due?.state}`;
+    return `${pasting.reachedPause?.action} ${pasting.reachedPause?.node?.name}: ${pasting.reachedPause?.state}`;
   };
   return { pasting, run, due };
 }
@@ -93,7 +96,7 @@ test('without the failover, the write for the new master is not sent', async () 
   }
   sent.push(...(await run()));
   expect(sent.join()).not.toContain('set test2');
-  expect(pasting.due).toMatchObject({
+  expect(pasting.reachedPause).toMatchObject({
     isMismatch: true,
     line: 'SENTINEL FAILOVER mymaster',
     node: { name: 'n3' },
@@ -104,11 +107,11 @@ test('after a failover, a write for the old master can go to the present one', a
   const text = 'Write on the master:\n127.0.0.1:6379> set a 1\nOK\n127.0.0.1:6380> get a\n"1"';
   const { pasting, run } = paste(text, ledBy(1));
   expect(await run()).toEqual([]);
-  expect(pasting.due).toMatchObject({
+  expect(pasting.reachedPause).toMatchObject({
     line: 'SENTINEL FAILOVER mymaster',
     instead: { master: { name: 'n1' } },
   });
-  pasting.useMaster(existing(pasting.due?.instead));
+  pasting.useMaster(requireExisting(pasting.reachedPause?.instead));
   expect(await run()).toEqual(['n1> set a 1', 'n0> get a']);
 });
 
@@ -121,7 +124,7 @@ test('what is left at a pause keeps its pauses and questions when it is pasted a
   again.pasting.proceed();
   const leaveQuestions = () => {
     const asked = again.pasting.review?.commands.filter(({ node }) => !node) ?? [];
-    for (const { id } of asked) again.pasting.text.tick(id, false);
+    for (const { id } of asked) again.pasting.text.setTicked(id, false);
     return asked.length;
   };
   expect([leaveQuestions(), await again.run(), again.due()]).toEqual([2, [], 'start n0: open']);

@@ -43,8 +43,8 @@ test('two servers never become one node, wherever the paste begins', async () =>
       const joins = lines.flatMap((line, i) => (line.includes('replicaof') ? i + 1 : []));
       const rest = lines.slice([0, ...joins][skipped]).join('\n');
       // Without any sign of another server, the commands are for the console's node.
-      const { commands, mentioned } = plan(rest, topology);
-      fc.pre(mentioned.length > 0);
+      const { commands, mentionedServers } = plan(rest, topology);
+      fc.pre(mentionedServers.length > 0);
       const byNode = new Map<string, number | undefined>();
       for (const { id, node, remark, caution } of commands) {
         if (!node || caution || remark?.key === 'the text does not say which replica') continue;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { missingReplicas } from '../../../../src/learn/paste/missing-replicas';
+import { warnOfMissingReplicas } from '../../../../src/learn/paste/missing-replicas';
 import { observed, replica } from '../../../fixtures/offline/observed';
 import { withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
@@ -20,7 +20,7 @@ const MONITOR = 'sentinel monitor m 127.0.0.1 6379 2';
 function warnings(text: string, topology: TopologySnapshot = IDLE, isAllTicked = false): string[] {
   const planned = plan(text, topology);
   const commands = planned.commands.map((one) => ({ ...one, isTicked: isAllTicked || one.isTicked }));
-  return missingReplicas({ ...planned, commands }, topology).map((warning) => render(warning));
+  return warnOfMissingReplicas({ ...planned, commands }, topology).map((warning) => render(warning));
 }
 
 test.each([REFUSED, '127.0.0.1:6381> info\nrole:slave'])(

@@ -1,7 +1,7 @@
 // No pasted command may reach a node or a database that its text did not mean.
 import { describe, expect, test } from 'vitest';
 import { namesToRemember } from '../../../../src/learn/paste/match-servers';
-import { stepsOf } from '../../../../src/learn/paste/paste-steps';
+import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
 import { LIST, unmet, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
@@ -33,9 +33,9 @@ describe('a prompt that is opened', () => {
     'Now run redis-cli -p 6381 in another window:',
   ])('by %j, which cannot be read, leaves their node to the user', (line) => {
     const text = `redis-cli -p 6380\n${line}\nset a 1`;
-    const { commands, mentioned } = plan(text, withSentinels());
+    const { commands, mentionedServers } = plan(text, withSentinels());
     expect(commands).toMatchObject([{ node: undefined, obstacle: { key: 'choose the node for {0}' } }]);
-    const chosen = { [mentioned[0]?.aliases[0] ?? '']: 'n0' };
+    const chosen = { [mentionedServers[0]?.aliases[0] ?? '']: 'n0' };
     expect(rows(text, withSentinels(), { chosen })).toEqual(['n0> set a 1']);
   });
 
@@ -50,7 +50,7 @@ test.each([
   "cat <<'END' | redis-cli -p 6380 -n 5\nSET orders 1\nEND\nget b",
   '$ redis-cli -p 6380 -n 5 << EOF\n> SET orders 1\n> SET other $HOME\n> EOF\nget b',
 ])('the lines of the here-document %j run on its node and in its database', (text) => {
-  const steps = stepsOf(plan(text, withSentinels()).commands, {});
+  const steps = pasteStepsOf(plan(text, withSentinels()).commands, {});
   expect(steps.map(({ node, line }) => `${node.name}> ${line}`)).toEqual([
     'n1> SELECT 5',
     'n1> SET orders 1',

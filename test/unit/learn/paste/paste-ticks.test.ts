@@ -1,8 +1,8 @@
 // A wrong tick costs trust, and a missing one a click.
 import { describe, expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { aliasLabel } from '../../../../src/learn/paste/aliases';
-import { PastedText, questionsOf } from '../../../../webview-ui/console/pasted-text';
+import { PastedText, serversToAskAbout } from '../../../../webview-ui/console/pasted-text';
 import { LIST, withSentinels } from '../console/surroundings';
 import { plan, rows } from './pasted';
 
@@ -11,8 +11,13 @@ const ticked = (text: string, topology = withSentinels(), list = LIST): string[]
 
 function questions(text: PastedText): string[] {
   const topology = withSentinels();
-  const review = text.review({ topology, current: existing(topology.nodes[0]), list: LIST, remembered: {} });
-  return questionsOf(existing(review)).flatMap(({ aliases }) => aliases.map(aliasLabel));
+  const review = text.review({
+    topology,
+    current: requireExisting(topology.nodes[0]),
+    list: LIST,
+    remembered: {},
+  });
+  return serversToAskAbout(requireExisting(review)).flatMap(({ aliases }) => aliases.map(aliasLabel));
 }
 
 describe('a word that the server does not list', () => {
@@ -104,7 +109,7 @@ describe('the node of a line that may be no command', () => {
   test('is asked for once the user ticks it', () => {
     const text = new PastedText(UNDER_HEADING);
     expect(rows(UNDER_HEADING)).toEqual(['?> set of machines. (may be a sentence)']);
-    text.tick('0.0', true);
+    text.setTicked('0.0', true);
     expect(questions(text)).toEqual(['#1 Add a replica']);
   });
 });

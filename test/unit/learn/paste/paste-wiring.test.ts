@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of shells
 // The lines with which tutorials connect their servers.
 import { describe, expect, test } from 'vitest';
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
 import { idOf, LIST, unmet, withSentinels } from '../console/surroundings';
 import { rows } from './pasted';
@@ -165,7 +165,7 @@ test('a replica’s file is not offered to the master when a command has taken t
   const text = '# redis.conf of the replica\nreplicaof db 6379\nOr:\nredis-cli -p 6380 replicaof db 6379';
   const all = withSentinels();
   const two = { ...all, nodes: all.nodes.toSpliced(2, 1) };
-  expect(rows(text, two, { current: existing(two.nodes[0]) })).toEqual([
+  expect(rows(text, two, { current: requireExisting(two.nodes[0]) })).toEqual([
     'n1> replicaof 10.0.0.2 6379 (the text does not say whether this node gets the line too)',
     'n1> replicaof 10.0.0.2 6379',
   ]);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hasPromptOrProgram } from '../../../../src/learn/paste/line-patterns';
 import { namesToRemember } from '../../../../src/learn/paste/match-servers';
-import { stepsOf } from '../../../../src/learn/paste/paste-steps';
+import { pasteStepsOf } from '../../../../src/learn/paste/paste-steps';
 import { observed } from '../../../fixtures/offline/observed';
 import { HANDOUT } from '../../../lab/handout';
 import { idOf, LIST, unmet, withSentinels } from '../console/surroundings';
@@ -198,7 +198,7 @@ test('a server without ADDSLOTSRANGE gets the slots one by one', () => {
 
 test('each command runs in the tutorial’s database', () => {
   const text = 'redis-cli -n 2 flushdb\nredis-cli get a\n127.0.0.1:6379> select 1\n127.0.0.1:6379[1]> get a';
-  const steps = stepsOf(plan(text, withSentinels()).commands, { n2: '[5]' });
+  const steps = pasteStepsOf(plan(text, withSentinels()).commands, { n2: '[5]' });
   expect(steps.map(({ line }) => line)).toEqual([
     'SELECT 2',
     'flushdb',

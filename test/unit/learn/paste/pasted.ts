@@ -1,20 +1,20 @@
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { NOT_BEGUN, type PasteSetting } from '../../../../src/learn/paste/paste-setting';
+import { INITIAL_PASTE_PROGRESS, type PasteContext } from '../../../../src/learn/paste/paste-setting';
 import { planPaste } from '../../../../src/learn/paste/plan-paste';
 import { readPaste } from '../../../../src/learn/paste/read-paste';
 import { LIST, withSentinels } from '../console/surroundings';
 
 /** The console is on n2. */
-export function plan(text: string, topology: TopologySnapshot, change: Partial<PasteSetting> = {}) {
+export function plan(text: string, topology: TopologySnapshot, change: Partial<PasteContext> = {}) {
   const setting = {
     topology,
-    current: existing(topology.nodes[2]),
+    current: requireExisting(topology.nodes[2]),
     list: LIST,
     chosen: {},
     remembered: {},
-    progress: NOT_BEGUN,
+    progress: INITIAL_PASTE_PROGRESS,
     ...change,
   };
   return planPaste(readPaste(text, setting.list), setting);
@@ -24,7 +24,7 @@ export function plan(text: string, topology: TopologySnapshot, change: Partial<P
 export const rows = (
   text: string,
   topology = withSentinels(),
-  change: Partial<PasteSetting> = {},
+  change: Partial<PasteContext> = {},
 ): string[] =>
   plan(text, topology, change).commands.flatMap(({ nodes, line, obstacle, caution }) => {
     const why = caution ?? obstacle;

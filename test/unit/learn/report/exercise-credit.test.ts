@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
-import { STEPS } from '../../../../src/core/model/exercise-steps';
+import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import type { Shape } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
-import { type ConsoleEntry, warning } from '../../../../src/learn/console/entry';
-import { layoutOf } from '../../../../src/learn/exercises/goals/layout';
-import { byStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
+import { type ConsoleEntry, warningNote } from '../../../../src/learn/console/entry';
+import { nodeLayoutsOf } from '../../../../src/learn/exercises/goals/layout';
+import { groupCommandsByStep, solutionOf } from '../../../../src/learn/report/exercise-steps';
 import { withSentinels } from '../console/surroundings';
 
 /** Each line is the open step, the node and the command. One that ends in ! was followed by a warning. */
 function solution(shape: Shape, ...lines: string[]): string[][] {
   const entries = lines.map((one, at): ConsoleEntry => {
     const [, step, node = '', line = '', mark] = /^(\d) (\w+) (.*?)(!?)$/.exec(one) ?? [];
-    const note = mark ? warning(text('Despite the OK')) : undefined;
+    const note = mark ? warningNote(text('Despite the OK')) : undefined;
     return {
       id: `${at}`,
       revision: 0,
@@ -25,7 +25,7 @@ function solution(shape: Shape, ...lines: string[]): string[][] {
       note,
     };
   });
-  return byStep(entries, STEPS[shape], layoutOf(withSentinels())).map((step) =>
+  return groupCommandsByStep(entries, BUILT_IN_STEPS[shape], nodeLayoutsOf(withSentinels())).map((step) =>
     solutionOf(step, true).map(({ node, line }) => `${node} ${line}`),
   );
 }

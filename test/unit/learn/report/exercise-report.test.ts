@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { markdownText } from '../../../../src/core/document';
-import { STEPS } from '../../../../src/core/model/exercise-steps';
+import { renderMarkdown } from '../../../../src/core/document';
+import { BUILT_IN_STEPS } from '../../../../src/core/model/exercise-steps';
 import { render } from '../../../../src/core/model/text';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';
-import { isLayout, layoutOf } from '../../../../src/learn/exercises/goals/layout';
-import { exerciseDocument } from '../../../../src/learn/report/exercise-report';
-import { byStep } from '../../../../src/learn/report/exercise-steps';
+import { isLayout, nodeLayoutsOf } from '../../../../src/learn/exercises/goals/layout';
+import { buildExerciseReport } from '../../../../src/learn/report/exercise-report';
+import { groupCommandsByStep } from '../../../../src/learn/report/exercise-steps';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 
 function entry(line: string, change: Partial<ConsoleEntry> = {}): ConsoleEntry {
@@ -24,7 +24,9 @@ function entry(line: string, change: Partial<ConsoleEntry> = {}): ConsoleEntry {
 }
 
 const linesOf = (...entries: ConsoleEntry[]): string[] =>
-  byStep(entries, STEPS.replication, []).flatMap(({ sent }) => sent.map(({ line }) => line));
+  groupCommandsByStep(entries, BUILT_IN_STEPS.replication, []).flatMap(({ commands }) =>
+    commands.map(({ line }) => line),
+  );
 
 const RUNNING = topology('replication', [observed(0, master())]);
 const STOPPED = topology('replication', [observed(0, { kind: 'notRunning', since: 1 })]);
@@ -36,7 +38,7 @@ function report(...entries: ConsoleEntry[]): string {
     name: 'learn',
     at: 1,
     attempts: ['t'],
-    layout: layoutOf(STOPPED),
+    layout: nodeLayoutsOf(STOPPED),
     progress,
     entries,
     engine: '29',
@@ -44,7 +46,7 @@ function report(...entries: ConsoleEntry[]): string {
     dockerRun: [],
     findings: undefined,
   };
-  return markdownText(exerciseDocument([work], 1), (words) => render(words));
+  return renderMarkdown(buildExerciseReport([work], 1), (words) => render(words));
 }
 
 describe('a finished exercise', () => {
@@ -57,12 +59,12 @@ describe('a finished exercise', () => {
   });
 
   test('has the version of its servers once they are stopped', () => {
-    expect(report(entry('INFO', { by: 'check', layout: layoutOf(RUNNING) }))).toContain('`8.0.2`');
+    expect(report(entry('INFO', { by: 'check', layout: nodeLayoutsOf(RUNNING) }))).toContain('`8.0.2`');
   });
 
   test('has its layout if that was stored without versions', () => {
-    expect(isLayout(layoutOf(RUNNING).map(({ version, ...rest }) => rest))).toBe(true);
-    expect(isLayout(layoutOf(RUNNING).map((node) => ({ ...node, version: {} })))).toBe(false);
+    expect(isLayout(nodeLayoutsOf(RUNNING).map(({ version, ...rest }) => rest))).toBe(true);
+    expect(isLayout(nodeLayoutsOf(RUNNING).map((node) => ({ ...node, version: {} })))).toBe(false);
   });
 });
 

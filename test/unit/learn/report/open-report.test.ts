@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Uri } from 'vscode';
-import { offerToOpen } from '../../../../src/ui/learn/open-report';
+import { offerToOpenReport } from '../../../../src/ui/learn/open-report';
 import { env, notices } from '../../../fixtures/offline/fake-vscode';
 
 /** Presses Open on the local side of a WSL window. */
@@ -15,7 +15,7 @@ function pressOpen(user: string, platform: NodeJS.Platform) {
   const file = Uri.file('/home/report.html').with({ scheme: 'vscode-remote', authority: 'wsl+Ubuntu' });
   const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
   onTestFinished(() => spy.mockRestore());
-  const done = offerToOpen(folder, file, '<h1>报告</h1>');
+  const done = offerToOpenReport(folder, file, '<h1>报告</h1>');
   notices[0]?.press('Open');
   return { done, page: Uri.joinPath(Uri.file(folder), 'report.html') };
 }

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { Failure, failureSentence } from '../../../../src/core/model/failure';
+import { Failure, formatFailure } from '../../../../src/core/model/failure';
 import { withNameLists } from '../../../../src/core/model/joined-names';
 import { joinTexts, nameList, render, type Translate, text } from '../../../../src/core/model/text';
 import { readJson, readText } from '../../../fixtures/offline/project-files';
@@ -100,6 +100,6 @@ describe('punctuation between pieces', () => {
 
   it('is Chinese in a failure', () => {
     const failure = new Failure(down, { why: 'ERR', next: advice });
-    expect(failureSentence(failure, chinese)).toBe('a 已下线：ERR。请输入整数。');
+    expect(formatFailure(failure, chinese)).toBe('a 已下线：ERR。请输入整数。');
   });
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Rule } from '../../../../src/core/model/rules/rule';
-import { ALL_RULES, RULES } from '../../../../src/diagnosis/findings/evaluate-rules';
+import type { FindingRule } from '../../../../src/core/model/rules/rule';
+import { ALL_RULES, RULES_BY_CATEGORY } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { findingKind } from '../../../../src/diagnosis/repair/plans/finding-name';
 import { readText, sourceFiles } from '../../../fixtures/offline/project-files';
 
@@ -14,16 +14,16 @@ These are the problems that Topology Lab can diagnose, each with its \`kind\` in
 A finding of severity \`info\` changes neither the topology's health nor the exit code of \`status\`. Problems that end by themselves
 within seconds are not reported.`;
 
-const item = ({ id, summary, severities, repairs }: Rule): string =>
+const item = ({ id, summary, severities, repairs }: FindingRule): string =>
   `- \`${findingKind({ id })}\`${repairs.length > 0 ? ' ✔' : ''} (${severities.join(', ')}): ${summary}.`;
 
-const section = ([about, rules]: readonly [string, readonly Rule[]]): string =>
+const section = ([about, rules]: readonly [string, readonly FindingRule[]]): string =>
   `## ${about.replace(/^./, (first) => first.toUpperCase())}
 
 ${rules.map(item).join('\n')}`;
 
 it('docs/findings.md lists every rule; option -u updates it', async () => {
-  const page = [INTRODUCTION, ...Object.entries(RULES).map(section)].join('\n\n');
+  const page = [INTRODUCTION, ...Object.entries(RULES_BY_CATEGORY).map(section)].join('\n\n');
   await expect(`${page}\n`).toMatchFileSnapshot('../../../../docs/findings.md');
 });
 

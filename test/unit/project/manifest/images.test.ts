@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import {
   DEFAULT_IMAGE,
-  NEWEST_TESTED,
+  NEWEST_TESTED_RELEASES,
   OFFICIAL_IMAGES,
 } from '../../../../src/core/model/images/official-images';
 import { readJson, readText, root } from '../../../fixtures/offline/project-files';
@@ -23,7 +23,9 @@ it('the setting proposes the default image', () => {
 });
 
 it('the default image is the newest release that is tested, and the core tests run on it', () => {
-  expect(DEFAULT_IMAGE).toBe(`redis:${NEWEST_TESTED.redis.major}.${NEWEST_TESTED.redis.minor}`);
+  expect(DEFAULT_IMAGE).toBe(
+    `redis:${NEWEST_TESTED_RELEASES.redis.major}.${NEWEST_TESTED_RELEASES.redis.minor}`,
+  );
   expect(CORE_IMAGES).toContain(DEFAULT_IMAGE);
 });
 

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
-  growthCapabilities,
+  additionCapabilities,
   nodeCapabilities,
   topologyCapabilities,
 } from '../../../../src/core/model/capabilities';
 import type { Finding } from '../../../../src/core/model/rules/rule';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { text } from '../../../../src/core/model/text';
-import { type Row, topologyRow } from '../../../../src/ui/core/tree/topology-rows';
+import { type TreeRow, topologyRow } from '../../../../src/ui/core/tree/topology-rows';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 import { readJson, readText, sourceFiles } from '../../../fixtures/offline/project-files';
 import { holds } from './when-clause';
@@ -151,7 +151,9 @@ describe('commands', () => {
 const wordsOfNodes = new Set(
   (['running', 'paused', 'restarting', 'exited'] as const).flatMap((state) =>
     (['master', 'replica', 'sentinel'] as const).flatMap((role) => {
-      const node = observed(0, { kind: 'unreachable', reason: 'auth' } as Answer, { container: { state } });
+      const node = observed(0, { kind: 'unreachable', reason: 'auth' } as NodeAnswer, {
+        container: { state },
+      });
       const ours = topology('cluster', [node]);
       return [ours, { ...ours, origin: 'discovered' } as const].flatMap((t) =>
         nodeCapabilities(role, node, t),
@@ -171,14 +173,17 @@ const busiest: TopologySnapshot = {
 const locked: TopologySnapshot = {
   ...busiest,
   origin: 'discovered',
-  nodes: [...busiest.nodes, observed(2, { kind: 'unreachable', reason: 'auth', cause: 'NOAUTH' } as Answer)],
+  nodes: [
+    ...busiest.nodes,
+    observed(2, { kind: 'unreachable', reason: 'auth', cause: 'NOAUTH' } as NodeAnswer),
+  ],
 };
 const repairable = { nodes: [], remedy: { kind: 'action' }, what: text('x'), severity: 'error' };
 
-const withChildren = (row: Row): Row[] => [row, ...row.children.flatMap(withChildren)];
+const withChildren = (row: TreeRow): TreeRow[] => [row, ...row.children.flatMap(withChildren)];
 
 /** The dashboard has a button of its own for additions (webview-ui/bar.ts). */
-const additions: readonly string[] = growthCapabilities(busiest);
+const additions: readonly string[] = additionCapabilities(busiest);
 const IN_MORE_MENU = [...topologyCapabilities(busiest), 'repairable']
   .filter((word) => !additions.includes(word))
   .join(' ');

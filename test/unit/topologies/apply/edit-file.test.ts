@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Spec } from '../../../../src/core/model/spec';
-import { updatedFile } from '../../../../src/topologies/apply/edit-file';
-import { readTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { updateTopologyFileText } from '../../../../src/topologies/apply/edit-file';
+import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
 
 const PATH = '/shop.redis-topology.json';
 
 const update = (content: string, changes: Record<string, unknown>): string =>
-  updatedFile(
+  updateTopologyFileText(
     content,
     PATH,
-    { ...readTopologyFile(content, PATH), ...changes } as Spec,
+    { ...parseSpecFromFile(content, PATH), ...changes } as Spec,
     Object.keys(changes),
   );
 
@@ -71,8 +71,8 @@ test.each([
 
 test('a value after a no-break space is replaced like any other', () => {
   const content = '{ "shape":\u00a0"cluster", "masters":\u00a03 }';
-  const spec = { ...readTopologyFile(content, '/a.redis-topology.json'), masters: 4 };
-  expect(updatedFile(content, '/a.redis-topology.json', spec, ['masters'])).toBe(
+  const spec = { ...parseSpecFromFile(content, '/a.redis-topology.json'), masters: 4 };
+  expect(updateTopologyFileText(content, '/a.redis-topology.json', spec, ['masters'])).toBe(
     '{ "shape": "cluster", "masters": 4 }',
   );
 });

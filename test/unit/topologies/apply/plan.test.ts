@@ -4,12 +4,16 @@ import type { SlotRange } from '../../../../src/core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Shape, type Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { readAppliedRecord } from '../../../../src/core/stored/applied-record';
-import { type ApplyPlan, allSteps, CannotChangeInPlace } from '../../../../src/topologies/apply/apply-plan';
-import { planLines } from '../../../../src/topologies/apply/describe-plan';
-import { differencesFrom, goalOf } from '../../../../src/topologies/apply/differences';
-import { planApply, reachableGoal } from '../../../../src/topologies/apply/plan-apply';
+import {
+  type ApplyPlan,
+  allApplySteps,
+  CannotChangeInPlace,
+} from '../../../../src/topologies/apply/apply-plan';
+import { describeApplySteps } from '../../../../src/topologies/apply/describe-plan';
+import { findSpecDifferences, goalOf } from '../../../../src/topologies/apply/differences';
+import { planApply, resolveGoal } from '../../../../src/topologies/apply/plan-apply';
 import { wantedSpec } from '../../../../src/topologies/apply/wanted-spec';
 import type { TopologyFields } from '../../../../src/topologies/topology-file/topology-fields';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
@@ -42,15 +46,15 @@ function plan(fields: TopologyFields, wanted: Record<string, number> = {}, snaps
       sentinels: [],
       memory: new Map(Object.entries({ n0: memory, n1: memory })),
     },
-    reachableGoal(snapshot, { fields, omitted: 'keep' }),
+    resolveGoal(snapshot, { fields, omitted: 'keep' }),
     Object.entries(wanted).map(([name, value]) => ({ name, lines: [], value: String(value), isLive: true })),
   );
 }
 
-const kinds = (planned: ApplyPlan): string[] => allSteps(planned).map(({ kind }) => kind);
+const kinds = (planned: ApplyPlan): string[] => allApplySteps(planned).map(({ kind }) => kind);
 
 const specDifferences = (...[topology, request]: Parameters<typeof goalOf>) =>
-  differencesFrom(topology, goalOf(topology, request));
+  findSpecDifferences(topology, goalOf(topology, request));
 
 test('an omitted image, other ports and reformatted lines are no difference, also while it is stopped', () => {
   const fields = {
@@ -69,7 +73,7 @@ test('an omitted image, other ports and reformatted lines are no difference, als
 
 test('uneven shards are evened out only by a request about replicas', () => {
   expect(kinds(plan({ maxmemoryMb: 200 }, { maxmemory: 200 * MB }))).toEqual(['configure']);
-  expect(planLines(plan({ replicas: 1 })).map((line) => render(line))).toEqual([
+  expect(describeApplySteps(plan({ replicas: 1 })).map((line) => render(line))).toEqual([
     'Add a replica to the shard of n1',
   ]);
 });
@@ -93,7 +97,7 @@ test('data that would not fit is a loss, under a lower limit as on fewer shards'
 test('a shard that was being drained stays if it is wanted again and still has slots', () => {
   const nodes = cluster.nodes.map((node) => ({
     ...node,
-    container: { ...containerOf(node), volumeName: node.name },
+    container: { ...requireContainer(node), volumeName: node.name },
   }));
   const unfinishedChange = {
     fields: ['masters'],
@@ -104,7 +108,7 @@ test('a shard that was being drained stays if it is wanted again and still has s
   };
   const interrupted = { ...cluster, nodes, unfinishedChange };
   expect(kinds(plan({ masters: 2 }, {}, interrupted))).toEqual([]);
-  expect(allSteps(plan({ masters: 1 }, {}, interrupted)).at(-1)).toMatchObject({
+  expect(allApplySteps(plan({ masters: 1 }, {}, interrupted)).at(-1)).toMatchObject({
     nodes: [{ name: 'n0' }, { name: 'n2' }],
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { withChange } from '../../../../src/core/model/config/edit';
+import { applyConfigChange } from '../../../../src/core/model/config/edit';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { forImage, type ImageTraits } from '../../../../src/topologies/servers/node-config';
+import { adaptConfigToImage, type ImageTraits } from '../../../../src/topologies/servers/node-config';
 import { trialConf, trialNodesConf } from '../../../../src/topologies/servers/trial-server';
 
 const redis = (major: number, minor: number, module: string): ImageTraits => ({
@@ -12,24 +12,25 @@ const redis = (major: number, minor: number, module: string): ImageTraits => ({
 
 test('a change removes a setting under each of its names, and adds its lines once', () => {
   const change = { remove: ['slave-priority'], add: ['rename-command KEYS ""'] };
-  const once = withChange('port 1\nreplica-priority 5\nSLAVE-PRIORITY 6\n', change);
+  const once = applyConfigChange('port 1\nreplica-priority 5\nSLAVE-PRIORITY 6\n', change);
   expect(once).toBe('port 1\nrename-command KEYS ""\n');
-  expect(withChange(once, change)).toBe(once);
+  expect(applyConfigChange(once, change)).toBe(once);
 });
 
 test("another image gets its own modules and permissions, and the user's additions stay", () => {
   const spec = { ...defaultSpec('cluster', 'c', 'redis'), auth: 'users' } as const;
   const [old, next] = [redis(7, 0, '/old.so'), redis(8, 4, '/new.so')];
   const conf = 'loadmodule /own.so\nuser replication on -@all +psync +get\nloadmodule /old.so\n';
-  const changed = forImage(conf, 'data', spec, old, next);
+  const changed = adaptConfigToImage(conf, 'data', spec, old, next);
   expect(changed).toBe(
     'loadmodule /own.so\nuser replication on -@all +psync +get +cluster|syncslots\nloadmodule /new.so\n',
   );
-  expect(forImage(changed, 'data', spec, next, old)).toBe(conf);
+  expect(adaptConfigToImage(changed, 'data', spec, next, old)).toBe(conf);
 });
 
 test('a node that comes from Redis 6.2 allows DEBUG from its own machine, like a new one', () => {
-  const upgraded = (conf: string) => forImage(conf, 'data', undefined, redis(6, 2, ''), redis(7, 0, ''));
+  const upgraded = (conf: string) =>
+    adaptConfigToImage(conf, 'data', undefined, redis(6, 2, ''), redis(7, 0, ''));
   expect(upgraded('port 1\n')).toMatch(/^enable-debug-command local$/m);
   expect(upgraded('enable-debug-command no\n')).not.toContain('local');
 });
@@ -38,9 +39,9 @@ test('the guests of a sentinel with a password get the rights that another versi
   const spec = { ...defaultSpec('sentinel', 's', 'redis'), auth: 'password' } as const;
   const [old, next] = [redis(7, 0, '/old.so'), redis(8, 4, '/new.so')];
   const conf = 'user default on nopass &* -@all +ping\n';
-  const changed = forImage(conf, 'sentinel', spec, old, next);
+  const changed = adaptConfigToImage(conf, 'sentinel', spec, old, next);
   expect(changed).toBe('user default on nopass &* -@all +ping +client|setinfo\n');
-  expect(forImage(changed, 'sentinel', spec, next, old)).toBe(conf);
+  expect(adaptConfigToImage(changed, 'sentinel', spec, next, old)).toBe(conf);
 });
 
 test('a temporary server gets the address of no other node', () => {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { decodeBeginning } from '../../../../src/topologies/backup/snapshots/decode-snapshot';
+import { decodeSnapshotHeader } from '../../../../src/topologies/backup/snapshots/decode-snapshot';
 
 const snapshotOf = (data: Buffer): Buffer => Buffer.concat([Buffer.from('VALKEY080'), data]);
 
@@ -24,19 +24,19 @@ test.each([
     zstdCompressSync('another frame'),
   ]) {
     const read = Buffer.concat([file, rest]).subarray(0, 136 * 1024);
-    expect(await decodeBeginning(read)).toEqual({ bytes: snapshot.subarray(0, 2048) });
+    expect(await decodeSnapshotHeader(read)).toEqual({ bytes: snapshot.subarray(0, 2048) });
   }
   for (const length of [12, 14, 30])
-    expect((await decodeBeginning(file.subarray(0, length))).unknown).toContain('truncated or damaged');
+    expect((await decodeSnapshotHeader(file.subarray(0, length))).unknown).toContain('truncated or damaged');
 });
 
 test('the checksum of a zstd snapshot is left to the server', async () => {
   const snapshot = snapshotOf(randomBytes(200));
   const file = compressed(snapshot);
-  expect(await decodeBeginning(file.fill(0, file.length - 4))).toEqual({ bytes: snapshot });
+  expect(await decodeSnapshotHeader(file.fill(0, file.length - 4))).toEqual({ bytes: snapshot });
 });
 
 test('a damaged block of zstd makes the beginning unknown', async () => {
   const file = compressed(snapshotOf(Buffer.from(randomBytes(5000).toString('hex'))));
-  expect((await decodeBeginning(file.fill(0xff, 20))).unknown).toContain('truncated or damaged');
+  expect((await decodeSnapshotHeader(file.fill(0xff, 20))).unknown).toContain('truncated or damaged');
 });

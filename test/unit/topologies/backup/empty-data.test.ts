@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { inspectFile } from '../../../../src/topologies/backup/data-file';
+import { inspectDataFile } from '../../../../src/topologies/backup/data-file';
 import { hasNoKeys } from '../../../../src/topologies/backup/restore/empty-data';
 
 const folder = mkdtempSync(join(tmpdir(), 'empty-data-'));
@@ -20,5 +20,5 @@ test.each([
   ['that commands follow', `${enveloped(`VALKEY081${END}`)}*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n`, false],
 ])('a compressed snapshot %s', async (name, content, isEmpty) => {
   writeFileSync(join(folder, name), content, 'latin1');
-  expect(await hasNoKeys([await inspectFile(join(folder, name))])).toBe(isEmpty);
+  expect(await hasNoKeys([await inspectDataFile(join(folder, name))])).toBe(isEmpty);
 });

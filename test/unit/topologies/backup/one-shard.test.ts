@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Backup } from '../../../../src/core/model/backup';
-import { isOneShard } from '../../../../src/topologies/backup/one-shard';
+import { isOneShardBackup } from '../../../../src/topologies/backup/one-shard';
 
 const shard = { node: 'shop-7000', file: 'dump.rdb', keys: 5, bytes: 1 };
 
@@ -28,5 +28,5 @@ test.each<[string, Partial<Backup>, boolean]>([
     false,
   ],
 ])('whether the backup of %s lacks shards', (_, changes, isPart) => {
-  expect(isOneShard({ ...ofNode, ...changes })).toBe(isPart);
+  expect(isOneShardBackup({ ...ofNode, ...changes })).toBe(isPart);
 });

@@ -3,11 +3,15 @@ import { LABEL } from '../../../../src/core/docker/labels';
 import type { Backup } from '../../../../src/core/model/backup';
 import { keySlot, keySlotOfBytes } from '../../../../src/core/model/slots/key-slot';
 import { defaultSpec } from '../../../../src/core/model/spec';
-import { filesLabels, readBackupLabel, recordLabels } from '../../../../src/core/stored/backup-record';
+import {
+  backupFilesLabels,
+  backupRecordLabels,
+  readBackupLabel,
+} from '../../../../src/core/stored/backup-record';
 import {
   backupNameProblem,
-  backupVolume,
-  nameBeforeRestore,
+  backupVolumeName,
+  safetyBackupName,
   suggestedBackupName,
   totalBytes,
   totalKeys,
@@ -29,8 +33,8 @@ const saved: Backup = {
 
 describe('the record of saved data', () => {
   test('reads back as it was written', () => {
-    expect(readBackupLabel(recordLabels(saved))).toEqual(saved);
-    expect([totalKeys(saved), totalBytes(saved), backupVolume(saved)]).toEqual([
+    expect(readBackupLabel(backupRecordLabels(saved))).toEqual(saved);
+    expect([totalKeys(saved), totalBytes(saved), backupVolumeName(saved)]).toEqual([
       7,
       500,
       'orders-saved-01234567',
@@ -39,13 +43,13 @@ describe('the record of saved data', () => {
 
   test('of a topology that was made elsewhere has no spec, and is read all the same', () => {
     const found = { ...saved, spec: undefined };
-    expect(readBackupLabel(recordLabels(found))).toEqual(found);
+    expect(readBackupLabel(backupRecordLabels(found))).toEqual(found);
   });
 
   test('the files alone are no record, and belong to no topology', () => {
-    const labels = filesLabels(saved.id, saved.name, 'orders');
+    const labels = backupFilesLabels(saved.id, saved.name, 'orders');
     expect(readBackupLabel(labels)).toBeUndefined();
-    expect(Object.keys(recordLabels(saved))).not.toContain(LABEL.topology);
+    expect(Object.keys(backupRecordLabels(saved))).not.toContain(LABEL.topology);
   });
 
   test.each<[string, object]>([
@@ -59,11 +63,11 @@ describe('the record of saved data', () => {
     ['without a time', { at: undefined }],
   ])('%s is none', (_, change) => {
     const record = JSON.stringify({ version: 1, ...saved, ...change });
-    expect(readBackupLabel({ ...recordLabels(saved), [LABEL.savedRecord]: record })).toBeUndefined();
+    expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.savedRecord]: record })).toBeUndefined();
   });
 
   test('that is no JSON is none', () => {
-    expect(readBackupLabel({ ...recordLabels(saved), [LABEL.savedRecord]: '{' })).toBeUndefined();
+    expect(readBackupLabel({ ...backupRecordLabels(saved), [LABEL.savedRecord]: '{' })).toBeUndefined();
   });
 });
 
@@ -75,14 +79,14 @@ describe('the name of saved data', () => {
   test('may be in any script', () => expect(backupNameProblem('升级前, 3rd try', ['taken'])).toBeUndefined());
 
   test('is never too long for what is kept while other data is restored', () => {
-    const name = nameBeforeRestore('x'.repeat(90), saved.at, []);
+    const name = safetyBackupName('x'.repeat(90), saved.at, []);
     expect(name).toContain(' before 2026-11-22 ');
     expect(backupNameProblem(name, [])).toBeUndefined();
   });
 
   test('is free for a restore that follows an interrupted one within a second', () => {
-    const name = nameBeforeRestore('shop', saved.at, []);
-    expect(nameBeforeRestore('shop', saved.at, [{ ...saved, name }])).toBe(`${name}-2`);
+    const name = safetyBackupName('shop', saved.at, []);
+    expect(safetyBackupName('shop', saved.at, [{ ...saved, name }])).toBe(`${name}-2`);
   });
 
   test('is suggested so that it is free', () => {

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import {
-  containerRoomProblem,
+  describeContainerMemoryShortage,
+  describeMemoryShortage,
+  describeOutOfMemory,
   evictedBetween,
-  fullReport,
   importOverhead,
-  memoryOf,
-  roomProblem,
+  parseServerMemory,
 } from '../../../../src/core/model/memory-limits';
 
 const MB = 2 ** 20;
 const memory = (fields: Record<string, string | number> = {}) =>
-  memoryOf(
+  parseServerMemory(
     new Map(
       Object.entries({ used_memory: 10 * MB, maxmemory: 20 * MB, ...fields }).map(([k, v]) => [k, `${v}`]),
     ),
@@ -26,11 +26,12 @@ test.each([
   ['that also fills the backlog', { repl_backlog_active: 1, repl_backlog_size: 10 * MB }, 6, 0, false],
   ['of no size on a full server', { used_memory: 30 * MB }, 0, 0, true],
 ])('room for data %s', (_, fields, incoming, freed, fits) => {
-  expect(roomProblem('a', memory(fields), incoming * MB, freed * MB) === undefined).toBe(fits);
+  expect(describeMemoryShortage('a', memory(fields), incoming * MB, freed * MB) === undefined).toBe(fits);
 });
 
 test('the limit of a container counts without maxmemory', () => {
-  const problem = (limit: number) => containerRoomProblem('a', memory({ maxmemory: 0 }), 10 * MB, limit * MB);
+  const problem = (limit: number) =>
+    describeContainerMemoryShortage('a', memory({ maxmemory: 0 }), 10 * MB, limit * MB);
   expect(problem(16)?.args).toEqual(['a', '10.5 MB', '10.0 MB', '16.0 MB']);
   expect([problem(32), problem(0)]).toEqual([undefined, undefined]);
 });
@@ -42,7 +43,7 @@ test('evictions are counted across a reset of the statistics', () => {
 
 test('a full server is said to reject writes unless it can evict any key', () => {
   const rejects = (policy: string) =>
-    fullReport('a', memory({ used_memory: 21 * MB, maxmemory_policy: policy })) !== undefined;
+    describeOutOfMemory('a', memory({ used_memory: 21 * MB, maxmemory_policy: policy })) !== undefined;
   expect(['noeviction', 'volatile-lru', 'allkeys-lru'].map(rejects)).toEqual([true, true, false]);
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { backupIdsOf, savedRowId } from '../../../../src/ui/core/tree/top-rows';
+import { backupIdsOf, backupRowId } from '../../../../src/ui/core/tree/top-rows';
 
-const [a, b] = ['a', 'b'].map((id) => savedRowId('engine:tcp://far:2376', id));
+const [a, b] = ['a', 'b'].map((id) => backupRowId('engine:tcp://far:2376', id));
 
 test('a command means all selected rows of saved data, else the one that it was chosen on, and no others', () => {
   expect(backupIdsOf([a])).toEqual(['a']);

@@ -21,7 +21,7 @@ test('backups stay in the tree without topologies, unless the welcome text has t
   const labels = (): string[] => topRows(sessions).map(({ view }) => view.label);
   store.setEngine({ kind: 'ready', name: 'default', version: '28' });
   expect(labels()).toEqual([]);
-  store.setSaved([backup]);
+  store.setBackups([backup]);
   expect(labels()).toEqual(['Create Topology…', 'Start Exercise…', 'Backups']);
   store.setEngine({ kind: 'connecting', name: 'default' });
   expect(labels()).toEqual([]);
@@ -33,7 +33,7 @@ test('the row of a backup of one shard says so, and a click compares it', () => 
   const { store } = sessions.main.monitor;
   store.setEngine({ kind: 'ready', name: 'default', version: '28' });
   const shards = [{ node: 'shop-7000', file: 'dump.rdb', keys: 5, bytes: 1 }];
-  store.setSaved([{ ...backup, shape: 'cluster', shards, clusterShards: 3 }]);
+  store.setBackups([{ ...backup, shape: 'cluster', shards, clusterShards: 3 }]);
   expect(topRows(sessions).at(-1)?.children[0]?.view).toMatchObject({
     description: 'of one shard of shop · 5 keys',
     click: { command: 'redisTopologyLab.compareBackup' },
@@ -49,7 +49,7 @@ test('a backup that is named after its topology does not repeat the name', () =>
   const sessions = sessionsWith();
   const { store } = sessions.main.monitor;
   store.setEngine({ kind: 'ready', name: 'default', version: '28' });
-  store.setSaved([backup, { ...backup, id: 'b2', name: 'shop' }]);
+  store.setBackups([backup, { ...backup, id: 'b2', name: 'shop' }]);
   expect(
     topRows(sessions)
       .at(-1)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ConnectionInfo } from '../../../../src/core/model/connection-info';
-import { redisCliPowerShellCode, urls } from '../../../../src/topologies/connection-code/redis-cli';
+import { connectionUrls, redisCliPowerShellCode } from '../../../../src/topologies/connection-code/redis-cli';
 
 const local = (port: number) => ({ host: '127.0.0.1', port });
 
@@ -21,11 +21,11 @@ const sentinel: ConnectionInfo = {
 };
 
 test('a Sentinel URL has the master name as its fragment, because the path is a database number', () => {
-  expect(urls(sentinel)).toBe('redis-sentinel://127.0.0.1:26379,127.0.0.1:26380#mymaster\n');
+  expect(connectionUrls(sentinel)).toBe('redis-sentinel://127.0.0.1:26379,127.0.0.1:26380#mymaster\n');
 });
 
 test('a user in a URL cannot be mistaken for a password', () => {
-  expect(urls({ ...sentinel, shape: 'replication', user: 'app', tls: true })).toBe(
+  expect(connectionUrls({ ...sentinel, shape: 'replication', user: 'app', tls: true })).toBe(
     'rediss://app:@127.0.0.1:6379\n',
   );
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { environmentOf } from '../../../../src/core/model/client-environment';
+import { clientEnvironmentOf } from '../../../../src/core/model/client-environment';
 import { type ConnectionInfo, connectionInfo } from '../../../../src/core/model/connection-info';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
-import { CLIENTS } from '../../../../src/topologies/connection-code/clients';
+import { CODE_GENERATORS } from '../../../../src/topologies/connection-code/clients';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const HERE = 'unix:///var/run/docker.sock';
@@ -57,7 +57,7 @@ function sentinels(engine: string): ConnectionInfo {
 test('code for every client names the engine’s machine where its ports are, and never this one', () => {
   const ways = [connectionInfo(cluster(FAR, '0.0.0.0', '127.0.0.1'), 'host', false), sentinels(FAR)];
   for (const info of ways)
-    for (const { name, code } of CLIENTS) {
+    for (const { name, code } of CODE_GENERATORS) {
       const inMap = new Set(info.natMap.map(({ inside }) => inside.host));
       const written = code(info);
       expect(written, name).toContain('far.example');
@@ -68,14 +68,14 @@ test('code for every client names the engine’s machine where its ports are, an
 
 test('an IPv6 address stands in brackets where a port follows it', () => {
   const info = connectionInfo(cluster('tcp://[fd00::7]:2376', '0.0.0.0'), 'host', false);
-  expect(environmentOf(info)).toMatchObject({
+  expect(clientEnvironmentOf(info)).toMatchObject({
     REDIS_URL: 'redis://[fd00::7]:6379',
     REDIS_HOST: 'fd00::7',
   });
 });
 
 test('a name is no address: StackExchange.Redis resolves it', () => {
-  const csharp = CLIENTS.find(({ language }) => language === 'csharp');
+  const csharp = CODE_GENERATORS.find(({ language }) => language === 'csharp');
   expect(csharp?.code(sentinels(FAR))).toContain('new DnsEndPoint("far.example", 6379)');
   expect(csharp?.code(sentinels(HERE))).toContain('new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)');
 });
@@ -87,7 +87,7 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
     const codeFor = (appRights: 'readOnly' | 'readWrite') => {
       const spec = { ...defaultSpec(shape, 't', 'redis:8.0'), auth: 'users', appRights } as Spec;
       const info = connectionInfo({ ...found, spec }, 'host', true);
-      return CLIENTS.map(({ code }) => code(info)).join('\n');
+      return CODE_GENERATORS.map(({ code }) => code(info)).join('\n');
     };
     const writes = /hello|\bwait\(/;
     expect(codeFor('readWrite')).toMatch(writes);
@@ -97,7 +97,7 @@ test.each(['replication', 'sentinel', 'cluster'] as const)(
 
 test('StackExchange.Redis gets the containers’ addresses mapped even if nodes announce 127.0.0.1', () => {
   const info = connectionInfo(cluster(HERE, '127.0.0.1', '127.0.0.1'), 'host', false);
-  const mapping = CLIENTS.filter(({ code }) => code(info).includes('10.0.0.2'));
+  const mapping = CODE_GENERATORS.filter(({ code }) => code(info).includes('10.0.0.2'));
   expect(mapping.map(({ language }) => language)).toEqual(['csharp']);
   expect(mapping[0]?.code(info)).toContain(
     '["10.0.0.2:6379"] = new IPEndPoint(IPAddress.Parse("127.0.0.1"), 6379)',
@@ -113,5 +113,5 @@ test.each([
   if (answer.kind !== 'data') throw new Error('no data node');
   const node = observed(0, { ...answer, server: { ...answer.server, version } });
   const info = connectionInfo(topology('replication', [node]), 'host', password !== undefined);
-  expect(environmentOf(info, password).REDIS_URL).toBe(url);
+  expect(clientEnvironmentOf(info, password).REDIS_URL).toBe(url);
 });

@@ -4,8 +4,8 @@ import { parseServerVersion } from '../../../../src/core/model/images/server-ver
 import { type ClusterSpec, defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { readSpec } from '../../../../src/core/stored/spec';
-import { redisConf } from '../../../../src/topologies/create/server-config';
-import { summary } from '../../../../src/topologies/create/spec-summary';
+import { dataNodeConf } from '../../../../src/topologies/create/server-config';
+import { summarizeSpec } from '../../../../src/topologies/create/spec-summary';
 import { announceCommands } from '../../../../src/topologies/nodes/announce-endpoints';
 import { optionRows } from '../../../../src/ui/topologies/wizard/options';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
@@ -16,7 +16,7 @@ const spec = (clients?: ClusterSpec['clients']): Spec =>
 
 const conf = (of: Spec): string => {
   if (!server) throw new Error('no version');
-  return redisConf(of, 7000, {}, server);
+  return dataNodeConf(of, 7000, {}, server);
 };
 
 describe('a cluster for clients on this machine', () => {
@@ -53,7 +53,7 @@ describe('a cluster for clients on this machine', () => {
     expect(render(row(spec('host'))?.value ?? { key: '', args: [] })).toBe('clients on this machine');
     expect(render(row(spec())?.value ?? { key: '', args: [] })).toBe('clients in containers');
     expect(row(defaultSpec('replication', 's', 'redis:8.0'))).toBeUndefined();
-    expect(render(summary(spec('host')))).toContain('clients on this machine');
-    expect(render(summary(spec()))).not.toContain('clients');
+    expect(render(summarizeSpec(spec('host')))).toContain('clients on this machine');
+    expect(render(summarizeSpec(spec()))).not.toContain('clients');
   });
 });

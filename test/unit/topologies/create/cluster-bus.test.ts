@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import { withTestedImage } from '../../../../src/cli/core/advice';
 import { Failure } from '../../../../src/core/model/failure';
 import {
-  NEWEST_TESTED,
-  onUntestedVersion,
+  NEWEST_TESTED_RELEASES,
   UntestedVersion,
+  withUntestedVersionAdvice,
 } from '../../../../src/core/model/images/official-images';
-import { type ServerVersion, versionOf } from '../../../../src/core/model/images/server-version';
+import { type ServerVersion, serverVersionOf } from '../../../../src/core/model/images/server-version';
 import { text } from '../../../../src/core/model/text';
 import { withBusSetting } from '../../../../src/topologies/create/cluster-bus';
 
@@ -16,7 +16,7 @@ const CLUSTER = 'cluster-enabled yes\n';
 
 function server(name: string): ServerVersion {
   const [product = '', version = ''] = name.split(' ');
-  return versionOf({ product, version }) as ServerVersion;
+  return serverVersionOf({ product, version }) as ServerVersion;
 }
 
 test.each([
@@ -49,7 +49,7 @@ test.each([
   ['redis 9.0.0', 'redis:8.8'],
   ['valkey 9.2.2', 'valkey/valkey:9.1'],
 ])('after %s did not start, the advised image is %s', (name, image) => {
-  const failure = onUntestedVersion(exited, 'any', server(name));
+  const failure = withUntestedVersionAdvice(exited, 'any', server(name));
   expect(failure instanceof UntestedVersion ? failure.testedImage : undefined).toBe(image);
 });
 
@@ -60,12 +60,12 @@ test.each([
   ['up --set image=redis:8', "up --set 'image=redis:8.8'"],
   ['--verbose run -- npm run up', '--verbose run --image redis:8.8 -- npm run up'],
 ])('%s is repeated as %s', (given, wanted) => {
-  const failure = onUntestedVersion(exited, 'redis:8', server('redis 8.12.0')) as UntestedVersion;
+  const failure = withUntestedVersionAdvice(exited, 'redis:8', server('redis 8.12.0')) as UntestedVersion;
   expect(withTestedImage(given.split(' '), failure)).toBe(`redis-topology-lab ${wanted}`);
 });
 
 test('the README names the newest tested versions', () => {
-  const { redis, valkey } = NEWEST_TESTED;
+  const { redis, valkey } = NEWEST_TESTED_RELEASES;
   const limits = /## Limits.*?\n## /s.exec(readFileSync('README.md', 'utf8'))?.[0].replace(/\s+/g, ' ');
   expect(limits).toContain(
     `to ${redis.major}.${redis.minor} and Valkey 8.1 to ${valkey.major}.${valkey.minor}`,

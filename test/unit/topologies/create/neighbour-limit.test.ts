@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Failure } from '../../../../src/core/model/failure';
 import { render, text } from '../../../../src/core/model/text';
-import { ServerEnded } from '../../../../src/topologies/create/configure-replication';
+import { ServerExited } from '../../../../src/topologies/create/configure-replication';
 import { withNeighbourAdvice } from '../../../../src/topologies/create/form-cluster';
 
 const failed = new Failure(text('It failed'), { why: 'no reply', remedies: ['showLog'] });
@@ -20,6 +20,6 @@ test('a smaller one, and what is no failure, stay as they are', () => {
 });
 
 test('a server that exited is not blamed on the neighbor limit', () => {
-  const exited = new ServerEnded(text('It failed'), { why: 'Address already in use' });
+  const exited = new ServerExited(text('It failed'), { why: 'Address already in use' });
   expect(withNeighbourAdvice(exited, 100)).toBe(exited);
 });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { passwordIn } from '../../../../src/core/model/config/directives';
+import { requirepassIn } from '../../../../src/core/model/config/directives';
 import { parseServerVersion } from '../../../../src/core/model/images/server-version';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
 import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
 import { nodesConfText } from '../../../../src/topologies/create/cluster-config';
 import { nodeSpecs, planTopology } from '../../../../src/topologies/create/plan-topology';
-import { redisConf } from '../../../../src/topologies/create/server-config';
+import { dataNodeConf } from '../../../../src/topologies/create/server-config';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
 const addresses = Array.from({ length: 20 }, (_, i) => `172.20.0.${i + 2}`);
@@ -119,7 +119,7 @@ test('shard ids stand in nodes.conf from 7.2 on, which would refuse others, and 
 
 test('snapshots are configured one interval per line, as Redis 6.2 demands', () => {
   const spec = { ...defaultSpec('replication', 'o', 'x'), persistence: 'rdb' } as const;
-  expect(redisConf(spec, 6379, {}, server).match(/^save .*$/gm)).toEqual([
+  expect(dataNodeConf(spec, 6379, {}, server).match(/^save .*$/gm)).toEqual([
     'save 900 1',
     'save 300 10',
     'save 60 1000',
@@ -130,13 +130,13 @@ describe('passwords in configuration files', () => {
   test.each(['simple', 'with space', 'quo"te', 'back\\slash', "a'b", '密码', '\\"'])(
     '%s is read back as it was written',
     (password) => {
-      const conf = redisConf(defaultSpec('replication', 'o', 'x'), 6379, { password }, server);
-      expect(passwordIn(conf)).toBe(password);
+      const conf = dataNodeConf(defaultSpec('replication', 'o', 'x'), 6379, { password }, server);
+      expect(requirepassIn(conf)).toBe(password);
     },
   );
   test('a bare value, as CONFIG REWRITE may leave it, is understood', () =>
-    expect(passwordIn('port 1\nrequirepass abc\n')).toBe('abc'));
-  test('none', () => expect(passwordIn('# requirepass x\nport 1\n')).toBeUndefined());
+    expect(requirepassIn('port 1\nrequirepass abc\n')).toBe('abc'));
+  test('none', () => expect(requirepassIn('# requirepass x\nport 1\n')).toBeUndefined());
 });
 
 test.each([

@@ -43,7 +43,7 @@ test('a cluster on other ports listens on them inside as well, and is named afte
   );
   const ports = new Map([7000, 7001, 7002].map((port) => [port, port + 3]));
   const made = blueprintOf(topology('cluster', nodes), { ...beside, ports });
-  expect(made.nodes.map(({ name, port, published }) => [name, port, published])).toEqual([
+  expect(made.nodes.map(({ name, port, publishedPort }) => [name, port, publishedPort])).toEqual([
     ['t-7003', 7003, 7003],
     ['t-7004', 7004, 7004],
     ['t-7005', 7005, 7005],

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Uri } from 'vscode';
 import {
-  hasPermissions,
-  unusedFolder,
+  findUnusedFolder,
+  supportsPermissions,
   writeChosenFile,
-  writeNewFolder,
+  writeChosenFolder,
 } from '../../../../src/ui/core/dialogs/chosen-files';
 import { filesElsewhere } from '../../../fixtures/offline/fake-vscode';
 
@@ -29,7 +29,7 @@ const elsewhere = (path: string) => Uri.file(path).with({ scheme: 'vscode-remote
 
 test('an export goes to the file system of the chosen folder, not to the same path of this machine', async () => {
   const chosen = join(folder, 'orders');
-  await writeNewFolder(elsewhere(chosen), FILES);
+  await writeChosenFolder(elsewhere(chosen), FILES);
   expect([...filesElsewhere.keys()]).toEqual(
     FILES.map(({ path }) => `vscode-remote://ssh+far${chosen}/${path}`),
   );
@@ -39,9 +39,9 @@ test('an export goes to the file system of the chosen folder, not to the same pa
 test('a folder whose name is taken gets the next free number', async () => {
   const wanted = Uri.file(join(folder, 'shop-backup'));
   for (const name of ['shop-backup', 'shop-backup-2', 'shop-backup-3']) {
-    const free = await unusedFolder(wanted);
+    const free = await findUnusedFolder(wanted);
     expect(free.fsPath).toBe(join(folder, name));
-    await writeNewFolder(free, FILES);
+    await writeChosenFolder(free, FILES);
   }
 });
 
@@ -53,7 +53,7 @@ test('a single file goes to the chosen file system too', async () => {
 });
 
 test('on this machine files have their permissions, also those that were there before', async () => {
-  await writeNewFolder(Uri.file(join(folder, 'orders')), FILES);
+  await writeChosenFolder(Uri.file(join(folder, 'orders')), FILES);
   const modes = FILES.map(({ path }) => statSync(join(folder, 'orders', path)).mode & 0o777);
   expect(modes).toEqual([0o644, 0o600, 0o755]);
   const old = join(folder, 'old');
@@ -66,18 +66,18 @@ test('on this machine files have their permissions, also those that were there b
 test('on Windows, no file counts as private', () => {
   const platform = vi.spyOn(process, 'platform', 'get');
   platform.mockReturnValue('linux');
-  expect(hasPermissions(Uri.file(folder))).toBe(true);
+  expect(supportsPermissions(Uri.file(folder))).toBe(true);
   platform.mockReturnValue('win32');
-  expect(hasPermissions(Uri.file(folder))).toBe(false);
+  expect(supportsPermissions(Uri.file(folder))).toBe(false);
   platform.mockRestore();
 });
 
 test('a folder that exists is left as it is, and one that cannot be completed is removed', async () => {
-  await expect(writeNewFolder(Uri.file(folder), FILES)).rejects.toThrow(`${folder} could not be written`);
+  await expect(writeChosenFolder(Uri.file(folder), FILES)).rejects.toThrow(`${folder} could not be written`);
   expect(existsSync(join(folder, 'compose.yaml'))).toBe(false);
   const chosen = join(folder, 'orders');
   // A file stands where a folder is wanted.
   const impossible = [...FILES, { path: 'start.sh/x', content: '', mode: 0o644 }];
-  await expect(writeNewFolder(Uri.file(chosen), impossible)).rejects.toThrow('could not be written');
+  await expect(writeChosenFolder(Uri.file(chosen), impossible)).rejects.toThrow('could not be written');
   expect(existsSync(chosen)).toBe(false);
 });

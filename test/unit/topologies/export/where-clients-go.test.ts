@@ -4,9 +4,9 @@ import { type ClusterSpec, defaultSpec, type Spec } from '../../../../src/core/m
 import { render } from '../../../../src/core/model/text';
 import { type Blueprint, blueprintOf } from '../../../../src/topologies/export/blueprint';
 import { composeFiles } from '../../../../src/topologies/export/compose';
-import { specToRepeat } from '../../../../src/topologies/export/current-spec';
+import { currentSpecOf } from '../../../../src/topologies/export/current-spec';
 import { shellScript } from '../../../../src/topologies/export/shell-script';
-import { topologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { formatTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const server = { product: 'redis', major: 8, minor: 0, full: '8.0.2' } as const;
@@ -39,14 +39,14 @@ test('a cluster that was made for clients in containers and sends them to this m
   const now = cluster(undefined, '127.0.0.1');
   const { compose, script } = exported(now);
   expect([count(compose, ANNOUNCES), count(script.replace(/^# .*\n/gm, ''), ANNOUNCES)]).toEqual([3, 3]);
-  expect(JSON.parse(topologyFile(specToRepeat(now)))).toMatchObject({ clients: 'host' });
+  expect(JSON.parse(formatTopologyFile(currentSpecOf(now)))).toMatchObject({ clients: 'host' });
 });
 
 test('one that was made for clients on this machine and sends them to containers now, too', () => {
   const now = cluster('host', undefined);
   const { compose, script } = exported(now);
   expect(compose + script).not.toContain('announce');
-  expect(JSON.parse(topologyFile(specToRepeat(now)))).toMatchObject({ clients: 'containers' });
+  expect(JSON.parse(formatTopologyFile(currentSpecOf(now)))).toMatchObject({ clients: 'containers' });
 });
 
 test('clients find an exported node on the port where they found it, and on none where it had none', () => {
@@ -59,7 +59,7 @@ test('clients find an exported node on the port where they found it, and on none
       published(2, { publishedPort: undefined, networkName: 'host' }),
     ]),
   );
-  expect(made.nodes.map((n) => n.published)).toEqual([7101, undefined, 6379]);
+  expect(made.nodes.map((n) => n.publishedPort)).toEqual([7101, undefined, 6379]);
   expect(compose.match(/127\.0\.0\.1:\d+:\d+/g)).toEqual(['127.0.0.1:7101:6379', '127.0.0.1:6379:6379']);
   expect(script.match(/-p 127\S+/g)).toEqual(['-p 127.0.0.1:7101:6379', '-p 127.0.0.1:6379:6379']);
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import {
-  type Election,
-  electionsIn,
+  type ClusterElection,
   electionWaitMs,
+  parseElections,
 } from '../../../../src/topologies/failover/until-electable';
 
 const NOW = Date.parse('2027-01-05T12:00:10Z');
@@ -24,20 +24,20 @@ const WON = {
 } as const;
 
 test('a log tells when a replica stood for election, and against which master', () => {
-  expect(electionsIn(LOG.join('\n'), NOW)).toEqual([WON]);
+  expect(parseElections(LOG.join('\n'), NOW)).toEqual([WON]);
   const restarted = [...LOG, '1:S 05 Jan 2027 12:00:08.000 * Ready to accept connections tcp'];
-  expect(electionsIn(restarted.join('\n'), NOW)).toEqual([{ ...WON, isBeforeRestart: true }]);
+  expect(parseElections(restarted.join('\n'), NOW)).toEqual([{ ...WON, isBeforeRestart: true }]);
 });
 
 test("Docker's time counts for a server in another time zone", () => {
   const stamped = LOG.map(
     (line) => `2027-01-05T${line.split(' ')[4]}000000Z ${line.replace(' 12:', ' 20:')}`,
   );
-  expect(electionsIn(stamped.join('\n'), NOW)).toEqual([WON]);
+  expect(parseElections(stamped.join('\n'), NOW)).toEqual([WON]);
 });
 
-const scheduled = (ageMs: number): Election => ({ ageMs, master: undefined, isBeforeRestart: false });
-const won = (ageMs: number): Election => ({ ...scheduled(ageMs), requestAgeMs: ageMs, isWon: true });
+const scheduled = (ageMs: number): ClusterElection => ({ ageMs, master: undefined, isBeforeRestart: false });
+const won = (ageMs: number): ClusterElection => ({ ...scheduled(ageMs), requestAgeMs: ageMs, isWon: true });
 
 test.each([
   ['no election', undefined, [], false, 0],
@@ -53,5 +53,7 @@ test.each([
   ['its own, which a forced failover wins again', won(4000), [won(4000)], true, 0],
   ['its own, which has expired for a forced failover too', won(11_000), [], true, 9300],
 ] as const)('the wait after %s', (_, own, forMaster, isForced, waitMs) => {
-  expect(electionWaitMs({ own, forMaster, nodeTimeoutMs: 5000, isForced })).toBe(waitMs);
+  expect(
+    electionWaitMs({ candidateElection: own, electionsForMaster: forMaster, nodeTimeoutMs: 5000, isForced }),
+  ).toBe(waitMs);
 });

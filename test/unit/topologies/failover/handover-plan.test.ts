@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Answer } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
 import type { SwitchPlan } from '../../../../src/topologies/failover/failover-plan';
 import { planFailover } from '../../../../src/topologies/failover/plan-failover';
@@ -8,7 +8,7 @@ import { master, observed, replica, sentinel, topology, view } from '../../../fi
 const said = (texts: readonly Text[]) => texts.map((t) => render(t));
 const gone = { kind: 'notRunning', since: 1 } as const;
 const exited = { container: { state: 'exited' } } as const;
-const ofVersion = (answer: Answer, version: string): Answer =>
+const ofVersion = (answer: NodeAnswer, version: string): NodeAnswer =>
   answer.kind === 'data' ? { ...answer, server: { ...answer.server, version } } : answer;
 const planned = (plan: ReturnType<typeof planFailover>): SwitchPlan => {
   if (plan.kind !== 'failover') throw new Error(render(plan.why));
@@ -16,7 +16,7 @@ const planned = (plan: ReturnType<typeof planFailover>): SwitchPlan => {
 };
 
 describe('replication', () => {
-  const behind = (offset1: number, offset2: number, answer: Answer = replica(0)) =>
+  const behind = (offset1: number, offset2: number, answer: NodeAnswer = replica(0)) =>
     topology('replication', [
       observed(
         0,
@@ -48,7 +48,7 @@ describe('replication', () => {
       'n0: CONFIG REWRITE',
       'n2: CONFIG REWRITE',
     ]);
-    expect(said(plan.cost)).toEqual([
+    expect(said(plan.consequences)).toEqual([
       'Writes pause until the replica has caught up and taken over',
       'No acknowledged write is lost',
       'Connections to the old master are closed, so that clients reconnect to the new one',
@@ -79,7 +79,7 @@ describe('replication', () => {
           n.name === name && n.answer.kind === 'data'
             ? {
                 ...n,
-                answer: { ...n.answer, replication: { ...n.answer.replication, priority: 0 } } as Answer,
+                answer: { ...n.answer, replication: { ...n.answer.replication, priority: 0 } } as NodeAnswer,
               }
             : n,
         ),
@@ -99,8 +99,8 @@ describe('replication', () => {
     ]);
     const plan = planned(planFailover(t));
     expect(plan.absent.map((p) => p.name)).toEqual(['n1', 'n3']);
-    expect(said(plan.cost)).toHaveLength(4);
-    expect(said(plan.cost)).toContain('n1 is not responding and is left unchanged');
+    expect(said(plan.consequences)).toHaveLength(4);
+    expect(said(plan.consequences)).toContain('n1 is not responding and is left unchanged');
   });
 
   test.each([
@@ -135,7 +135,7 @@ describe('replication', () => {
     ]);
     expect(planFailover(t, 't/n0')).toEqual(plan);
     expect(planFailover(t, 't/n1')).toMatchObject({ promotions: [{ to: { name: 'n1' } }] });
-    expect(said(plan.promotions[1]?.givesUp ?? [])).toContain(
+    expect(said(plan.promotions[1]?.losses ?? [])).toContain(
       'n1 is missing 60 B of data that another replica has',
     );
   });
@@ -175,7 +175,7 @@ describe('sentinel', () => {
     flags: ['sentinel'],
     lastHelloMs: 500,
   }));
-  const group = (...views: Answer[]) =>
+  const group = (...views: NodeAnswer[]) =>
     topology('sentinel', [
       observed(0, master(100, [[1, 100]])),
       observed(1, replica(0)),
@@ -218,7 +218,7 @@ describe('cluster', () => {
     [number, number][]
   >;
   const of = { d: 'a' };
-  const cluster = (a: Answer, b: Answer, c: Answer) =>
+  const cluster = (a: NodeAnswer, b: NodeAnswer, c: NodeAnswer) =>
     topology('cluster', [
       observed(0, a, a.kind === 'data' ? {} : exited),
       observed(1, replica(0, 'up', view('d', owners, of)), { shard: 0 }),
@@ -226,9 +226,9 @@ describe('cluster', () => {
       observed(3, c, { intended: 'master', shard: 2 }),
     ]);
   const [a, b, c] = ['a', 'b', 'c'].map((me) => master(1, [[1, 1]], view(me, owners, of))) as [
-    Answer,
-    Answer,
-    Answer,
+    NodeAnswer,
+    NodeAnswer,
+    NodeAnswer,
   ];
 
   test('by the cluster’s own command', () => {
@@ -252,6 +252,6 @@ describe('cluster', () => {
     const plan = planFailover(t, 't/n1');
     if (plan.kind !== 'cannot') throw new Error('not the normal way');
     expect(plan.promotions.map((p) => p.method)).toEqual([method]);
-    expect(said(plan.promotions[0]?.givesUp ?? []).at(-1)).toMatch(words);
+    expect(said(plan.promotions[0]?.losses ?? []).at(-1)).toMatch(words);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import type { Reply } from '../../../../src/core/redis/reply';
+import type { RedisReply } from '../../../../src/core/redis/reply';
 import { pauseUntilSynced } from '../../../../src/topologies/failover/catch-up';
 import type { FailoverNode } from '../../../../src/topologies/nodes/node-handle';
 
@@ -14,7 +14,7 @@ function actor(
   const sent: string[] = [];
   const connection: Pick<NodeConnection, 'run' | 'runAll' | 'batch'> = {
     runAll: NodeConnection.prototype.runAll,
-    async run(args): Promise<Reply> {
+    async run(args): Promise<RedisReply> {
       sent.push(args.join(' '));
       return answer(args.join(' '));
     },
@@ -35,8 +35,8 @@ function actor(
     port: 1,
     connection: connection as NodeConnection,
     postMortem: async () => undefined,
-    order: connection.batch,
-    place: { id: name, name, ip: '10.0.0.2', port: 1 },
+    sendUnderLock: connection.batch,
+    ref: { id: name, name, ip: '10.0.0.2', port: 1 },
   };
 }
 

@@ -1,17 +1,21 @@
 import { expect, test } from 'vitest';
-import { parseUsers } from '../../../../src/core/model/config/server-settings';
+import { parseAclList } from '../../../../src/core/model/config/server-settings';
 import { render } from '../../../../src/core/model/text';
-import { accessLosses, followProblem, type Participant } from '../../../../src/topologies/failover/readiness';
+import {
+  describeAccessLosses,
+  type FailoverParticipant,
+  followProblem,
+} from '../../../../src/topologies/failover/readiness';
 
 const server = (
   config: Record<string, string>,
   rules = 'on nopass ~* +@all',
   version = '8.0.2',
-): Participant => ({
+): FailoverParticipant => ({
   name: 'a',
   info: new Map([['redis_version', version]]),
   config: new Map(Object.entries({ port: '6379', bind: '* -::*', ...config })),
-  users: parseUsers([`user default ${rules}`]),
+  users: parseAclList([`user default ${rules}`]),
   masterauthHash: config.masterauth,
 });
 
@@ -40,7 +44,7 @@ test.each([
   ['on #2 ~* +@all', '7.0.15', 1],
   ['off #1 ~* +@all', '8.0.2', 1],
 ])('with "%s" on a new master of version %s, %i users lose access', (rules, version, count) => {
-  expect(accessLosses(server({}, 'on #1 ~a:* -@all +get +set'), server({}, rules, version))).toHaveLength(
-    count,
-  );
+  expect(
+    describeAccessLosses(server({}, 'on #1 ~a:* -@all +get +set'), server({}, rules, version)),
+  ).toHaveLength(count);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { readConfiguration } from '../../../../src/core/startup/configuration';
-import { afterRestart } from '../../../../src/topologies/nodes/persistence';
+import { persistenceAfterRestart } from '../../../../src/topologies/nodes/persistence';
 
 test.each([
   ['', 'rdb'],
@@ -25,11 +25,11 @@ test.each([
 ] as const)(
   'append-only file %s, snapshots %s, started with %s: has %s after a restart',
   (appendOnlyFile, snapshots, atStart, expected) => {
-    expect(afterRestart({ appendOnlyFile, snapshots }, atStart)).toBe(expected);
+    expect(persistenceAfterRestart({ appendOnlyFile, snapshots }, atStart)).toBe(expected);
   },
 );
 
 test('a server that does not tell is judged by its configuration, and without one it may lose everything', () => {
-  expect(afterRestart(undefined, 'aof')).toBe('aof');
-  expect(afterRestart(undefined, undefined)).toBe('none');
+  expect(persistenceAfterRestart(undefined, 'aof')).toBe('aof');
+  expect(persistenceAfterRestart(undefined, undefined)).toBe('none');
 });

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render, type Text, text } from '../../../../src/core/model/text';
 import { NotYet, waitUntil } from '../../../../src/topologies/nodes/wait';
 
@@ -15,7 +15,7 @@ test('a wait is reported once it lasts, then for each new cause, and not after i
     new Promise<NotYet | true>((resolve) => {
       answer = resolve;
     });
-  const options = { signal: NEVER, step, timeoutMs: 60_000, everyMs: 0 };
+  const options = { signal: NEVER_ABORTED, step, timeoutMs: 60_000, everyMs: 0 };
   const waiting = waitUntil(text('Waiting for {0} to respond', 'a'), look, options);
   vi.advanceTimersByTime(1000);
   expect(steps).toEqual([]);

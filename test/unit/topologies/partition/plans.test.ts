@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { parseCut } from '../../../../src/core/docker/networks/observed-cut';
 import { nodeCapabilities, topologyCapabilities } from '../../../../src/core/model/capabilities';
-import { shownState } from '../../../../src/core/model/health/shown-state';
+import { displayStateOf } from '../../../../src/core/model/health/shown-state';
 import type {
-  Answer,
+  NodeAnswer,
   NodeSnapshot,
   SentinelView,
   TopologySnapshot,
@@ -44,7 +44,7 @@ describe('what healing a Sentinel topology puts at stake', () => {
   };
 
   /** The first sentinel has this view, and the other two still name n0. @returns `node>winner` of each stake */
-  function stakes(second: Answer, view: Partial<SentinelView>, cut: readonly number[]): string[] {
+  function stakes(second: NodeAnswer, view: Partial<SentinelView>, cut: readonly number[]): string[] {
     const sentinels = [view, {}, {}].map((one, i) =>
       observed(2 + i, sentinel(one), { intended: 'sentinel' }),
     );
@@ -119,7 +119,7 @@ describe('the views of a partition', () => {
     partition: { nodes: ['t/n1'], since: 1, isUnfinished: true },
   };
   const headline = (snapshot: TopologySnapshot, diagnosed = snapshot): string =>
-    render(shownState(snapshot, evaluateNow(diagnosed, 1)).health.sentence);
+    render(displayStateOf(snapshot, evaluateNow(diagnosed, 1)).health.sentence);
 
   test('offer to heal and to kill, but not to stop', () => {
     const offered = (snapshot: TopologySnapshot): string[] => [
@@ -134,7 +134,9 @@ describe('the views of a partition', () => {
   test('say that healing has not finished only if no heal is running', () => {
     expect(headline(unfinished)).toContain('has not finished');
     const healing = { doing: text('Healing the partition of {0}', 't'), effects: {}, since: 1 };
-    expect(headline({ ...unfinished, activities: [healing] }, unfinished)).toBe('Healing the partition of t');
+    expect(headline({ ...unfinished, runningOperations: [healing] }, unfinished)).toBe(
+      'Healing the partition of t',
+    );
   });
 
   test('do not show the finding of an earlier round once it is healed', () => {

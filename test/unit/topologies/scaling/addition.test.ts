@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { specNow } from '../../../../src/core/model/sizes';
+import { withCurrentSizes } from '../../../../src/core/model/sizes';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { defaultSpec, nodeCount, type Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
@@ -35,7 +35,7 @@ const group = withSpec(
 describe('an addition', () => {
   test('a shard: a master and its replicas, of a shard of their own', () => {
     const plan = planned(cluster, { kind: 'shard', replicas: 2 }, 3);
-    expect(plan.places.map((p) => `${p.name} ${p.role} ${p.shard} ${p.index} ${p.port}`)).toEqual([
+    expect(plan.newNodes.map((p) => `${p.name} ${p.role} ${p.shard} ${p.index} ${p.port}`)).toEqual([
       't-7006 master 1 1 7006',
       't-7007 replica 1 2 7007',
       't-7008 replica 1 3 7008',
@@ -44,7 +44,7 @@ describe('an addition', () => {
   });
 
   test('a replica stands in its master’s shard', () =>
-    expect(planned(cluster, { kind: 'replica', of: 't/n0' }, 1).places[0]).toMatchObject({
+    expect(planned(cluster, { kind: 'replica', of: 't/n0' }, 1).newNodes[0]).toMatchObject({
       role: 'replica',
       shard: 0,
     }));
@@ -52,10 +52,10 @@ describe('an addition', () => {
   test('the first sentinels change the shape; more are numbered on', () => {
     const plan = planned(group, { kind: 'sentinels', count: 3, quorum: 2 }, 3);
     expect(plan.spec).toMatchObject({ shape: 'sentinel', replicas: 2, sentinels: 3, quorum: 2 });
-    expect(plan.places.map((p) => p.container)).toEqual(['t-sentinel-1', 't-sentinel-2', 't-sentinel-3']);
+    expect(plan.newNodes.map((p) => p.container)).toEqual(['t-sentinel-1', 't-sentinel-2', 't-sentinel-3']);
     const watcher = observed(2, sentinel(), { name: 'sentinel-3', intended: 'sentinel', shard: undefined });
     const watched = withSpec({ ...group, shape: 'sentinel', nodes: [...group.nodes, watcher] }, 'sentinel');
-    expect(planned(watched, { kind: 'sentinels', count: 1, quorum: 2 }, 1).places[0]?.name).toBe(
+    expect(planned(watched, { kind: 'sentinels', count: 1, quorum: 2 }, 1).newNodes[0]?.name).toBe(
       'sentinel-4',
     );
     const pruned = { ...watcher, name: 'sentinel-4' };
@@ -73,7 +73,7 @@ describe('an addition', () => {
         holder: false,
       },
     };
-    expect(planned(lacking, { kind: 'sentinels', count: 1, quorum: 2 }, 1).places[0]?.name).toBe(
+    expect(planned(lacking, { kind: 'sentinels', count: 1, quorum: 2 }, 1).newNodes[0]?.name).toBe(
       'sentinel-5',
     );
   });
@@ -101,7 +101,7 @@ test.each([
   ['sentinel', ['master', 'replica', 'sentinel'], 3],
   ['cluster', ['master', 'master', 'replica', 'replica'], 4],
 ] as const)('the spec of a %s topology counts what there is: %j', (shape, roles, count) => {
-  const now = specNow(defaultSpec(shape, 't', 'x'), roles);
+  const now = withCurrentSizes(defaultSpec(shape, 't', 'x'), roles);
   expect(nodeCount(now)).toBe(count);
   if (now.shape === 'sentinel') expect(now.quorum).toBe(1);
 });

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { Answer, MasterFacts } from '../../../../src/core/model/snapshot';
-import { lastCopyLoss } from '../../../../src/topologies/scaling/last-copy';
+import type { MasterFacts, NodeAnswer } from '../../../../src/core/model/snapshot';
+import { describeLastCopyLoss } from '../../../../src/topologies/scaling/last-copy';
 import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
 
-const DOWN: Answer = { kind: 'notRunning', since: 0 };
+const DOWN: NodeAnswer = { kind: 'notRunning', since: 0 };
 
 const withData = (
-  answer: Answer,
+  answer: NodeAnswer,
   history: Partial<Pick<MasterFacts, 'replicationId' | 'former'>> = {},
-): Answer =>
+): NodeAnswer =>
   answer.kind === 'data'
     ? { ...answer, server: { ...answer.server, keys: 5 }, replication: { ...answer.replication, ...history } }
     : answer;
@@ -31,5 +31,5 @@ test.each([
     'replication',
     answers.map((answer, i) => observed(i, answer)),
   );
-  expect(snapshot.nodes.map((node) => lastCopyLoss(snapshot, node) !== undefined)[1]).toBe(isLast);
+  expect(snapshot.nodes.map((node) => describeLastCopyLoss(snapshot, node) !== undefined)[1]).toBe(isLast);
 });

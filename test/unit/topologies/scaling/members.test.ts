@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
 import {
-  byMembership,
+  currentShapeAndSpec,
   type LabeledNode,
-  markHolders,
-  whatItIs,
+  nodesWithCompletionMark,
+  splitByMembership,
 } from '../../../../src/core/monitor/listing/topologies-from-labels';
 
 const one = (
@@ -33,27 +33,27 @@ const added = [one(2, 'sentinel', 'a', 'sentinel'), one(3, 'sentinel', 'a', 'sen
 
 test('what was added is a member when its own mark says so', () => {
   const ids = (rows: readonly LabeledNode[]) => rows.map((r) => r.facts.id);
-  const before = byMembership([...made, ...added], new Set());
+  const before = splitByMembership([...made, ...added], new Set());
   expect([ids(before.members), ids(before.joining)]).toEqual([
     ['c0', 'c1'],
     ['c2', 'c3'],
   ]);
-  const after = byMembership([...made, ...added], new Set(['c2', 'c3']));
+  const after = splitByMembership([...made, ...added], new Set(['c2', 'c3']));
   expect([ids(after.members), ids(after.joining)]).toEqual([['c0', 'c1', 'c2', 'c3'], []]);
 });
 
 test('the youngest member says what shape it is; sizes are counted', () => {
-  expect(whatItIs(made, true)).toMatchObject({ shape: 'replication', spec: { replicas: 1 } });
-  expect(whatItIs([...made, ...added], true)).toMatchObject({
+  expect(currentShapeAndSpec(made, true)).toMatchObject({ shape: 'replication', spec: { replicas: 1 } });
+  expect(currentShapeAndSpec([...made, ...added], true)).toMatchObject({
     shape: 'sentinel',
     spec: { shape: 'sentinel', replicas: 1, sentinels: 2 },
   });
   // Half-made: what was asked for stays what it was, so that it is known what is lacking.
-  expect(whatItIs(made, false).spec).toMatchObject({ replicas: 2 });
+  expect(currentShapeAndSpec(made, false).spec).toMatchObject({ replicas: 2 });
 });
 
 test('the mark of a topology is looked for on the first that was made with it, also when the very first went', () => {
-  const holders = (rows: readonly LabeledNode[]) => markHolders(rows).map((r) => r.facts.id);
+  const holders = (rows: readonly LabeledNode[]) => nodesWithCompletionMark(rows).map((r) => r.facts.id);
   expect(holders([...made, ...added])).toEqual(['c0', 'c2', 'c3']);
   expect(holders([one(1, 'replication'), ...added])).toEqual(['c1', 'c2', 'c3']);
   expect(holders(added)).toEqual(['c2', 'c3']);

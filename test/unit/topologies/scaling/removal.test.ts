@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { Answer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer, NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { mayBeAllThatIsLeft, planRemoval } from '../../../../src/topologies/scaling/plan-removal';
+import { mayHoldLastCopy, planNodeRemoval } from '../../../../src/topologies/scaling/plan-removal';
 import { master, observed, replica, sentinel, topology, view } from '../../../fixtures/offline/observed';
 
 const ways = (snapshot: TopologySnapshot, id: string) => {
-  const removal = planRemoval(snapshot, id);
+  const removal = planNodeRemoval(snapshot, id);
   if (removal.kind === 'cannot') throw new Error(render(removal.why));
   return removal.plans;
 };
 const refusal = (snapshot: TopologySnapshot, id: string) => {
-  const removal = planRemoval(snapshot, id);
+  const removal = planNodeRemoval(snapshot, id);
   return removal.kind === 'cannot' ? render(removal.why) : undefined;
 };
 const silent = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' } as const;
@@ -159,7 +159,7 @@ describe('a node that has not fully joined may have the only copy', () => {
   const at = observed(3, silent).port;
 
   test('in a replication group without a responding master', () => {
-    const left = (answer: Answer) => mayBeAllThatIsLeft(topology('replication', [observed(0, answer)]), at);
+    const left = (answer: NodeAnswer) => mayHoldLastCopy(topology('replication', [observed(0, answer)]), at);
     expect([left(master()), left(replica(1)), left(silent)]).toEqual([false, true, true]);
   });
 
@@ -168,7 +168,7 @@ describe('a node that has not fully joined may have the only copy', () => {
       const seen = view('a', owners, masterOf);
       const peers = seen?.peers.map((p) => (p.id === 'new' ? { ...p, port: at } : p)) ?? [];
       const answer = master(1, [], seen && { ...seen, peers });
-      return mayBeAllThatIsLeft(topology('cluster', [observed(0, answer), observed(1, silent)]), at);
+      return mayHoldLastCopy(topology('cluster', [observed(0, answer), observed(1, silent)]), at);
     };
     const a: SlotRange[] = [[0, 8191]];
     const b: SlotRange[] = [[8192, 16383]];

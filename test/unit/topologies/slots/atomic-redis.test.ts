@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { redisJobs } from '../../../../src/topologies/slots/atomic';
+import { createRedisJobs } from '../../../../src/topologies/slots/atomic';
 import type { CountedMove } from '../../../../src/topologies/slots/count-keys';
 import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
 
@@ -19,7 +19,7 @@ async function failedWith(error: string) {
       },
     },
   });
-  const [job] = redisJobs({ of: (id) => node(id) as unknown as MigrationNode }, [move]);
+  const [job] = createRedisJobs({ of: (id) => node(id) as unknown as MigrationNode }, [move]);
   if (!job) throw new Error('no job');
   await job.start([move]);
   return { job, task };
@@ -27,9 +27,9 @@ async function failedWith(error: string) {
 
 test('a task goes on while a module makes its source refuse it', async () => {
   const { job, task } = await failedWith(TRIM);
-  expect(await job.look()).toEqual([{ state: 'running' }]);
+  expect(await job.readStates()).toEqual([{ state: 'running' }]);
   task.state = 'completed';
-  expect(await job.look()).toEqual([{ state: 'done' }]);
+  expect(await job.readStates()).toEqual([{ state: 'done' }]);
   expect(task.canceledOn).toEqual([]);
 });
 
@@ -38,11 +38,11 @@ test('it is given up if the module never relents', async () => {
   onTestFinished(() => void vi.useRealTimers());
   const { job, task } = await failedWith(TRIM);
   vi.advanceTimersByTime(16_000);
-  expect(await job.look()).toEqual([{ state: 'failed', why: TRIM }]);
+  expect(await job.readStates()).toEqual([{ state: 'failed', why: TRIM }]);
   expect(task.canceledOn).toEqual(['b', 'a']);
 });
 
 test('any other error ends it at once', async () => {
   const { job } = await failedWith('Connection reset by peer');
-  expect(await job.look()).toEqual([{ state: 'failed', why: 'Connection reset by peer' }]);
+  expect(await job.readStates()).toEqual([{ state: 'failed', why: 'Connection reset by peer' }]);
 });

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { valkeyJobs } from '../../../../src/topologies/slots/atomic';
+import { createValkeyJobs } from '../../../../src/topologies/slots/atomic';
 import type { CountedMove } from '../../../../src/topologies/slots/count-keys';
 import type { MigrationNode, MigrationNodes } from '../../../../src/topologies/slots/migration-node';
 
@@ -38,7 +38,7 @@ function between(atSource: string | undefined, atTarget: () => string | undefine
 const move: CountedMove = { from: 'a', to: 'b', slots: [{ slot: 1, keys: 1 }] };
 
 async function started(nodes: MigrationNodes) {
-  const [job] = valkeyJobs(nodes, [move]);
+  const [job] = createValkeyJobs(nodes, [move]);
   if (!job) throw new Error('no job');
   await job.start([move]);
   return job;
@@ -46,7 +46,7 @@ async function started(nodes: MigrationNodes) {
 
 async function looked(nodes: MigrationNodes) {
   const job = await started(nodes);
-  return () => job.look();
+  return () => job.readStates();
 }
 
 test('slots that the target took over before its source gave the job up have moved', async () => {
@@ -65,7 +65,7 @@ test.each([
 test('a migration that has ended just before it was to be canceled has moved its slots', async () => {
   const job = await started(between('success', () => 'success'));
   await job.cancel({ interrupt: async (cancel) => void (await cancel()) });
-  expect(await job.look()).toEqual([{ state: 'done' }]);
+  expect(await job.readStates()).toEqual([{ state: 'done' }]);
 });
 
 test('while the target is still at it, nobody knows; then it is as it says', async () => {

@@ -1,26 +1,26 @@
 import { expect, test } from 'vitest';
 import {
   atomicBatchesOf,
-  batchesOf,
-  CallSize,
-  splitTrial,
+  MigrateCallSizer,
+  slotBatchesOf,
+  splitOffTrialSlot,
 } from '../../../../src/topologies/slots/plans/migration-method';
 
 const slots = (...keys: number[]) => keys.map((count, slot) => ({ slot, keys: count }));
 
 test('slots are opened few at a time, and fewer where they have many keys, none left out', () => {
   const many = slots(...Array.from({ length: 100 }, () => 10));
-  expect(batchesOf(many).flat()).toEqual(many);
-  expect(Math.max(...batchesOf(many).map((b) => b.length))).toBe(16);
-  expect(batchesOf(slots(5000, 5000, 1, 1)).map((b) => b.length)).toEqual([1, 1, 2]);
-  expect(batchesOf(slots(0, 1500, 600, 0)).map((b) => b.length)).toEqual([2, 2]);
-  expect(batchesOf([])).toEqual([]);
+  expect(slotBatchesOf(many).flat()).toEqual(many);
+  expect(Math.max(...slotBatchesOf(many).map((b) => b.length))).toBe(16);
+  expect(slotBatchesOf(slots(5000, 5000, 1, 1)).map((b) => b.length)).toEqual([1, 1, 2]);
+  expect(slotBatchesOf(slots(0, 1500, 600, 0)).map((b) => b.length)).toEqual([2, 2]);
+  expect(slotBatchesOf([])).toEqual([]);
 });
 
 test('a move begins with one slot that has few keys, or else the fewest', () => {
-  expect(splitTrial(slots(0, 9000, 7, 1)).trial).toEqual([{ slot: 2, keys: 7 }]);
-  expect(splitTrial(slots(0, 9000, 8000)).trial).toEqual([{ slot: 2, keys: 8000 }]);
-  expect(splitTrial(slots(0, 0))).toEqual({ trial: [], rest: slots(0, 0) });
+  expect(splitOffTrialSlot(slots(0, 9000, 7, 1)).trial).toEqual([{ slot: 2, keys: 7 }]);
+  expect(splitOffTrialSlot(slots(0, 9000, 8000)).trial).toEqual([{ slot: 2, keys: 8000 }]);
+  expect(splitOffTrialSlot(slots(0, 0))).toEqual({ trial: [], rest: slots(0, 0) });
   const numbers = atomicBatchesOf(slots(0, 5, 200_000, 200_000, 1)).map((batch) =>
     batch.map(({ slot }) => slot),
   );
@@ -28,16 +28,16 @@ test('a move begins with one slot that has few keys, or else the fewest', () => 
 });
 
 /** Calls of the size that is asked for, each key taking so long, now and then one that a busy machine held up. */
-function settle(size: CallSize, msPerKey: number, averageBytes = 0): number {
+function settle(size: MigrateCallSizer, msPerKey: number, averageBytes = 0): number {
   for (let i = 0; i < 1000; i++) {
-    const keys = size.keys(averageBytes);
-    size.took(keys, keys * msPerKey + (i % 10 === 0 ? 100 : 0));
+    const keys = size.nextKeyCount(averageBytes);
+    size.recordCall(keys, keys * msPerKey + (i % 10 === 0 ? 100 : 0));
   }
-  return size.keys(averageBytes);
+  return size.nextKeyCount(averageBytes);
 }
 
 test('calls grow until they take a quarter of the budget, shrink when keys take longer, and outliers do not matter', () => {
-  const size = new CallSize(20, 1 / 4);
+  const size = new MigrateCallSizer(20, 1 / 4);
   const quick = settle(size, 0.01);
   expect(quick * 0.01).toBeGreaterThan(3);
   expect(quick * 0.01).toBeLessThan(7);
@@ -47,8 +47,8 @@ test('calls grow until they take a quarter of the budget, shrink when keys take 
 });
 
 test('large values make calls small at once, down to one key', () => {
-  const size = new CallSize(20, 1 / 4);
-  expect(size.keys(100_000)).toBe(2);
-  expect(size.keys(900_000)).toBe(1);
+  const size = new MigrateCallSizer(20, 1 / 4);
+  expect(size.nextKeyCount(100_000)).toBe(2);
+  expect(size.nextKeyCount(900_000)).toBe(1);
   expect(size.bigBytes).toBe(1_000_000);
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { LossRefused, NEVER } from '../../../../src/core/model/operation-context';
+import { LossRefused, NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { render } from '../../../../src/core/model/text';
-import { carry, planForMoves } from '../../../../src/topologies/slots/carry-beside-keys';
+import { copyNonKeyData, planNonKeyDataCopy } from '../../../../src/topologies/slots/carry-beside-keys';
 import type { MigrationNodes } from '../../../../src/topologies/slots/migration-node';
-import { planInheritance } from '../../../../src/topologies/slots/plans/plan-carrying';
+import { planNonKeyDataPreservation } from '../../../../src/topologies/slots/plans/plan-carrying';
 
 const REDIS_8_2 = 'module:name=search,ver=80200,api=1';
 const REDIS_8_4 = 'module:name=search,ver=80400,api=1';
@@ -23,7 +23,7 @@ function masters(info: string, indexesOf: (id: string) => string[], coordinator 
 }
 
 const MOVE = [{ from: 'old', to: 'new' }];
-const operation = { signal: NEVER, step: () => {} };
+const operation = { signal: NEVER_ABORTED, step: () => {} };
 const onlyOnSource = (id: string): string[] => (id === 'old' ? ['books', 'films'] : ['films']);
 
 test.each([
@@ -33,29 +33,29 @@ test.each([
   [VALKEY, 'atomic'],
 ] as const)('a move that leaves an index behind needs consent: %j, %s', async (info, method) => {
   const nodes = masters(info, onlyOnSource);
-  const plan = await planForMoves(nodes, MOVE, method);
-  await expect(carry(nodes, plan, operation)).rejects.toThrow(LossRefused);
-  const remarks = await carry(nodes, plan, { ...operation, acceptLoss: true });
+  const plan = await planNonKeyDataCopy(nodes, MOVE, method);
+  await expect(copyNonKeyData(nodes, plan, operation)).rejects.toThrow(LossRefused);
+  const remarks = await copyNonKeyData(nodes, plan, { ...operation, acceptLoss: true });
   expect(remarks.map((remark) => render(remark))).toEqual([expect.stringContaining('indexes books of old')]);
   const alike = masters(info, () => ['books']);
-  expect((await planForMoves(alike, MOVE, method)).losses).toEqual([]);
+  expect((await planNonKeyDataCopy(alike, MOVE, method)).losses).toEqual([]);
 });
 
 test('an atomic migration of Redis 8.4 is expected to bring the indexes', async () => {
-  const { losses, deliveries } = await planForMoves(masters(REDIS_8_4, onlyOnSource), MOVE, 'atomic');
+  const { losses, deliveries } = await planNonKeyDataCopy(masters(REDIS_8_4, onlyOnSource), MOVE, 'atomic');
   expect([losses, deliveries.map(({ indexes }) => indexes)]).toEqual([[], [['books']]]);
 });
 
 test('no slot moves before the coordinator of valkey-search has spread the indexes', async () => {
   let asked = 0;
   const nodes = masters(VALKEY, (id) => (id === 'old' || ++asked > 2 ? ['books'] : []), 'yes');
-  expect(await carry(nodes, await planForMoves(nodes, MOVE, 'atomic'), operation)).toEqual([]);
+  expect(await copyNonKeyData(nodes, await planNonKeyDataCopy(nodes, MOVE, 'atomic'), operation)).toEqual([]);
   expect(asked).toBe(3);
 });
 
 test('removing a master is a loss only for the indexes that no remaining one has', () => {
   const master = (id: string, ...indexes: string[]) => ({ id, name: id, libraries: [], indexes });
-  const { losses } = planInheritance(
+  const { losses } = planNonKeyDataPreservation(
     [master('spare', 'books', 'films')],
     [master('a'), master('b', 'films')],
   );

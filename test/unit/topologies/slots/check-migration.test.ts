@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { Answer } from '../../../../src/core/model/snapshot';
+import type { NodeAnswer } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { unconfirmedMove } from '../../../../src/topologies/slots/plans/moves';
+import { describeUnconfirmedMove } from '../../../../src/topologies/slots/plans/moves';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
-const owning = (slots: SlotRange): Answer => master(0, [], view('me', { me: [slots] }));
+const owning = (slots: SlotRange): NodeAnswer => master(0, [], view('me', { me: [slots] }));
 
-test.each<[string | undefined, Answer, Answer]>([
+test.each<[string | undefined, NodeAnswer, NodeAnswer]>([
   [undefined, owning([0, 4]), owning([5, 9])],
   ['n1 does not own slot 5', owning([0, 5]), owning([6, 9])],
   ['Nodes disagree about the owner of slot 5', owning([0, 5]), owning([5, 9])],
   ['n1 is not responding', owning([0, 4]), { kind: 'notRunning', since: 0 }],
 ])('reading back a move finds: %s', (expected, source, target) => {
   const cluster = topology('cluster', [observed(0, source), observed(1, target)]);
-  const problem = unconfirmedMove(cluster, [{ from: 't/n0', to: 't/n1', slots: [[5, 6]] }]);
+  const problem = describeUnconfirmedMove(cluster, [{ from: 't/n0', to: 't/n1', slots: [[5, 6]] }]);
   expect(problem && render(problem)).toBe(expected);
 });

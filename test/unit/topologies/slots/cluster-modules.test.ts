@@ -4,7 +4,7 @@ import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
 import type { ServerAccess } from '../../../../src/core/monitor/roles';
 import { ServerError } from '../../../../src/core/redis/reply';
-import { refreshTimeSeries, searchFaults } from '../../../../src/topologies/nodes/modules';
+import { findSearchProblems, refreshTimeSeries } from '../../../../src/topologies/nodes/modules';
 import { changed, cluster, stopped } from '../../../fixtures/offline/broken';
 
 /** The modules of Redis 8 are in no package, so these servers reply as their sources say. */
@@ -65,7 +65,7 @@ async function faults(
   indexesOn: (node: string) => string[],
 ): Promise<string[]> {
   const { monitor } = servers(snapshot, 'search', version, indexesOn);
-  return (await searchFaults(monitor, snapshot)).map((fault) => render(fault));
+  return (await findSearchProblems(monitor, snapshot)).map((fault) => render(fault));
 }
 
 test('a master that lacks a search index is named', async () => {

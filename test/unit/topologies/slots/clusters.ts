@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import { eachSlot, rangesOf } from '../../../../src/core/model/slot-ranges';
-import type { Move } from '../../../../src/core/model/slots/migration-progress';
+import { eachSlot, toSlotRanges } from '../../../../src/core/model/slot-ranges';
+import type { SlotMove } from '../../../../src/core/model/slots/migration-progress';
 import type { MasterSlots, MovePlan } from '../../../../src/topologies/slots/plans/moves';
 
 /** Masters m0, m1 … with these slots. */
@@ -19,11 +19,14 @@ export const anyCluster: fc.Arbitrary<MasterSlots[]> = fc
     const edges = [...new Set([0, ...cuts, 16384])].sort((a, b) => a - b);
     const pieces = edges.slice(0, -1).map((first, i): SlotRange => [first, (edges[i + 1] ?? 0) - 1]);
     const of = (m: number) => pieces.filter((_, i) => (seed[i] ?? 0) % count === m);
-    return masters(...Array.from({ length: count }, (_, m) => rangesOf(eachSlot(of(m)))));
+    return masters(...Array.from({ length: count }, (_, m) => toSlotRanges(eachSlot(of(m)))));
   });
 
 /** The owners of slots after the moves. @throws Error if a slot is moved twice or by a master that does not own it */
-export function carriedOut(held: readonly MasterSlots[], moves: readonly Move[]): Map<string, Set<number>> {
+export function carriedOut(
+  held: readonly MasterSlots[],
+  moves: readonly SlotMove[],
+): Map<string, Set<number>> {
   const slots = new Map(held.map((h) => [h.id, new Set(eachSlot(h.slots))]));
   const moved = new Set<number>();
   for (const { from, to, slots: ranges } of moves) {
@@ -52,4 +55,4 @@ export function countsAfter(held: readonly MasterSlots[], plan: MovePlan): numbe
   return counts;
 }
 
-export const movesIn = (plan: MovePlan): readonly Move[] => (plan.kind === 'move' ? plan.moves : []);
+export const movesIn = (plan: MovePlan): readonly SlotMove[] => (plan.kind === 'move' ? plan.moves : []);

@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import { parseRanges } from '../../../../src/core/model/slot-ranges';
-import { areMoves } from '../../../../src/core/model/slots/migration-progress';
+import { parseSlotRanges } from '../../../../src/core/model/slot-ranges';
+import { isSlotMoveList } from '../../../../src/core/model/slots/migration-progress';
 import { openSlots } from '../../../../src/core/model/slots/slot-owners';
-import type { Answer, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf } from '../../../../src/core/model/topology';
-import { movesProblem, movingObstacle } from '../../../../src/topologies/slots/plans/moves';
+import type { NodeAnswer, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import { requireContainer } from '../../../../src/core/model/topology';
+import { movesProblem, slotMoveObstacle } from '../../../../src/topologies/slots/plans/moves';
 import { planMoves } from '../../../../src/topologies/slots/plans/plan-migration';
 import { master, observed, topology, view } from '../../../fixtures/offline/observed';
 
 const OWNERS: Record<string, SlotRange[]> = { a: [[0, 8191]], b: [[8192, 16383]] };
 
-function cluster(owners = OWNERS, change: (id: string, answer: Answer) => Answer = (_, a) => a) {
+function cluster(owners = OWNERS, change: (id: string, answer: NodeAnswer) => NodeAnswer = (_, a) => a) {
   const nodes = Object.keys(owners).map((id, i) =>
     observed(i, change(id, master(0, [], view(id, owners))), { intended: 'master', shard: i }),
   );
@@ -29,7 +29,7 @@ const opened = (): TopologySnapshot =>
   );
 
 describe('slots are moved only where all is in order', () => {
-  test('it is', () => expect(movingObstacle(cluster())).toBeUndefined());
+  test('it is', () => expect(slotMoveObstacle(cluster())).toBeUndefined());
 
   test.each([
     ['a slot is open', opened(), 'Slots {0} are still being migrated. Finish or undo that migration first.'],
@@ -53,7 +53,7 @@ describe('slots are moved only where all is in order', () => {
       '{0} reports that the cluster is down',
     ],
   ])('%s', (_, snapshot, why) => {
-    expect(movingObstacle(snapshot)?.key).toBe(why);
+    expect(slotMoveObstacle(snapshot)?.key).toBe(why);
     expect(planMoves(snapshot, { kind: 'drain', from: 't/n0', includeEmpty: false })).toMatchObject({
       kind: 'cannot',
       why: { key: why },
@@ -62,15 +62,15 @@ describe('slots are moved only where all is in order', () => {
 
   test('a master that does not answer is named', () => {
     const snapshot = cluster();
-    const silent: Answer = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' };
+    const silent: NodeAnswer = { kind: 'unreachable', since: 0, cause: 'x', reason: 'timeout' };
     const nodes = snapshot.nodes.map((n, i) => (i === 1 ? { ...n, answer: silent } : n));
     // Peers of these views carry one address; give it to the silent node.
     const [first, second] = nodes;
     const named = [
       first,
-      second && { ...second, port: 1, container: { ...containerOf(second), ip: '10.0.0.2' } },
+      second && { ...second, port: 1, container: { ...requireContainer(second), ip: '10.0.0.2' } },
     ];
-    const obstacle = movingObstacle({ ...snapshot, nodes: named.filter((n) => n !== undefined) });
+    const obstacle = slotMoveObstacle({ ...snapshot, nodes: named.filter((n) => n !== undefined) });
     expect(obstacle).toMatchObject({
       key: '{0} is not responding, but other nodes report that it owns slots.',
       args: ['n1'],
@@ -106,9 +106,9 @@ describe('moves that were planned before', () => {
   ])('%s', (_, moves, why) => expect(movesProblem(cluster(), moves)?.key).toBe(why));
 
   test('have a form', () => {
-    expect(areMoves(move([[0, 1]]))).toBe(true);
+    expect(isSlotMoveList(move([[0, 1]]))).toBe(true);
     for (const bad of [undefined, {}, [1], [{ from: 'a', to: 'b' }], move([[1, 0]]), move([[0, 16384]])])
-      expect(areMoves(bad), JSON.stringify(bad)).toBe(false);
+      expect(isSlotMoveList(bad), JSON.stringify(bad)).toBe(false);
   });
 });
 
@@ -127,4 +127,4 @@ test.each([
   ['9-5', undefined],
   ['1,x', undefined],
   ['', undefined],
-])('ranges are read: %j', (words, ranges) => expect(parseRanges(words)).toEqual(ranges));
+])('ranges are read: %j', (words, ranges) => expect(parseSlotRanges(words)).toEqual(ranges));

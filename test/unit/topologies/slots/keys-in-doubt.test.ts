@@ -13,7 +13,7 @@ test('keys in doubt are taken back once for all who wait, and none that are note
   };
   const target = { clusterId: 'b', control } as unknown as MigrationNode;
   const source = { address: '10.0.0.2' } as MigrationNode;
-  const note = (key: string) => doubts.note(1, target, [Buffer.from(key), Buffer.from('digest')]);
+  const note = (key: string) => doubts.record(1, target, [Buffer.from(key), Buffer.from('digest')]);
   const doubts = new KeysInDoubt(async () => {
     if (taken.length === 0) note('late');
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
-import { refuseUnmovable } from '../../../../src/topologies/slots/target-limits';
+import { assertKeysMovable } from '../../../../src/topologies/slots/target-limits';
 
 /** The types that the source reports for its keys. Nodes of one cluster with different modules cannot be created. */
 const refusalOf = (...types: string[]) => {
@@ -9,11 +9,11 @@ const refusalOf = (...types: string[]) => {
   const limits = {
     valueBytes: Number.POSITIVE_INFINITY,
     memoryBytes: Number.POSITIVE_INFINITY,
-    lackingModules: ['ReJSON'],
+    missingModules: ['ReJSON'],
   };
   const keys = types.map((type) => Buffer.from(`${type} key`));
   const listed = { keys, big: [], averageBytes: 1 };
-  return refuseUnmovable({ source, target }, limits, [{ slot: 1, keys: keys.length }], [listed]);
+  return assertKeysMovable({ source, target }, limits, [{ slot: 1, keys: keys.length }], [listed]);
 };
 
 test('a key of a module that the target lacks is refused before its slot is opened, and named', async () => {

@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest';
-import { removalsOf, removedAtMost, shortfalls } from '../../../../src/topologies/slots/key-removals';
+import {
+  maxExplainedRemovals,
+  missingKeysBySlot,
+  parseRemovalCounters,
+} from '../../../../src/topologies/slots/key-removals';
 
 const reading = (fields: Record<string, string>) =>
-  removalsOf(
+  parseRemovalCounters(
     new Map(
       Object.entries({ run_id: 'a', expired_keys: '10', rdb_changes_since_last_save: '50', ...fields }),
     ),
@@ -10,7 +14,7 @@ const reading = (fields: Record<string, string>) =>
 
 /** Of the keys that five slots lack. */
 const explains = (fields: Record<string, string>) =>
-  removedAtMost([[reading({}), reading(fields)]], [10, 0, 40, 20, 30]);
+  maxExplainedRemovals([[reading({}), reading(fields)]], [10, 0, 40, 20, 30]);
 
 test.each([
   ...[
@@ -39,7 +43,7 @@ test('expiry and eviction explain their keys, counters that were reset any numbe
 });
 
 test('new keys in one slot do not hide missing ones in another', () => {
-  expect(shortfalls([5, 5], [9, 2])).toEqual([0, 3]);
+  expect(missingKeysBySlot([5, 5], [9, 2])).toEqual([0, 3]);
 });
 
 test.each(['del', 'unlink'])(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import { planMoveBack, planRest } from '../../../../src/topologies/slots/plans/move-back';
+import { planMoveBack, planRemainingMoves } from '../../../../src/topologies/slots/plans/move-back';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 
 const seenBy = (me: string) => view(me, { a: [[0, 99]], b: [[100, 16_383]] }, { c: 'b' });
@@ -33,7 +33,8 @@ test('after a failover, the slots return between the masters that the shards hav
 });
 
 test('the rest of a move is what its source still has, and goes to the master that the target’s shard has now', () => {
-  const rest = (range: SlotRange) => planRest(cluster, [{ from: 't/n0', to: 't/n2', slots: [range] }]);
+  const rest = (range: SlotRange) =>
+    planRemainingMoves(cluster, [{ from: 't/n0', to: 't/n2', slots: [range] }]);
   expect(rest([50, 149])).toEqual([{ from: 't/n0', to: 't/n1', slots: [[50, 99]] }]);
   expect(rest([100, 149])).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { countSlots, rangesOf } from '../../../../src/core/model/slot-ranges';
+import { countSlots, toSlotRanges } from '../../../../src/core/model/slot-ranges';
 import { planRebalance } from '../../../../src/topologies/slots/plans/plan-migration';
 import { anyCluster, carriedOut, countsAfter, masters, movesIn } from './clusters';
 
@@ -30,7 +30,7 @@ test('a new master stays empty unless included, and then all masters get exactly
   expect(after).toEqual([4096, 4096, 4096, 4096]);
   // What leaves two neighbours joins at the new master, and no range is torn.
   const slots = carriedOut(held, movesIn(plan));
-  expect(held.map((h) => rangesOf(slots.get(h.id) ?? []).length)).toEqual([1, 1, 1, 2]);
+  expect(held.map((h) => toSlotRanges(slots.get(h.id) ?? []).length)).toEqual([1, 1, 1, 2]);
 });
 
 test('weights say who shall have more; a weight of 0 drains', () => {

@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import type { MigrationProgress, MigrationResult } from '../../../../src/core/model/slots/migration-progress';
-import { migrationEnd, migrationLine } from '../../../../src/core/model/slots/migration-progress';
+import {
+  describeMigrationProgress,
+  describeMigrationResult,
+} from '../../../../src/core/model/slots/migration-progress';
 import { render, text } from '../../../../src/core/model/text';
 import { parseToPage } from '../../../../src/protocol';
 import { parsePageCall } from '../../../../src/protocol-calls';
@@ -35,7 +38,7 @@ describe('a migration in words', () => {
     [{ ...progress, remainingMs: undefined }, '1,024 of 4,096 slots, 31,001 keys/s'],
     [{ ...progress, state: 'paused' } as const, '1,024 of 4,096 slots, paused'],
     [{ ...progress, state: 'cancelling' } as const, '1,024 of 4,096 slots, closing open slots'],
-  ])('while it goes on', (how, words) => expect(render(migrationLine(how))).toBe(words));
+  ])('while it goes on', (how, words) => expect(render(describeMigrationProgress(how))).toBe(words));
 
   test.each([
     [
@@ -48,11 +51,11 @@ describe('a migration in words', () => {
       { ...result, outcome: 'cancelled' } as const,
       'Canceled after moving 4,096 slots with 250,013 keys; no slot is left open.',
     ],
-  ])('when it has ended', (how, words) => expect(render(migrationEnd(how))).toBe(words));
+  ])('when it has ended', (how, words) => expect(render(describeMigrationResult(how))).toBe(words));
 });
 
 test('a page is told how a migration goes and how it ended, each once, and anew when it begins anew', async () => {
-  const migrations = new Migrations();
+  const migrations = new MigrationRegistry();
   const { feed, news } = feedOf('migration', { migrations });
   expect(news()).toBeUndefined();
   let finish = () => {};
@@ -64,11 +67,11 @@ test('a page is told how a migration goes and how it ended, each once, and anew 
   });
   expect(news()).toEqual({ kind: 'migration', progress, ended: undefined });
   expect(news()).toBeUndefined();
-  expect(migrations.running).toEqual(['t']);
+  expect(migrations.runningTopologyIds).toEqual(['t']);
   migrations.pause('t');
   expect(news()?.progress?.state).toBe('paused');
   migrations.cancel('t');
-  expect(migrations.running).toEqual([]);
+  expect(migrations.runningTopologyIds).toEqual([]);
   finish();
   await over;
   const ended = {
@@ -77,9 +80,9 @@ test('a page is told how a migration goes and how it ended, each once, and anew 
     what: text('There are no slots to move.'),
     remarks: [],
   } as const;
-  migrations.conclude('t', ended);
+  migrations.recordResult('t', ended);
   expect(news()).toEqual({ kind: 'migration', progress: undefined, ended });
-  feed.forget();
+  feed.reset();
   expect(news()).toEqual({ kind: 'migration', progress: undefined, ended });
   await migrations.run('t', new AbortController(), async () => {});
   expect(news()).toEqual({ kind: 'migration', progress: undefined, ended: undefined });

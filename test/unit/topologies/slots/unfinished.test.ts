@@ -1,14 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { Cancelled } from '../../../../src/core/model/failure';
 import type { SlotRange } from '../../../../src/core/model/slot-ranges';
-import type { Answer, NodeSnapshot, OpenSlot, TopologySnapshot } from '../../../../src/core/model/snapshot';
+import type {
+  NodeAnswer,
+  NodeSnapshot,
+  OpenSlot,
+  TopologySnapshot,
+} from '../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../src/core/model/text';
 import { finishMigration } from '../../../../src/topologies/slots/close-migration';
-import { chooseMethod, movesWholeSlots } from '../../../../src/topologies/slots/plans/migration-method';
 import {
-  planClosing,
-  replacedImporters,
+  chooseMoveMethod,
+  supportsAtomicMigration,
+} from '../../../../src/topologies/slots/plans/migration-method';
+import {
+  planSlotClosing,
+  replacedImportingMasters,
   unfinishedSlots,
 } from '../../../../src/topologies/slots/plans/open-migration';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
@@ -28,7 +36,7 @@ const opened = (
 };
 const importing = (slot: number, peerId: string): OpenSlot => ({ slot, kind: 'importing', peerId });
 const migrating = (slot: number, peerId: string): OpenSlot => ({ slot, kind: 'migrating', peerId });
-const at = (number: number, answer: Answer, shard: number): NodeSnapshot =>
+const at = (number: number, answer: NodeAnswer, shard: number): NodeSnapshot =>
   observed(number, answer, { shard });
 
 /** Masters a (n0) and b (n1), their replicas n2 and n3, with what they say is open. */
@@ -42,7 +50,7 @@ function cluster(open: Partial<Record<'a' | 'b' | 'ra' | 'rb', OpenSlot[]>>, own
 }
 
 const closing = (snapshot: ReturnType<typeof cluster>) =>
-  unfinishedSlots(snapshot).map((slot) => planClosing(snapshot, slot));
+  unfinishedSlots(snapshot).map((slot) => planSlotClosing(snapshot, slot));
 
 describe('a target that was replaced and comes back', () => {
   const takenOver = { a: OWNERS.a ?? [], b: [], rb: OWNERS.b ?? [] };
@@ -54,7 +62,7 @@ describe('a target that was replaced and comes back', () => {
     ]);
 
   test('is recognized while it imports a slot and claims slots that another master has taken over', () => {
-    const replaced = (snapshot: TopologySnapshot) => replacedImporters(snapshot).map(({ id }) => id);
+    const replaced = (snapshot: TopologySnapshot) => replacedImportingMasters(snapshot).map(({ id }) => id);
     expect(replaced(comeback(OWNERS))).toEqual(['t/n1']);
     expect(replaced(comeback(OWNERS, []))).toEqual([]);
     expect(replaced(comeback(takenOver))).toEqual([]);
@@ -71,7 +79,9 @@ describe('a target that was replaced and comes back', () => {
     const monitor = offlineMonitor({ query });
     const steps: string[] = [];
     const operation = { signal: cancel.signal, step: (what: Text) => steps.push(render(what)) };
-    await expect(finishMigration(monitor, new Migrations(), 't', operation)).rejects.toThrow(Cancelled);
+    await expect(finishMigration(monitor, new MigrationRegistry(), 't', operation)).rejects.toThrow(
+      Cancelled,
+    );
     expect(steps).toEqual([`Waiting for ${comeback(OWNERS).nodes[1]?.name} to become a replica`]);
   });
 });
@@ -132,7 +142,7 @@ describe('the method', () => {
 
   test('is atomic from Valkey 9.0 and Redis 8.4 on', () => {
     const can = (product: 'redis' | 'valkey', version: string) =>
-      movesWholeSlots(facts(product, version).server);
+      supportsAtomicMigration(facts(product, version).server);
     expect([can('redis', '8.2.1'), can('redis', '8.4.0'), can('redis', '10.0.0')]).toEqual([
       false,
       true,
@@ -147,8 +157,8 @@ describe('the method', () => {
 
   test('is atomic only if every node involved can, and says which cannot', () => {
     const moves = [{ from: 't/n0', to: 't/n1', slots: [[0, 1]] as const }];
-    const of = (...answers: Answer[]) =>
-      chooseMethod(
+    const of = (...answers: NodeAnswer[]) =>
+      chooseMoveMethod(
         topology(
           'cluster',
           answers.map((a, i) => observed(i, a)),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Failure } from '../../../../src/core/model/failure';
 import {
   type NamedMigrationRequest,
-  resolveRequest,
+  resolveMigrationRequest,
 } from '../../../../src/topologies/slots/plans/plan-migration';
 import { cluster } from '../../../fixtures/offline/broken';
 
@@ -12,7 +12,7 @@ if (!first || !second) throw new Error('not two nodes');
 
 function refusal(request: NamedMigrationRequest): string {
   try {
-    resolveRequest(topology, request);
+    resolveMigrationRequest(topology, request);
   } catch (error) {
     if (error instanceof Failure) return error.message;
     throw error;
@@ -22,11 +22,13 @@ function refusal(request: NamedMigrationRequest): string {
 
 test('nodes may be named by name or id', () => {
   const wish = { kind: 'reshard', from: [first.id], to: second.id, slots: { count: 10 } };
-  expect(resolveRequest(topology, { how: 'move', from: [first.name], to: second.id, slots: 10 })).toEqual(
-    wish,
-  );
-  expect(resolveRequest(topology, { how: 'drain', from: [second.name] })).toMatchObject({ from: second.id });
-  expect(resolveRequest(topology, { how: 'rebalance' })).toMatchObject({
+  expect(
+    resolveMigrationRequest(topology, { how: 'move', from: [first.name], to: second.id, slots: 10 }),
+  ).toEqual(wish);
+  expect(resolveMigrationRequest(topology, { how: 'drain', from: [second.name] })).toMatchObject({
+    from: second.id,
+  });
+  expect(resolveMigrationRequest(topology, { how: 'rebalance' })).toMatchObject({
     kind: 'rebalance',
     includeEmpty: true,
   });

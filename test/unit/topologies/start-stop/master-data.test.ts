@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hasReached, judgeRestart } from '../../../../src/topologies/start-stop/master-data';
+import { infoHasReached, judgeRestart } from '../../../../src/topologies/start-stop/master-data';
 
 const info = (fields: Record<string, string | number>) =>
   new Map(Object.entries(fields).map(([name, value]) => [name, String(value)]));
@@ -60,6 +60,6 @@ test('a shorter append-only file is missing data, unless it was rewritten or cli
 test('offsets count only within the history in question', () => {
   const position = { replicationId: 'old', offset: 500 };
   const replica = (id: string, offset: number) =>
-    hasReached(info({ master_replid: id, slave_repl_offset: offset }), position);
+    infoHasReached(info({ master_replid: id, slave_repl_offset: offset }), position);
   expect([replica('old', 500), replica('old', 499), replica('other', 900)]).toEqual([true, false, undefined]);
 });

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { LABEL } from '../../../../src/core/docker/labels';
-import { offersIn } from '../../../../src/core/docker/records/temporary-marks';
+import { reuseOffersIn } from '../../../../src/core/docker/records/temporary-marks';
 import { errorMessage } from '../../../../src/core/model/failure';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
 import {
-  assertRunning,
+  assertAllNodesRunning,
   assertUnused,
-  withoutSecrets,
+  setupWithoutSecrets,
 } from '../../../../src/topologies/temporary/reset-topology';
-import { isDue } from '../../../../src/topologies/temporary/run-cleanup';
+import { isDueForRemoval } from '../../../../src/topologies/temporary/run-cleanup';
 import { changed, replication, stopped } from '../../../fixtures/offline/broken';
 
 const offerVolume = (name: string, label: string) => ({
@@ -23,19 +23,19 @@ test('offers are read as version 1.3 wrote them, the newest first, without incom
     offerVolume('cut', '300 sha256:1'),
     offerVolume('new', '200 sha256:1 r s'),
   ];
-  expect(offersIn(volumes).map(({ topology, until }) => [topology, until])).toEqual([
+  expect(reuseOffersIn(volumes).map(({ topology, until }) => [topology, until])).toEqual([
     ['id-new', 200],
     ['id-old', 100],
   ]);
 });
 
 test('a run removes what is abandoned or has waited too long, and nothing that is in use', () => {
-  const [offer] = offersIn([offerVolume('a', '100 image request setup')]);
+  const [offer] = reuseOffersIn([offerVolume('a', '100 image request setup')]);
   if (!offer) throw new Error('no offer');
-  expect(isDue({ state: 'reusable', offer }, 99)).toBe(false);
-  expect(isDue({ state: 'reusable', offer }, 100)).toBe(true);
-  expect(isDue({ state: 'abandoned' }, 0)).toBe(true);
-  expect(isDue({ state: 'inUse' }, Number.MAX_SAFE_INTEGER)).toBe(false);
+  expect(isDueForRemoval({ state: 'reusable', offer }, 99)).toBe(false);
+  expect(isDueForRemoval({ state: 'reusable', offer }, 100)).toBe(true);
+  expect(isDueForRemoval({ state: 'abandoned' }, 0)).toBe(true);
+  expect(isDueForRemoval({ state: 'inUse' }, Number.MAX_SAFE_INTEGER)).toBe(false);
 });
 
 /** First key and ACL categories, as in the reply to COMMAND INFO. */
@@ -63,7 +63,7 @@ function refusal(role: 'master' | 'replica', ...commands: string[]): Promise<str
     run: async ([command]: string[]) => (command === 'INFO' ? stats : ''),
     runAll: async (batch: string[][]) => batch.map((words) => words.slice(2).map(entry)),
   };
-  return assertUnused({ name: 'n', role, connection } as unknown as NodeHandle, NEVER).then(
+  return assertUnused({ name: 'n', role, connection } as unknown as NodeHandle, NEVER_ABORTED).then(
     () => undefined,
     errorMessage,
   );
@@ -108,8 +108,8 @@ test('a server whose statistics were reset is not reused, since they no longer t
 test('the reason for a stopped node names only that node', () => {
   const topology = changed(replication(), { n1: stopped });
   const names = topology.nodes.map(({ container }) => container?.name);
-  expect(() => assertRunning(replication())).not.toThrow();
-  expect(() => assertRunning(topology)).toThrow(
+  expect(() => assertAllNodesRunning(replication())).not.toThrow();
+  expect(() => assertAllNodesRunning(topology)).toThrow(
     expect.objectContaining({
       message: expect.stringContaining('Not all of its nodes are running'),
       why: expect.stringMatching(new RegExp(`^${names[1]}: [^;]*$`)),
@@ -119,7 +119,7 @@ test('the reason for a stopped node names only that node', () => {
 
 test('the setup whose digest is in a label does not depend on passwords', () => {
   const setup = (password: string, digit: string) =>
-    withoutSecrets({
+    setupWithoutSecrets({
       settings: new Map([['requirepass', password]]),
       users: [`user app on #${digit.repeat(64)} ~*`],
       identity: [],

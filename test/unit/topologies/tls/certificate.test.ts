@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { authority, newAuthority, reachedAt } from '../../../../src/topologies/tls/authority';
+import { createAuthority, findExternalHosts, loadAuthority } from '../../../../src/topologies/tls/authority';
 import {
-  bits,
-  identifier,
-  integer,
-  octets,
-  sequence,
-  time,
+  derBitString,
+  derInteger,
+  derObjectIdentifier,
+  derOctetString,
+  derSequence,
+  derTime,
 } from '../../../../src/topologies/tls/certificate';
 
 const NOW = Date.UTC(2026, 10, 22);
@@ -29,7 +29,7 @@ const put = (name: string, content: string) => {
 };
 
 test('a node’s certificate says what it must, and is from its authority', () => {
-  const ca = newAuthority(topology, NOW);
+  const ca = createAuthority(topology, NOW);
   const { certificate, key } = ca.issue(orders);
   const [own, node] = [new X509Certificate(ca.certificate), new X509Certificate(certificate)];
   expect(own.subject).toBe('CN=orders 12345678 Topology Lab CA');
@@ -49,19 +49,19 @@ test('a node’s certificate says what it must, and is from its authority', () =
 test('OpenSSL, which servers and most clients use, accepts it by its strict rules, as server and as client', {
   tags: ['linux'],
 }, () => {
-  const ca = newAuthority(topology, Date.now());
+  const ca = createAuthority(topology, Date.now());
   const [trusted, node] = [put('ca.crt', ca.certificate), put('node.crt', ca.issue(orders).certificate)];
   for (const purpose of ['sslserver', 'sslclient']) {
     const args = ['verify', '-x509_strict', '-purpose', purpose, '-CAfile', trusted, node];
     expect(String(execFileSync('openssl', args))).toBe(`${node}: OK\n`);
   }
-  const stranger = put('stranger.crt', newAuthority(topology, Date.now()).certificate);
+  const stranger = put('stranger.crt', createAuthority(topology, Date.now()).certificate);
   expect(() => execFileSync('openssl', ['verify', '-CAfile', stranger, node], { stdio: 'pipe' })).toThrow();
 });
 
 test('an authority that was read back issues as before, and not beyond its own end', () => {
-  const ca = newAuthority(topology, NOW);
-  const later = authority(ca.certificate, ca.key, NOW + 5 * 365 * 86_400_000);
+  const ca = createAuthority(topology, NOW);
+  const later = loadAuthority(ca.certificate, ca.key, NOW + 5 * 365 * 86_400_000);
   const node = new X509Certificate(later.issue(orders).certificate);
   const own = new X509Certificate(ca.certificate);
   expect(node.checkIssued(own) && node.verify(own.publicKey)).toBe(true);
@@ -69,7 +69,7 @@ test('an authority that was read back issues as before, and not beyond its own e
 });
 
 test('names at their longest fit: a common name has at most 64 characters', () => {
-  const ca = newAuthority({ id: topology.id, name: 'n'.repeat(40) }, NOW);
+  const ca = createAuthority({ id: topology.id, name: 'n'.repeat(40) }, NOW);
   const container = `${'n'.repeat(60)}-sentinel-1`;
   const node = new X509Certificate(ca.issue({ ...orders, container }).certificate);
   for (const name of [new X509Certificate(ca.certificate).subject, node.subject])
@@ -80,17 +80,17 @@ test('names at their longest fit: a common name has at most 64 characters', () =
 test('clients elsewhere find it under names and addresses that are theirs', () => {
   const laptop = { local: false, portHosts: ['docker.example'] };
   const here = { local: true, portHosts: ['127.0.0.1'] };
-  expect(reachedAt(laptop, { publishOn: '0.0.0.0' })).toEqual(['docker.example']);
-  expect(reachedAt(here, { publishOn: '192.168.7.9' })).toEqual(['192.168.7.9']);
-  expect(reachedAt(here, { publishOn: '0.0.0.0' })).not.toContain('127.0.0.1');
-  const ca = newAuthority(topology, NOW, ['docker.example', '192.168.7.9', '127.0.0.1', '::1']);
+  expect(findExternalHosts(laptop, { publishOn: '0.0.0.0' })).toEqual(['docker.example']);
+  expect(findExternalHosts(here, { publishOn: '192.168.7.9' })).toEqual(['192.168.7.9']);
+  expect(findExternalHosts(here, { publishOn: '0.0.0.0' })).not.toContain('127.0.0.1');
+  const ca = createAuthority(topology, NOW, ['docker.example', '192.168.7.9', '127.0.0.1', '::1']);
   expect(new X509Certificate(ca.issue(orders).certificate).subjectAltName).toBe(
     'DNS:orders-7000, DNS:localhost, DNS:docker.example, IP Address:172.20.0.2, IP Address:127.0.0.1, IP Address:192.168.7.9',
   );
 });
 
 test('every certificate has another serial number and another key', () => {
-  const ca = newAuthority(topology, NOW);
+  const ca = createAuthority(topology, NOW);
   const two = [ca.issue(orders), ca.issue(orders)].map(({ certificate }) => new X509Certificate(certificate));
   expect(new Set(two.map((c) => c.serialNumber)).size).toBe(2);
   expect(
@@ -99,21 +99,21 @@ test('every certificate has another serial number and another key', () => {
 });
 
 test('values are encoded as X.690 has them', () => {
-  expect(identifier('1.2.840.10045.4.3.2').toString('hex')).toBe('06082a8648ce3d040302');
-  expect(integer(Buffer.from([0])).toString('hex')).toBe('020100');
-  expect(integer(Buffer.from([0, 0, 0x80])).toString('hex')).toBe('02020080');
-  expect(bits(Buffer.from([0x06]), 1).toString('hex')).toBe('03020106');
-  expect(String(time(Date.UTC(2049, 11, 31, 23, 59, 59)).subarray(2))).toBe('491231235959Z');
-  expect(String(time(Date.UTC(2050, 0, 1)).subarray(2))).toBe('20500101000000Z');
-  expect(octets(Buffer.alloc(127)).subarray(0, 2).toString('hex')).toBe('047f');
-  expect(octets(Buffer.alloc(128)).subarray(0, 3).toString('hex')).toBe('048180');
-  expect(octets(Buffer.alloc(256)).subarray(0, 4).toString('hex')).toBe('04820100');
+  expect(derObjectIdentifier('1.2.840.10045.4.3.2').toString('hex')).toBe('06082a8648ce3d040302');
+  expect(derInteger(Buffer.from([0])).toString('hex')).toBe('020100');
+  expect(derInteger(Buffer.from([0, 0, 0x80])).toString('hex')).toBe('02020080');
+  expect(derBitString(Buffer.from([0x06]), 1).toString('hex')).toBe('03020106');
+  expect(String(derTime(Date.UTC(2049, 11, 31, 23, 59, 59)).subarray(2))).toBe('491231235959Z');
+  expect(String(derTime(Date.UTC(2050, 0, 1)).subarray(2))).toBe('20500101000000Z');
+  expect(derOctetString(Buffer.alloc(127)).subarray(0, 2).toString('hex')).toBe('047f');
+  expect(derOctetString(Buffer.alloc(128)).subarray(0, 3).toString('hex')).toBe('048180');
+  expect(derOctetString(Buffer.alloc(256)).subarray(0, 4).toString('hex')).toBe('04820100');
 });
 
 test('whatever is put together has the length that it says', async () => {
   await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 6 }), (parts) => {
-      const der = sequence(...parts.map((p) => octets(p)));
+      const der = derSequence(...parts.map((p) => derOctetString(p)));
       const first = der[1] ?? 0;
       const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
       const said = lengthBytes === 0 ? first : der.readUIntBE(2, lengthBytes);

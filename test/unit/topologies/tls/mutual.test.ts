@@ -5,14 +5,14 @@ import { afterEach, expect, test } from 'vitest';
 import { nodeHealth } from '../../../../src/core/model/health/node-health';
 import { render } from '../../../../src/core/model/text';
 import { NodeConnection } from '../../../../src/core/redis/connection';
-import { answersTls, probe } from '../../../../src/core/redis/queries/probe';
+import { answersTls, probeServer } from '../../../../src/core/redis/queries/probe';
 import { queryNode } from '../../../../src/core/redis/queries/query-node';
-import { secure, type TlsIdentity, Untrusted } from '../../../../src/core/redis/tls';
-import { newAuthority } from '../../../../src/topologies/tls/authority';
+import { startTls, type TlsIdentity, TlsTrustError } from '../../../../src/core/redis/tls';
+import { createAuthority } from '../../../../src/topologies/tls/authority';
 import { observed, topology } from '../../../fixtures/offline/observed';
 
-const ca = newAuthority({ id: '12345678', name: 'theirs' }, Date.now());
-const stranger = newAuthority({ id: '87654321', name: 'other' }, Date.now());
+const ca = createAuthority({ id: '12345678', name: 'theirs' }, Date.now());
+const stranger = createAuthority({ id: '87654321', name: 'other' }, Date.now());
 const issued = (by: typeof ca) => by.issue({ container: 'c', name: 'n', address: '172.17.0.2', index: 0 });
 const { certificate: cert, key } = issued(ca);
 const own = issued(ca);
@@ -66,8 +66,8 @@ async function withConnection<T>(
 test('a server that shows any certificate of its authority is spoken to, with our own where it wants one', async () => {
   const heard: string[] = [];
   const port = await theirs(heard);
-  const identity = { authority: ca.certificate, own };
-  expect(await withConnection(port, identity, (c) => probe(c, 1000))).toBe('server');
+  const identity = { authority: ca.certificate, clientCertificate: own };
+  expect(await withConnection(port, identity, (c) => probeServer(c, 1000))).toBe('server');
   expect(heard.join('')).toContain('INFO');
 });
 
@@ -77,7 +77,7 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
     const heard: string[] = [];
     const port = await theirs(heard, { maxVersion });
     const identity = { authority: ca.certificate };
-    expect(await withConnection(port, identity, (c) => probe(c, 1000))).toBe('sealed');
+    expect(await withConnection(port, identity, (c) => probeServer(c, 1000))).toBe('sealed');
     const answer = await withConnection(port, identity, (c) =>
       queryNode(c, { kind: 'unknown' }, Date.now, 1000),
     );
@@ -93,8 +93,8 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
 test('a server of another authority is told nothing, no password either', async () => {
   const heard: string[] = [];
   const port = await theirs(heard, { requestCert: false });
-  const identity = { authority: stranger.certificate, own };
-  expect(await withConnection(port, identity, (c) => probe(c, 1000))).toBe('sealed');
+  const identity = { authority: stranger.certificate, clientCertificate: own };
+  expect(await withConnection(port, identity, (c) => probeServer(c, 1000))).toBe('sealed');
   expect(heard).toEqual([]);
 });
 
@@ -106,7 +106,7 @@ test('who is not trusted over one way is not tried over the others', async () =>
     return connect(port, '127.0.0.1');
   };
   const connection = new NodeConnection({ ...target(port, { authority: stranger.certificate }), tunnel });
-  expect(await probe(connection, 1000)).toBe('sealed');
+  expect(await probeServer(connection, 1000)).toBe('sealed');
   connection.close();
   expect(tunnels).toBe(0);
 });
@@ -114,13 +114,16 @@ test('who is not trusted over one way is not tried over the others', async () =>
 test('a key that is none is no reply of the server, and leaves no stream open', async () => {
   const port = await theirs([]);
   const stream = connect(port, '127.0.0.1');
-  const identity = { authority: ca.certificate, own: { certificate: own.certificate, key: 'none' } };
-  await expect(secure(stream, identity, 1000)).rejects.toBeInstanceOf(Untrusted);
+  const identity = {
+    authority: ca.certificate,
+    clientCertificate: { certificate: own.certificate, key: 'none' },
+  };
+  await expect(startTls(stream, identity, 1000)).rejects.toBeInstanceOf(TlsTrustError);
   expect(stream.destroyed).toBe(true);
 });
 
 test('a server that speaks TLS hangs up on who does not, and is not taken for something else', async () => {
-  expect(await withConnection(await theirs([]), undefined, (c) => probe(c, 1000))).toBe('hungUp');
+  expect(await withConnection(await theirs([]), undefined, (c) => probeServer(c, 1000))).toBe('hungUp');
 });
 
 test('whether TLS is spoken is found out by the greeting alone', async () => {

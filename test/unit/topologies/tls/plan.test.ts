@@ -1,12 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { parseClusterNodes } from '../../../../src/core/model/parse/cluster-nodes';
-import type { Issuer } from '../../../../src/core/model/secrets';
+import type { CertificateIssuer } from '../../../../src/core/model/secrets';
 import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
 import { readSpec } from '../../../../src/core/stored/spec';
 import { type PlannedNode, planTopology } from '../../../../src/topologies/create/plan-topology';
-import { readTopologyFile, topologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import {
+  formatTopologyFile,
+  parseSpecFromFile,
+} from '../../../../src/topologies/topology-file/topology-file';
 
-const issuer: Issuer = {
+const issuer: CertificateIssuer = {
   certificate: 'the authority’s certificate',
   key: 'the authority’s key',
   issue: ({ container, name, address }) => ({
@@ -63,11 +66,11 @@ describe.each(SHAPES)('%s', (shape) => {
   test('a label and a file keep it, a label from before says no', () => {
     const spec = { ...defaultSpec(shape, 'orders', 'redis:8.0'), tls: true as const };
     expect(readSpec(JSON.stringify(spec), shape)).toEqual(spec);
-    expect(readTopologyFile(topologyFile(spec), 'x.redis-topology.json')).toEqual(spec);
+    expect(parseSpecFromFile(formatTopologyFile(spec), 'x.redis-topology.json')).toEqual(spec);
     const before = defaultSpec(shape, 'orders', 'redis:8.0');
     expect(readSpec(JSON.stringify(before), shape)?.tls).toBeUndefined();
     expect(readSpec(JSON.stringify({ ...before, tls: 'yes' }), shape)).toBeUndefined();
-    expect(() => readTopologyFile(JSON.stringify({ ...before, tls: 'maybe' }), 'x')).toThrow();
+    expect(() => parseSpecFromFile(JSON.stringify({ ...before, tls: 'maybe' }), 'x')).toThrow();
   });
 });
 

@@ -3,11 +3,15 @@ import { expect, test } from 'vitest';
 import type { CertificateEvidence } from '../../../../src/core/model/observed/evidence';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
-import { authority, newAuthority, renewed } from '../../../../src/topologies/tls/authority';
+import { formatStepCommands } from '../../../../src/diagnosis/repair/plans/repair-step';
+import {
+  createAuthority,
+  loadAuthority,
+  renewAuthorityCertificate,
+} from '../../../../src/topologies/tls/authority';
 import {
   changed,
   container,
@@ -22,10 +26,10 @@ const NOW = Date.UTC(2036, 0, 1);
 const NODE = { container: 'orders-7000', name: 'orders-7000', address: '10.0.0.2', index: 1 };
 
 test('an authority that is renewed answers for what it issued, and what it issues is good for who knows the old one', () => {
-  const old = newAuthority({ id: '12345678', name: 'orders' }, NOW - 3640 * DAY_MS);
+  const old = createAuthority({ id: '12345678', name: 'orders' }, NOW - 3640 * DAY_MS);
   const earlier = new X509Certificate(old.issue(NODE).certificate);
-  const certificate = renewed(old.certificate, old.key, NOW);
-  const later = new X509Certificate(authority(certificate, old.key, NOW).issue(NODE).certificate);
+  const certificate = renewAuthorityCertificate(old.certificate, old.key, NOW);
+  const later = new X509Certificate(loadAuthority(certificate, old.key, NOW).issue(NODE).certificate);
   for (const own of [old.certificate, certificate].map((pem) => new X509Certificate(pem)))
     for (const issued of [earlier, later]) {
       expect(issued.checkIssued(own)).toBe(true);
@@ -63,7 +67,7 @@ test('a certificate for other addresses is told of; that of a stopped node witho
     ['foreign-certificate', 'warning'],
   ]);
   const away = changed(moved, {
-    n1: (n) => ({ ...stopped(n), container: { ...containerOf(stopped(n)), ip: undefined } }),
+    n1: (n) => ({ ...stopped(n), container: { ...requireContainer(stopped(n)), ip: undefined } }),
   });
   expect(rulesOf(away)).not.toContain('foreign-certificate');
 });
@@ -95,13 +99,13 @@ test('who answers reads its certificate while it runs; sentinels and who does no
     new Map(),
   );
   if (plan.kind !== 'repair') throw new Error(plan.kind);
-  expect(plan.steps.map((step) => shownStep(step)[1])).toEqual([
+  expect(plan.steps.map((step) => formatStepCommands(step)[1])).toEqual([
     'CONFIG SET tls-cert-file /data/tls/node.crt',
     'docker restart n1',
     undefined,
     'docker restart n3',
   ]);
-  const costs = plan.givesUp.map((cost) => render(cost)).join('\n');
+  const costs = plan.costs.map((cost) => render(cost)).join('\n');
   expect(costs).toContain('These are restarted, one after another: n1, n3');
   expect(costs).toContain(
     'Starting on 2036-01-02, clients that trust the old CA certificate need the new one',

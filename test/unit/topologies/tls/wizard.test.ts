@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../src/core/model/text';
-import { summary } from '../../../../src/topologies/create/spec-summary';
-import { firstDraft, withShape } from '../../../../src/ui/topologies/wizard/draft';
+import { summarizeSpec } from '../../../../src/topologies/create/spec-summary';
+import { initialDraft, withShape } from '../../../../src/ui/topologies/wizard/draft';
 import { optionRows } from '../../../../src/ui/topologies/wizard/options';
 
-const plain = firstDraft([]);
+const plain = initialDraft([]);
 const wanted = { ...plain, spec: { ...plain.spec, image: 'redis:8.0', tls: true as const } };
 
 test('the options and the summary say whether servers speak TLS', () => {
@@ -13,8 +13,8 @@ test('the options and the summary say whether servers speak TLS', () => {
     'none',
     'required',
   ]);
-  expect(render(summary(wanted.spec))).toContain('required');
-  expect(render(summary(plain.spec))).not.toContain('TLS');
+  expect(render(summarizeSpec(wanted.spec))).toContain('required');
+  expect(render(summarizeSpec(plain.spec))).not.toContain('TLS');
 });
 
 test('another shape keeps it, and does not invent it', () => {

@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type TextDocument, Uri } from 'vscode';
 import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
-import { Cancelled, existing } from '../../../../src/core/model/failure';
+import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
 import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
 import { FEATURES } from '../../../../src/features';
 import * as consequences from '../../../../src/topologies/start-stop/node-consequences';
-import { fileMark } from '../../../../src/topologies/topology-file/file-mark';
-import { type CommandContext, contextOn } from '../../../../src/ui/core/command-context';
+import { hashFileUri } from '../../../../src/topologies/topology-file/file-mark';
+import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import { startExerciseFileCommand } from '../../../../src/ui/learn/exercise';
 import { registerTasks } from '../../../../src/ui/topologies/tasks';
-import type { TaskDefinition } from '../../../../src/ui/topologies/topology-file-commands';
+import type { TopologyTaskDefinition } from '../../../../src/ui/topologies/topology-file-commands';
 import {
   applyFile,
   fileOfTask,
@@ -35,7 +35,7 @@ let done: string[];
 let remembered: Map<string, unknown>;
 beforeEach(() => {
   // It inspects containers, which these engines do not have. vi.mock would miss modules that an earlier file loaded.
-  vi.spyOn(consequences, 'consequencesOf').mockResolvedValue({ warnings: [] } as never);
+  vi.spyOn(consequences, 'findConsequences').mockResolvedValue({ warnings: [] } as never);
   done = [];
   remembered = new Map();
   asked.length = 0;
@@ -63,8 +63,8 @@ function engine(name: string, made: readonly { name: string; file?: string }[]) 
   };
   const monitor = offlineMonitor({
     relist: async () => {},
-    askAll: async () => topologies[0],
-    query: async () => existing(topologies[0]),
+    queryNodes: async () => topologies[0],
+    query: async () => requireExisting(topologies[0]),
     connect: act,
   });
   monitor.store.setTopologies(topologies);
@@ -73,7 +73,12 @@ function engine(name: string, made: readonly { name: string; file?: string }[]) 
 
 function contextOf(...all: ReturnType<typeof engine>[]): CommandContext {
   const of = (id: unknown) => all.find((session) => session.id === id);
-  const sessions = { all, main: all[0], of, subscribe: () => () => {} } as unknown as EngineSessions;
+  const sessions = {
+    all,
+    main: all[0],
+    sessionOf: of,
+    subscribe: () => () => {},
+  } as unknown as EngineSessions;
   const workspaceState = {
     get: (key: string) => remembered.get(key),
     update: async (key: string, value: unknown) => void remembered.set(key, value),
@@ -86,11 +91,14 @@ function contextOf(...all: ReturnType<typeof engine>[]): CommandContext {
     log,
     locks: new TopologyLocks(() => 'this window'),
   };
-  return contextOn(sessions.main, shared as unknown as Parameters<typeof contextOn>[1]);
+  return createCommandContext(sessions.main, shared as unknown as Parameters<typeof createCommandContext>[1]);
 }
 
 const work = { signal: new AbortController().signal, step: () => {} };
-const task = (action: TaskDefinition['action'], more: Partial<TaskDefinition> = {}): TaskDefinition => ({
+const task = (
+  action: TopologyTaskDefinition['action'],
+  more: Partial<TopologyTaskDefinition> = {},
+): TopologyTaskDefinition => ({
   ...{ type: 'redisTopology', action, file: 'orders.redis-topology.json' },
   ...more,
 });
@@ -182,11 +190,11 @@ test.each([{}, { keepData: true }])(
     const down = (...made: { name: string; file?: string }[]) =>
       performTask(contextOf(engine('local', made)), task('down', how), folder, work);
     // Of the same name: made by hand or by version 1.0.0, then from a file of the same name in another folder.
-    for (const other of [undefined, fileMark(Uri.joinPath(folder, 'copy/orders.redis-topology.json'))])
+    for (const other of [undefined, hashFileUri(Uri.joinPath(folder, 'copy/orders.redis-topology.json'))])
       await expect(down({ name: 'orders', ...(other && { file: other }) })).rejects.toBeInstanceOf(Cancelled);
     expect(done).toEqual([]);
     expect(asked[0]?.question).toMatch(/^There is no record that orders was created from this file\./);
-    await expect(down({ name: 'orders', file: fileMark(file) })).rejects.toThrow('local went away');
+    await expect(down({ name: 'orders', file: hashFileUri(file) })).rejects.toThrow('local went away');
     expect(asked).toHaveLength(2);
   },
 );
@@ -194,7 +202,7 @@ test.each([{}, { keepData: true }])(
 test('of several engines the one counts that has the topology which was made from the file', async () => {
   const context = contextOf(
     engine('local', [{ name: 'orders' }]),
-    engine('far', [{ name: 'orders', file: fileMark(file) }]),
+    engine('far', [{ name: 'orders', file: hashFileUri(file) }]),
   );
   await expect(performTask(context, task('down'), folder, work)).rejects.toThrow('far went away');
   expect(asked).toEqual([]);
@@ -215,7 +223,7 @@ test.each(['C:\\work\\orders.json', 'c:/work/orders.json', '\\\\server\\share\\o
 );
 
 /** What a task's terminal shows until the task fails. */
-async function shownBy(resolved: TaskDefinition): Promise<string> {
+async function shownBy(resolved: TopologyTaskDefinition): Promise<string> {
   registerTasks(contextOf(engine('local', [])));
   const made = taskProviders.at(-1)?.resolveTask({ definition: task('up'), scope: { uri: folder } });
   const terminal = (await made?.execution.callback(resolved)) as {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { acceptedFindings } from '../../../../src/cli/diagnosis/accepted-findings';
+import { loadAcceptedFindings } from '../../../../src/cli/diagnosis/accepted-findings';
 import { readLogin } from '../../../../src/cli/topologies/arguments/password';
 import { loadTopologyFile } from '../../../../src/topologies/topology-file/load-topology-file';
 
@@ -23,7 +23,7 @@ test.each([
 ])('a file in %s without a byte order mark is refused for its encoding', async (_, bytes) => {
   const file = saved(bytes);
   await expect(loadTopologyFile(file)).rejects.toThrow('is neither UTF-8 nor');
-  await expect(acceptedFindings(file)).rejects.toThrow('is neither UTF-8 nor');
+  await expect(loadAcceptedFindings(file)).rejects.toThrow('is neither UTF-8 nor');
   await expect(readLogin({ passwordFile: file })).rejects.toThrow('is neither UTF-8 nor');
 });
 

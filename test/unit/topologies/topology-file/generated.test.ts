@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod/mini';
 import { DEFAULT_IMAGE, OFFICIAL_IMAGES } from '../../../../src/core/model/images/official-images';
-import { defaultSpec, type Shape, USUAL_RIGHTS } from '../../../../src/core/model/spec';
+import { DEFAULT_APP_RIGHTS, defaultSpec, type Shape } from '../../../../src/core/model/spec';
 import {
+  SHAPE_NAMES,
   SHAPE_SCHEMAS,
-  SHAPES,
   topologySchema,
 } from '../../../../src/topologies/topology-file/topology-schema';
 import { readText } from '../../../fixtures/offline/project-files';
@@ -18,13 +18,13 @@ const generated = z.toJSONSchema(topologySchema, {
   },
 });
 const fields = Object.entries(generated.properties ?? {}) as [string, Property][];
-const shapesWith = (field: string) => SHAPES.filter((shape) => field in SHAPE_SCHEMAS[shape].shape);
+const shapesWith = (field: string) => SHAPE_NAMES.filter((shape) => field in SHAPE_SCHEMAS[shape].shape);
 
 function defaultOf(field: string, shape: Shape): unknown {
   // Its description has the rule.
   if (field === 'quorum' || field === 'clients') return undefined;
   const { name: _, shape: __, ...stated } = defaultSpec(shape, '', DEFAULT_IMAGE);
-  return Reflect.get({ ...stated, appRights: USUAL_RIGHTS, tls: false }, field);
+  return Reflect.get({ ...stated, appRights: DEFAULT_APP_RIGHTS, tls: false }, field);
 }
 
 const defaultsOf = (field: string): string[] => [
@@ -47,7 +47,7 @@ function editorSchema() {
     ];
   });
   // A field is suggested wherever it is defined, so those of some shapes are defined only for these.
-  const isCommon = (name: string): boolean => shapesWith(name).length === SHAPES.length;
+  const isCommon = (name: string): boolean => shapesWith(name).length === SHAPE_NAMES.length;
   const image = `\${1:${DEFAULT_IMAGE}}`;
   return {
     $schema: generated.$schema,
@@ -61,7 +61,7 @@ function editorSchema() {
       $schema: { type: 'string' },
       ...Object.fromEntries(properties.filter(([name]) => isCommon(name))),
     },
-    allOf: SHAPES.map((shape) => ({
+    allOf: SHAPE_NAMES.map((shape) => ({
       if: { properties: { shape: { const: shape } } },
       // biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
       then: {
@@ -90,7 +90,7 @@ function valuesOf({ enum: options, type, minimum, maximum }: Property): string {
 
 function fieldTable(): string {
   const rows = fields.map(([name, property]) => {
-    const shapes = shapesWith(name).length === SHAPES.length ? 'all' : shapesWith(name).join(', ');
+    const shapes = shapesWith(name).length === SHAPE_NAMES.length ? 'all' : shapesWith(name).join(', ');
     const usual = defaultsOf(name)
       .map((value) => `\`${value}\``)
       .join('; cluster: ');

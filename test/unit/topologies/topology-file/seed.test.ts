@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { type Failure, failureSentence } from '../../../../src/core/model/failure';
+import { type Failure, formatFailure } from '../../../../src/core/model/failure';
 import { seedOf } from '../../../../src/topologies/backup/seed';
 import { parseTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
 
@@ -13,7 +13,7 @@ function read(json: string): readonly string[] | string {
       seedOf(parseTopologyFile(`{ "shape": "cluster", "seed": ${json} }`, FILE).fields, FILE)?.paths ?? []
     );
   } catch (error) {
-    return failureSentence(error as Failure);
+    return formatFailure(error as Failure);
   }
 }
 

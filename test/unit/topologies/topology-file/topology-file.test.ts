@@ -4,20 +4,23 @@ import { Failure } from '../../../../src/core/model/failure';
 import { defaultSpec, type Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { decodeText } from '../../../../src/core/model/util/decode-text';
-import { nameProblem, specProblems } from '../../../../src/core/model/validate-spec';
+import { specProblems, topologyNameProblem } from '../../../../src/core/model/validate-spec';
 import {
-  parseJson,
-  readTopologyFile,
-  topologyFile,
+  formatTopologyFile,
+  parseJsonWithComments,
+  parseSpecFromFile,
 } from '../../../../src/topologies/topology-file/topology-file';
-import { isTopologyFile, nameFromFile } from '../../../../src/topologies/topology-file/topology-file-name';
+import {
+  isTopologyFile,
+  topologyNameFromPath,
+} from '../../../../src/topologies/topology-file/topology-file-name';
 import { topologySchema } from '../../../../src/topologies/topology-file/topology-schema';
 
 const SHAPES: readonly Shape[] = ['replication', 'sentinel', 'cluster'];
 
 function refusal(content: string): string {
   try {
-    readTopologyFile(content, '/work/orders.redis-topology.json');
+    parseSpecFromFile(content, '/work/orders.redis-topology.json');
   } catch (error) {
     if (error instanceof Failure) return `${render(error.what)}: ${error.next ? render(error.next) : ''}`;
     throw error;
@@ -29,7 +32,7 @@ test.each(SHAPES)(
   'the shortest %s takes everything else from the wizard, and its name from the file',
   (shape) => {
     const content = JSON.stringify({ shape, image: 'redis:8.0' });
-    expect(readTopologyFile(content, '/work/orders.redis-topology.json')).toEqual(
+    expect(parseSpecFromFile(content, '/work/orders.redis-topology.json')).toEqual(
       defaultSpec(shape, 'orders', 'redis:8.0'),
     );
   },
@@ -37,12 +40,12 @@ test.each(SHAPES)(
 
 test.each(SHAPES)('what is written for a %s reads as the same again', (shape) => {
   const spec = { ...defaultSpec(shape, 'orders', 'redis:8.0'), maxmemoryMb: 64, firstPort: 9000 };
-  expect(readTopologyFile(topologyFile(spec), 'other.redis-topology.json')).toEqual(spec);
+  expect(parseSpecFromFile(formatTopologyFile(spec), 'other.redis-topology.json')).toEqual(spec);
 });
 
 test('what a shape does not know is not written: the file would be refused', () => {
   const spec = { ...defaultSpec('replication', 'orders', 'redis:8.0'), firstSentinelPort: 27_000 };
-  expect(topologyFile(spec)).not.toContain('firstSentinelPort');
+  expect(formatTopologyFile(spec)).not.toContain('firstSentinelPort');
 });
 
 test.each([
@@ -88,7 +91,7 @@ test('a huge or deeply nested file is refused', () => {
 const CLEAN = { shape: 'cluster', image: 'redis:8.8', replicasPerMaster: 2, extraConfig: ['hz 20'] };
 const SPEC = { ...defaultSpec('cluster', 'orders', 'redis:8.8'), ...CLEAN };
 const written = (changes = {}) => JSON.stringify({ ...CLEAN, ...changes }, null, 2);
-const read = (content: string) => readTopologyFile(content, '/work/orders.redis-topology.json');
+const read = (content: string) => parseSpecFromFile(content, '/work/orders.redis-topology.json');
 
 test.each([
   ['comments', `// Orders\n${written().replace(',', ', /* sharded */')}`],
@@ -119,11 +122,13 @@ test.each([
   ['/work/a--b.redis-topology.json', 'a--b'],
 ])('%s is the file of the topology %s', (path, name) => {
   expect(isTopologyFile(path)).toBe(true);
-  expect(readTopologyFile(written(), path).name).toBe(name);
+  expect(parseSpecFromFile(written(), path).name).toBe(name);
 });
 
 test('files with different Chinese names do not share a topology', () => {
-  expect(nameFromFile('/订单-db.redis-topology.json')).not.toBe(nameFromFile('/用户-db.redis-topology.json'));
+  expect(topologyNameFromPath('/订单-db.redis-topology.json')).not.toBe(
+    topologyNameFromPath('/用户-db.redis-topology.json'),
+  );
 });
 
 const SEEDED = { seed: 6379, numRuns: 300 };
@@ -132,7 +137,7 @@ test('any file name gives a valid topology name', async () => {
   const names = fc.oneof(fc.string({ unit: 'grapheme' }), fc.string({ maxLength: 80, size: 'max' }));
   await fc.assert(
     fc.property(names, (name) => {
-      expect(nameProblem(nameFromFile(`/${name}.redis-topology.json`), [])).toBeUndefined();
+      expect(topologyNameProblem(topologyNameFromPath(`/${name}.redis-topology.json`), [])).toBeUndefined();
     }),
     SEEDED,
   );
@@ -158,7 +163,7 @@ test('any content gives a valid spec that survives saving, or an error with line
       }
       const spec = read(content);
       expect(specProblems(spec, []).filter(({ severity }) => severity === 'error')).toEqual([]);
-      expect(read(topologyFile(spec))).toEqual(spec);
+      expect(read(formatTopologyFile(spec))).toEqual(spec);
       accepted++;
     }),
     SEEDED,
@@ -173,7 +178,7 @@ test.each(
   ]),
 )('the space U+%s from a web page is a space between values, and stays as it is in a string', (_, s) => {
   const content = `{${s}"shape":${s}"cluster",${s}// "a${s}\n${s}"masters":${s}4${s},"extraConfig":["dbfilename a${s}b"]}${s}`;
-  expect(parseJson(content, 'a.json')).toMatchObject({
+  expect(parseJsonWithComments(content, 'a.json')).toMatchObject({
     problem: undefined,
     value: { shape: 'cluster', masters: 4, extraConfig: [`dbfilename a${s}b`] },
   });

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { parseInfo, serverFacts } from '../../../../src/core/model/parse/info';
+import { parseInfo, parseServerFacts } from '../../../../src/core/model/parse/info';
 import { ServerError } from '../../../../src/core/redis/reply';
 import { UsageMeter } from '../../../../src/core/redis/usage-meter';
 
@@ -15,7 +15,7 @@ function masterWith(list: string | ServerError) {
     const stats = Object.entries(calls)
       .map(([name, count]) => `cmdstat_${name}:calls=${count},usec=1`)
       .join('\r\n');
-    return meter.measure({ at: second * 1000, info, server: serverFacts(info), stats }, ask);
+    return meter.measure({ at: second * 1000, info, server: parseServerFacts(info), stats }, ask);
   };
   return { ask, poll };
 }

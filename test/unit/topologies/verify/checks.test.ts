@@ -1,10 +1,10 @@
 // A real server cannot be made to die between two particular commands, or to keep the config epoch of another master.
 
 import { expect, test } from 'vitest';
-import { NEVER } from '../../../../src/core/model/operation-context';
+import { NEVER_ABORTED } from '../../../../src/core/model/operation-context';
 import { NoReply } from '../../../../src/core/redis/reply';
 import type { NodeHandle } from '../../../../src/topologies/nodes/node-handle';
-import { proveCluster, proveWrite } from '../../../../src/topologies/verify/checks';
+import { verifyCluster, verifyWriteReplicates } from '../../../../src/topologies/verify/checks';
 
 const closed = () => Promise.reject(new NoReply('the connection was closed'));
 const dying = {
@@ -13,12 +13,14 @@ const dying = {
 } as unknown as NodeHandle;
 
 test('a cluster node that has died fails the checks instead of ending them', async () => {
-  const checks = await proveCluster([dying], { timeoutMs: 0, signal: NEVER });
+  const checks = await verifyCluster([dying], { timeoutMs: 0, signal: NEVER_ABORTED });
   expect(checks.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed', 'failed']);
 });
 
 test('a master that dies before its test key is deleted fails the check', async () => {
-  expect(await proveWrite(dying, [], undefined, { timeoutMs: 0, signal: NEVER })).toMatchObject({
+  expect(
+    await verifyWriteReplicates(dying, [], undefined, { timeoutMs: 0, signal: NEVER_ABORTED }),
+  ).toMatchObject({
     outcome: 'failed',
     evidence: ['SET on a: OK', 'DEL on a: the connection was closed'],
   });
@@ -38,7 +40,7 @@ async function coverageWith(laterEpoch: number, timeoutMs: number) {
     ];
   };
   const node = { name: 'a', connection: { run: closed, batch } } as unknown as NodeHandle;
-  return (await proveCluster([node], { timeoutMs, signal: NEVER }, false))[2];
+  return (await verifyCluster([node], { timeoutMs, signal: NEVER_ABORTED }, false))[2];
 }
 
 test('equal config epochs are waited for, but fail no check, because the masters settle them', async () => {

@@ -1,12 +1,12 @@
 import { afterEach, expect, test } from 'vitest';
 import { settings } from '../../../../src/ui/core/settings';
-import { belongsTo } from '../../../../src/ui/diagnosis/belongs-to';
+import { belongsToCommand } from '../../../../src/ui/diagnosis/belongs-to';
 import { choices } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 import { row } from '../../diagnosis/discovery/servers';
 import { contextWith } from './context';
 
-afterEach(() => settings.setTogether([]));
+afterEach(() => settings.setContainerGroups([]));
 
 /** Runs the command on one of four lone servers, of which b and c may belong to a. @returns the setting afterwards */
 async function answer(id: string, choice: string) {
@@ -19,7 +19,7 @@ async function answer(id: string, choice: string) {
     })),
   );
   choices.push(choice);
-  await belongsTo(context, [id]);
+  await belongsToCommand(context, [id]);
   return settings.discovery().together;
 }
 

@@ -2,7 +2,7 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { type OperationContext, refuseLoss } from '../../../../src/core/model/operation-context';
 import { text } from '../../../../src/core/model/text';
-import { proposeRemoval } from '../../../../src/topologies/create/propose-creation';
+import { proposeTopologyRemoval } from '../../../../src/topologies/create/propose-creation';
 import { proposeFailover } from '../../../../src/topologies/failover/failover';
 import { proposeNodeRemovals } from '../../../../src/topologies/scaling/scaling';
 import { confirm, confirmAndRun } from '../../../../src/ui/core/dialogs/confirm';
@@ -27,7 +27,10 @@ test('a failover is confirmed in two sentences, and asking for its commands is n
 });
 
 test('what a removal deletes is said without a click', async () => {
-  for (const proposal of [proposeRemoval(context, pair), ...proposeNodeRemovals(context, pair, 'n1', 1)]) {
+  for (const proposal of [
+    proposeTopologyRemoval(context, pair),
+    ...proposeNodeRemovals(context, pair, 'n1', 1),
+  ]) {
     answers.push('Remove');
     await confirm(proposal, 'Remove');
     expect(asked.at(-1)?.detail).toContain('deleted, with the data');

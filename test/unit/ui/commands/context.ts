@@ -1,4 +1,4 @@
-import { existing } from '../../../../src/core/model/failure';
+import { requireExisting } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { defaultSpec, type Spec } from '../../../../src/core/model/spec';
 import { Store } from '../../../../src/core/monitor/store';
@@ -15,12 +15,12 @@ export function contextWith(
   store.setTopologies([{ ...topology('replication', [observed(0, master())]), spec }]);
   const monitor = {
     store,
-    beside: [],
+    otherMonitors: [],
     log: silentLog,
     now: () => 1,
     connect: async () => ({}),
-    askAll: async (id: string) => store.get(id),
-    query: async (id: string) => existing(store.get(id)),
+    queryNodes: async (id: string) => store.get(id),
+    query: async (id: string) => requireExisting(store.get(id)),
     credentials: {
       loginOf: async (_: string, user: string) =>
         passwords[user] === undefined ? undefined : { user, password: passwords[user] },
@@ -33,10 +33,10 @@ export function contextWith(
   const context = {
     monitor,
     diagnostics,
-    sessions: { byAddress: () => undefined },
+    sessions: { addressSessionOf: () => undefined },
     workspaceState,
     log: silentLog,
-    at: () => context,
+    forId: () => context,
   } as unknown as CommandContext;
   return context;
 }

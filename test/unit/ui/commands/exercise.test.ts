@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Cancelled, existing } from '../../../../src/core/model/failure';
+import { Cancelled, requireExisting } from '../../../../src/core/model/failure';
 import { COURSE } from '../../../../src/learn/exercises/course';
 import type { CommandContext } from '../../../../src/ui/core/command-context';
 import { beginExercise } from '../../../../src/ui/learn/exercise';
@@ -16,14 +16,14 @@ function swarmWithExercise(): CommandContext {
 }
 
 test('an exercise that the engine cannot run is refused before the present one is touched', async () => {
-  await expect(beginExercise(swarmWithExercise(), existing(COURSE['split-brain']))).rejects.toThrow(
+  await expect(beginExercise(swarmWithExercise(), requireExisting(COURSE['split-brain']))).rejects.toThrow(
     'partitions nodes',
   );
   expect(asked).toEqual([]);
 });
 
 test('the present exercise stays unless the learner agrees', async () => {
-  await expect(beginExercise(swarmWithExercise(), existing(COURSE.quorum))).rejects.toThrow(Cancelled);
+  await expect(beginExercise(swarmWithExercise(), requireExisting(COURSE.quorum))).rejects.toThrow(Cancelled);
   expect(asked).toEqual([
     {
       question: 'Begin “Quorum against majority”?',

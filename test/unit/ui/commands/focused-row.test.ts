@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import type { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
-import { type CommandContext, contextOn } from '../../../../src/ui/core/command-context';
+import { type CommandContext, createCommandContext } from '../../../../src/ui/core/command-context';
 import {
   createTopologyCommand,
   createTopologyHere,
@@ -20,8 +20,8 @@ let onRow: CommandContext;
 beforeEach(() => {
   offered.length = 0;
   sessions = sessionsWith('other');
-  const shared = { sessions, log: silentLog } as unknown as Parameters<typeof contextOn>[1];
-  onRow = contextOn(sessions.main, shared).at(ROW[0]);
+  const shared = { sessions, log: silentLog } as unknown as Parameters<typeof createCommandContext>[1];
+  onRow = createCommandContext(sessions.main, shared).forId(ROW[0]);
 });
 afterEach(() => sessions.dispose());
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runWith } from '../../../../src/ui/topologies/access';
+import { setTerminalVariablesCommand } from '../../../../src/ui/topologies/access';
 import { offered } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, topology } from '../../../fixtures/offline/observed';
 import { contextWith } from './context';
@@ -9,6 +9,6 @@ test('new terminals do not get the loopback address of another machine, nor is t
   const node = observed(0, master(), { container: { publishedOn: '127.0.0.1' } });
   context.monitor.store.setTopologies([{ ...topology('replication', [node]), engine: 'ssh://far' }]);
   offered.length = 0;
-  await expect(runWith(context, ['t'])).rejects.toThrow('only for programs on far');
+  await expect(setTerminalVariablesCommand(context, ['t'])).rejects.toThrow('only for programs on far');
   expect(offered).toEqual([]);
 });

@@ -2,8 +2,8 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import { text } from '../../../../src/core/model/text';
-import type { Command, CommandContext } from '../../../../src/ui/core/command-context';
-import { tellResult } from '../../../../src/ui/core/dialogs/notices';
+import type { CommandContext, CommandHandler } from '../../../../src/ui/core/command-context';
+import { notifyResult } from '../../../../src/ui/core/dialogs/notices';
 import { runCommand } from '../../../../src/ui/core/run-command';
 import { notices } from '../../../fixtures/offline/fake-vscode';
 
@@ -14,12 +14,12 @@ beforeEach(() => {
 const ADDED = text('Added to {1}: {0}', 't-7006', 't');
 const shown = () => notices.map(({ message }) => message);
 
-function run(command: Command, { isVisible = false, activity = [] as object[] } = {}) {
+function run(command: CommandHandler, { isVisible = false, activity = [] as object[] } = {}) {
   const context = {
     log: silentLog,
-    at: () => context,
+    forId: () => context,
     isDashboardVisible: (id: string) => isVisible && id === 't',
-    timeline: { latest: () => activity },
+    activity: { latest: () => activity },
   } as unknown as CommandContext;
   return runCommand(context, 'redisTopologyLab.addShard', ['t'], command);
 }
@@ -30,7 +30,7 @@ test.each([
   ['a warning in a visible activity', true, [{ what: ADDED, severity: 'warning' }], ['Added to t: t-7006']],
   ['a result that the activity lacks', true, [], ['Added to t: t-7006']],
 ])('the notifications for %s', async (_, isVisible, activity, expected) => {
-  await run(async (context) => tellResult(context, 't', ADDED), { isVisible, activity });
+  await run(async (context) => notifyResult(context, 't', ADDED), { isVisible, activity });
   expect(shown()).toEqual(expected);
 });
 
@@ -38,7 +38,7 @@ test('all that a command tells is one notification, with each button once', asyn
   const open = { title: 'Open', run: vi.fn() };
   await run(async (context) => {
     context.notify(ADDED, { offers: [open] });
-    context.at('t').notify(text('Keys were evicted.'), { severity: 'warning', offers: [open] });
+    context.forId('t').notify(text('Keys were evicted.'), { severity: 'warning', offers: [open] });
     context.notify(text('Done.'));
     expect(shown()).toEqual([]);
   });
@@ -52,7 +52,7 @@ test.each([
   [new Failure(text('It broke')), /^Keys were evicted\. It broke/],
   [new Cancelled(), /^Keys were evicted\.$/],
 ])('a warning is not lost if the command then ends with %s', async (error, expected) => {
-  const command: Command = async ({ notify }) => {
+  const command: CommandHandler = async ({ notify }) => {
     notify(text('Keys were evicted.'), { severity: 'warning' });
     throw error;
   };

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { text } from '../../../../src/core/model/text';
 import { type EngineSession, EngineSessions } from '../../../../src/core/monitor/engine-sessions';
 import { Store } from '../../../../src/core/monitor/store';
-import { contextOn } from '../../../../src/ui/core/command-context';
+import { createCommandContext } from '../../../../src/ui/core/command-context';
 import { pickNodes, pickTopology } from '../../../../src/ui/core/dialogs/pick';
 import { selectRow } from '../../../../src/ui/core/tree/selection';
 import { choices, offered } from '../../../fixtures/offline/fake-vscode';
@@ -14,15 +14,22 @@ const sessions = new EngineSessions((asked = 'current') => {
   const monitor = {
     store: engines.get(asked),
     connect: async () => ({}),
-    get beside() {
+    get otherMonitors() {
       return sessions.all.map((session) => session.monitor).filter((one) => one !== session.monitor);
     },
   };
-  const session = { id: `engine:${asked}`, asked, monitor, dispose() {} } as unknown as EngineSession;
+  const session = {
+    id: `engine:${asked}`,
+    requestedEngine: asked,
+    monitor,
+    dispose() {},
+  } as unknown as EngineSession;
   return session;
 });
-sessions.fit(['other']);
-const context = contextOn(sessions.main, { sessions } as unknown as Parameters<typeof contextOn>[1]);
+sessions.setAdditionalEngines(['other']);
+const context = createCommandContext(sessions.main, { sessions } as unknown as Parameters<
+  typeof createCommandContext
+>[1]);
 
 const replication = (id: string) => {
   const nodes = [observed(0, master()), observed(1, replica(0))].map((node) => ({
@@ -80,7 +87,7 @@ test('a command on a topology can be invoked on one of its nodes', async () => {
 
 test('no selected node is left out silently because it is on another engine', async () => {
   const pick = (...ids: string[]) => pickNodes(context, [ids[0], ids], text('Which?'), 'stoppable');
-  expect((await pick('alpha#n0', 'beta#n1')).chosen.map(({ node }) => node.id)).toEqual([
+  expect((await pick('alpha#n0', 'beta#n1')).chosenNodes.map(({ node }) => node.id)).toEqual([
     'alpha#n0',
     'beta#n1',
   ]);

@@ -15,7 +15,7 @@ test.each([
   ['t', 't'],
   [undefined, 'file:///shop.redis-topology.json'],
 ])('the buttons of a failure are for what it is about (%s), else for what was chosen', async (about, on) => {
-  const context: Partial<CommandContext> = { log: silentLog, at: () => context as CommandContext };
+  const context: Partial<CommandContext> = { log: silentLog, forId: () => context as CommandContext };
   const args = ['file:///shop.redis-topology.json'];
   await runCommand(context as CommandContext, 'redisTopologyLab.upFromFile', args, async () => {
     throw new Failure(text('It exists'), {
@@ -29,7 +29,7 @@ test.each([
 });
 
 test('other ports are offered only by a command that can continue with them', async () => {
-  const context: Partial<CommandContext> = { log: silentLog, at: () => context as CommandContext };
+  const context: Partial<CommandContext> = { log: silentLog, forId: () => context as CommandContext };
   const failure = new Failure(text('The port is taken'), { remedies: ['choosePorts', 'retry'] });
   const chosen = vi.fn(async () => {});
   for (const error of [failure, new FailedAfterAnswers(failure, { choosePorts: chosen })])

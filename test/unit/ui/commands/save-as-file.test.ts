@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { Uri, window } from 'vscode';
 import { Cancelled } from '../../../../src/core/model/failure';
 import { render } from '../../../../src/core/model/text';
-import { readTopologyFile } from '../../../../src/topologies/topology-file/topology-file';
+import { parseSpecFromFile } from '../../../../src/topologies/topology-file/topology-file';
 import { saveAsFile } from '../../../../src/ui/topologies/topology-file-commands';
 import { filesElsewhere, proposed } from '../../../fixtures/offline/fake-vscode';
 import { contextWith } from './context';
@@ -25,5 +25,5 @@ test('a topology whose last replica was removed is saved as a file that can recr
     'Settings that were changed on the servers of t are not included',
   );
   const content = filesElsewhere.get(`${uri}`) ?? '';
-  expect(readTopologyFile(content, uri.path)).toMatchObject({ shape: 'replication', replicas: 0 });
+  expect(parseSpecFromFile(content, uri.path)).toMatchObject({ shape: 'replication', replicas: 0 });
 });

@@ -10,18 +10,18 @@ beforeEach(() => {
 });
 
 test('a container is ignored in the user’s settings, and no trace is left when it is no longer', async () => {
-  await settings.ignore(['cache']);
+  await settings.ignoreContainers(['cache']);
   expect(configured.user.get(IGNORE)).toEqual(['cache']);
-  await settings.ignoreNoMore(['cache']);
+  await settings.unignoreContainers(['cache']);
   expect(configured.user.has(IGNORE)).toBe(false);
 });
 
 test('where the workspace has a list of its own, that is the one which is changed', async () => {
   configured.user.set(IGNORE, ['mine']);
   configured.workspace.set(IGNORE, []);
-  await settings.ignore(['cache']);
+  await settings.ignoreContainers(['cache']);
   expect(settings.discovery().ignore).toEqual(['cache']);
-  await settings.ignoreNoMore(['cache']);
+  await settings.unignoreContainers(['cache']);
   expect(settings.discovery().ignore).toEqual([]);
   expect(configured.user.get(IGNORE)).toEqual(['mine']);
 });

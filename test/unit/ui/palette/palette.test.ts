@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { MigrationRegistry } from '../../../../src/core/activity/running-migrations';
 import { BuiltInNotStarted } from '../../../../src/core/docker/connection/built-in-engine';
 import { Failure } from '../../../../src/core/model/failure';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import { text } from '../../../../src/core/model/text';
-import { containerOf } from '../../../../src/core/model/topology';
+import { requireContainer } from '../../../../src/core/model/topology';
 import { EngineSessions } from '../../../../src/core/monitor/engine-sessions';
 import { Store } from '../../../../src/core/monitor/store';
-import { keepContextKeys } from '../../../../src/ui/core/context-keys';
+import { syncContextKeys } from '../../../../src/ui/core/context-keys';
 import { executed } from '../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 import { readJson } from '../../../fixtures/offline/project-files';
@@ -33,14 +33,14 @@ function offered(): string[] {
 }
 
 let store: Store;
-let migrations: Migrations;
+let migrations: MigrationRegistry;
 let keeping: { dispose(): void };
 
 beforeEach(() => {
   executed.length = 0;
   vi.stubEnv('XDG_DATA_HOME', '/nowhere');
   store = new Store();
-  migrations = new Migrations();
+  migrations = new MigrationRegistry();
 });
 afterEach(() => {
   keeping?.dispose();
@@ -49,7 +49,7 @@ afterEach(() => {
 
 function keep(...topologies: TopologySnapshot[]): void {
   const session = { id: 'engine:', asked: undefined, monitor: { store }, dispose() {} };
-  keeping = keepContextKeys(new EngineSessions(() => session as never), migrations, silentLog);
+  keeping = syncContextKeys(new EngineSessions(() => session as never), migrations, silentLog);
   store.setEngine({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies(topologies);
 }
@@ -109,7 +109,7 @@ test('with a replication topology it offers what fits its nodes, and nothing of 
 
   const stopped = ours.nodes.map((node) => ({
     ...node,
-    container: { ...containerOf(node), state: 'exited' as const },
+    container: { ...requireContainer(node), state: 'exited' as const },
   }));
   store.setTopologies([{ ...ours, nodes: stopped }]);
   expect(offered()).toEqual(expect.arrayContaining(['start', 'startAll', 'removeTopology', 'showLogs']));

@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type Endpoint, resolveEndpoint } from '../../../../../src/core/docker/connection/endpoint';
+import { type EngineEndpoint, resolveEndpoint } from '../../../../../src/core/docker/connection/endpoint';
 import { openTunnel } from '../../../../../src/core/docker/exec/exec';
 import { Failure } from '../../../../../src/core/model/failure';
-import { containerOf } from '../../../../../src/core/model/topology';
-import { cutOff, reconnect } from '../../../../../src/topologies/partition/cut';
+import { requireContainer } from '../../../../../src/core/model/topology';
+import { cutOffNodes, removePartition } from '../../../../../src/topologies/partition/cut';
 import { planPartition } from '../../../../../src/topologies/partition/plan-partition';
 import { removeTopology } from '../../../../../src/topologies/removal/remove-topology';
 import { startNodes } from '../../../../../src/topologies/start-stop/lifecycle';
@@ -49,11 +49,11 @@ const docker = (...args: string[]) =>
   });
 
 /** As the extension finds it, in an environment with nothing but the configuration. */
-const endpoint = (setting: string, env: NodeJS.ProcessEnv = {}): Promise<Endpoint> =>
+const endpoint = (setting: string, env: NodeJS.ProcessEnv = {}): Promise<EngineEndpoint> =>
   resolveEndpoint({ setting, env: { DOCKER_CONFIG: config, ...env }, home: homedir() });
 
 /** Makes a topology on an engine, breaks and mends it, watches what happens, and removes it without a trace. */
-async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
+async function lifeOn(find: () => Promise<EngineEndpoint>): Promise<void> {
   const fixture = new Fixture(undefined, { endpoint: find });
   try {
     const engine = await fixture.engine();
@@ -62,7 +62,7 @@ async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
     const [master, replica] = made.nodes;
     if (!master || !replica) throw new Error('no nodes');
 
-    const tunnel = await openTunnel(engine, containerOf(master).id, master.port);
+    const tunnel = await openTunnel(engine, requireContainer(master).id, master.port);
     tunnel.write('PING\r\n');
     const [said] = (await new Promise<Buffer>((heard) => tunnel.once('data', heard)))
       .toString()
@@ -71,14 +71,14 @@ async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
     tunnel.destroy();
 
     const task = { monitor: fixture.monitor, operation: work() };
-    await cutOff(task, planPartition(made, [replica.id]));
+    await cutOffNodes(task, planPartition(made, [replica.id]));
     await fixture.run(master, 'SET', 'during', 'the cut');
     expect(await fixture.run(replica, 'EXISTS', 'during')).toBe(0);
-    await reconnect(fixture.monitor, made.id, task.operation);
+    await removePartition(fixture.monitor, made.id, task.operation);
     await expect.poll(() => fixture.run(replica, 'EXISTS', 'during'), { timeout: 10_000 }).toBe(1);
 
     // Nobody lists: the engine's own events tell.
-    await engine.docker.getContainer(containerOf(replica).id).kill();
+    await engine.docker.getContainer(requireContainer(replica).id).kill();
     const stateOf = (name: string) =>
       fixture.get(made.id).nodes.find((n) => n.name === name)?.container?.state;
     await fixture.see(made.id, 'a killed container', 5000, () => stateOf(replica.name) === 'exited');
@@ -154,7 +154,7 @@ test('the context that the docker command uses is the one that is meant', async 
 test('an engine that ends and starts again is used again, by itself', async () => {
   const fixture = new Fixture(undefined, { endpoint: () => endpoint(second.host) });
   const { store } = fixture.monitor;
-  fixture.monitor.attention('test', 'all');
+  fixture.monitor.setViewing('test', 'all');
   const until = async (what: string, is: () => boolean) => {
     for (let i = 0; i < 200 && !is(); i++) await new Promise((r) => setTimeout(r, 100));
     expect(is(), `${what}, but ${JSON.stringify(store.engine)}`).toBe(true);

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { Migrations } from '../../../../../src/core/activity/running-migrations';
-import { Timelines } from '../../../../../src/core/activity/timelines';
+import { MigrationRegistry } from '../../../../../src/core/activity/running-migrations';
+import { ActivityLogs } from '../../../../../src/core/activity/timelines';
 import type { Application } from '../../../../../src/core/application';
 import { resolveEndpoint } from '../../../../../src/core/docker/connection/endpoint';
 import { listLeaseVolumes } from '../../../../../src/core/docker/volumes/volumes';
@@ -16,18 +16,18 @@ import type { IntendedRole, NodeSnapshot, TopologySnapshot } from '../../../../.
 import type { Shape } from '../../../../../src/core/model/spec';
 import { render } from '../../../../../src/core/model/text';
 import { observedRole, topologyStructure } from '../../../../../src/core/model/topology';
-import { longestWait } from '../../../../../src/drills/drill/drill-result';
-import { drill } from '../../../../../src/drills/drill/run-drill';
-import { applicationOn } from '../../../../../src/features';
+import { longestWaitMs } from '../../../../../src/drills/drill/drill-result';
+import { executeDrill } from '../../../../../src/drills/drill/run-drill';
+import { createEngineApplication } from '../../../../../src/features';
 import { createBackup } from '../../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../../src/topologies/backup/restore/restore-backup';
 import { tearDownTopology as removeInAnyCase } from '../../../../../src/topologies/create/create';
-import { blueprintNow } from '../../../../../src/topologies/export/export';
+import { readBlueprint } from '../../../../../src/topologies/export/export';
 import { shellScript } from '../../../../../src/topologies/export/shell-script';
 import { runFailover } from '../../../../../src/topologies/failover/run-failover';
 import { PartlyRemoved, removeTopology } from '../../../../../src/topologies/removal/remove-topology';
 import { prepareAddition } from '../../../../../src/topologies/scaling/add-nodes';
-import { planRemoval } from '../../../../../src/topologies/scaling/plan-removal';
+import { planNodeRemoval } from '../../../../../src/topologies/scaling/plan-removal';
 import { growTopology, shrinkTopology } from '../../../../../src/topologies/scaling/scaling';
 import { moveSlots } from '../../../../../src/topologies/slots/move-slots';
 import { deleteBackupsOf } from '../../../../fixtures/backups';
@@ -115,7 +115,7 @@ test('every machine reports its address and its version of Docker', async () => 
 test('a firewall that blocks the network between machines is named, and nothing is left', async () => {
   const made = await fixture.create(await fixture.spec('replication', IMAGE, { replicas: 1 }));
   // Closing an application disposes of its monitor, which the other tests still need.
-  const app = applicationOn(new Fixture(testLog, { endpoint }).monitor, 'this test', '1.1.0');
+  const app = createEngineApplication(new Fixture(testLog, { endpoint }).monitor, 'this test', '1.1.0');
   await app.monitor.refresh();
   const reopen = await swarm.machines[2]?.closePort(4789);
   onTestFinished(() => reopen?.());
@@ -134,9 +134,9 @@ test('clients feel drills that disconnect a master on another machine, which kee
   const made = await fixture.create(await fixture.spec('replication', IMAGE));
   const { id, container } = master(made, 0);
   for (const fault of ['cutOff', 'flaky'] as const) {
-    const result = await drill(fixture.monitor, made.id, id, fault, { ...work(), report() {} });
+    const result = await executeDrill(fixture.monitor, made.id, id, fault, { ...work(), report() {} });
     expect(result, fault).toMatchObject({ felt: [{ lost: 0 }], trouble: undefined });
-    expect(longestWait(result.felt), fault).toBeGreaterThan(fault === 'cutOff' ? 3000 : 250);
+    expect(longestWaitMs(result.felt), fault).toBeGreaterThan(fault === 'cutOff' ? 3000 : 250);
     await fixture.monitor.refresh();
     expect(master(fixture.get(made.id), 0).container?.ip).toBe(container?.ip);
   }
@@ -166,7 +166,7 @@ test('the command line creates a topology on all machines, and its exported scri
   await fixture.monitor.refresh();
   const made = fixture.get(fixture.monitor.store.topologies.find(({ name }) => name === 'orders')?.id ?? '');
   expect(machinesOf(made.nodes)).toEqual(['machine-1', 'machine-2', 'machine-3']);
-  const blueprint = await blueprintNow(fixture.monitor, made.id, work().signal, 'script');
+  const blueprint = await readBlueprint(fixture.monitor, made.id, work().signal, 'script');
   await succeeds('down', 'orders');
   expect(await fixture.leftovers(made.id)).toEqual([]);
   const options = { env: { ...process.env, DOCKER_HOST: swarm.manager.host }, timeoutMs: 60_000 };
@@ -204,7 +204,7 @@ test('the replica of a removed master follows a master on another machine', asyn
 
 test('a machine that falls silent is one event within seconds; what is removed meanwhile is gone when it is back', async () => {
   const { id } = await fixture.create(await fixture.spec('replication', IMAGE));
-  const timelines = new Timelines(fixture.monitor);
+  const timelines = new ActivityLogs(fixture.monitor);
   const events = () =>
     timelines.latest(id, 20).flatMap(({ kind, what }) => (kind === 'engine' ? render(what) : []));
   await fixture.see(id, 'all nodes respond', 10_000, ({ nodes }) =>
@@ -239,7 +239,14 @@ test('a cluster serves all slots while a machine is switched off, which then tak
   expect(machinesOf(mastersOf(made))).toEqual(['machine-1', 'machine-2', 'machine-3']);
   const [from, to] = [master(made, 0), master(made, 1)];
   const moves = [moveOf(from, to, firstSlots(from, 100))];
-  const moved = await moveSlots(fixture.monitor, new Migrations(), id, moves, { method: 'keyByKey' }, work());
+  const moved = await moveSlots(
+    fixture.monitor,
+    new MigrationRegistry(),
+    id,
+    moves,
+    { method: 'keyByKey' },
+    work(),
+  );
   expect(moved).toMatchObject({ outcome: 'done', slotsMoved: 100 });
 
   const machine = swarm.machines[2];
@@ -283,7 +290,7 @@ test('a cluster serves all slots while a machine is switched off, which then tak
 
   const victim = mastersOf(fixture.get(id)).find(({ container }) => container?.machine === machine.name);
   const steps = { ...work(), report() {} };
-  const result = await drill(fixture.monitor, id, victim?.id ?? '', 'machine', steps);
+  const result = await executeDrill(fixture.monitor, id, victim?.id ?? '', 'machine', steps);
   expect(result).toMatchObject({ rescue: { kind: 'failover' }, trouble: undefined });
   expect(result.masterAfter).not.toBe(victim?.name);
   expect(fixture.get(id).nodes.map(({ container }) => container?.state)).toEqual(Array(6).fill('running'));
@@ -293,8 +300,8 @@ test('a cluster serves all slots while a machine is switched off, which then tak
 
 test('a cluster is backed up and restored, grows and shrinks, and keeps its keys when the only manager fails', async () => {
   const { id } = await fixture.create(await fixture.spec('cluster', IMAGE, { nodeTimeoutMs: 5000 }));
-  const app = applicationOn(fixture.monitor, 'this test', '1.1.0');
-  const now = async () => (await fixture.monitor.askAll(id)) ?? fixture.get(id);
+  const app = createEngineApplication(fixture.monitor, 'this test', '1.1.0');
+  const now = async () => (await fixture.monitor.queryNodes(id)) ?? fixture.get(id);
   await fill(fixture.monitor, await now(), 1);
   await ACTS['is restored from a backup'](app, await now(), work());
   const loading = work();
@@ -312,7 +319,7 @@ test('a cluster is backed up and restored, grows and shrinks, and keeps its keys
     'machine-2',
     'machine-3',
   ]);
-  const removal = planRemoval(await now(), `${id}/${addition.places[0]?.name}`);
+  const removal = planNodeRemoval(await now(), `${id}/${addition.newNodes[0]?.name}`);
   const [plan] = removal.kind === 'cannot' ? [] : removal.plans;
   if (!plan) throw new Error('the new replica cannot be removed');
   await shrinkTopology(app, await now(), plan, work());

@@ -7,14 +7,14 @@ import { basename, dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { render } from '../../../../../src/core/model/text';
-import { nameMembers } from '../../../../../src/diagnosis/discovery/name-members';
+import { groupExplicitly } from '../../../../../src/diagnosis/discovery/name-members';
 import { plannedSettings } from '../../../../../src/diagnosis/repair/plans/planned-settings';
 import { prepareRepair } from '../../../../../src/diagnosis/repair/prepare-repair';
 import {
-  editsFor,
-  examine,
+  examineForRepair,
   type FindingPlan,
   guessedEdits,
+  readLastingEdits,
 } from '../../../../../src/diagnosis/repair/preview-repairs';
 import { runRepair } from '../../../../../src/diagnosis/repair/run-repair';
 import type { ByHand } from '../../../../fixtures/by-hand';
@@ -180,7 +180,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
   }
   await hand.discover();
   // Servers without a working link are not known to belong together.
-  await nameMembers(hand.app, servers.map(([name]) => hand.name(name)).join());
+  await groupExplicitly(hand.app, servers.map(([name]) => hand.name(name)).join());
 
   const movesData = setup.repairs.some(({ kind }) => kind === 'recreateWithVolume');
   if (movesData) expect(await cli('a', 'SET', 'kept', 'yes')).toBe('OK');
@@ -188,7 +188,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
   const settings: string[][] = [];
   for (const written of setup.repairs) {
     await hand.discover();
-    const { topology } = await examine(hand.app, hand.of('a').id);
+    const { topology } = await examineForRepair(hand.app, hand.of('a').id);
     const repair: Repair = JSON.parse(JSON.stringify(written), (_, value) =>
       value === '{net}'
         ? net
@@ -199,13 +199,13 @@ async function withDockerRun(setup: Setup): Promise<void> {
             : value,
     );
     const plan = agreed(await prepareRepair(hand.app, topology.id, repair));
-    plans.push({ edits: await editsFor(hand.app, topology, plan) });
+    plans.push({ edits: await readLastingEdits(hand.app, topology, plan) });
     for (const { nodeId, name, values, isPassword } of plannedSettings(plan)) {
       const [server = ''] = servers.find(([one]) => hand.node(one).id === nodeId) ?? [];
       if (!isPassword && !/^(replicaof|sentinel)/.test(name))
         settings.push([server, name, ...(values ?? [])]);
     }
-    await runRepair({ ...hand.app, decide: async () => 'leave' }, topology.id, plan, work());
+    await runRepair({ ...hand.app, resolveConflict: async () => 'leave' }, topology.id, plan, work());
   }
   const advice = guessedEdits(plans, undefined).map((edit) => render(edit));
   const readSettings = (): Promise<string[]> =>
@@ -241,7 +241,7 @@ async function withDockerRun(setup: Setup): Promise<void> {
     await hand.until('a has kept its key', async () => (await cli('a', 'GET', 'kept')) === 'yes');
   if (definitions.get('a')?.needsRepair) {
     await hand.discover();
-    await nameMembers(hand.app, containers.join());
+    await groupExplicitly(hand.app, containers.join());
     await hand.repair('a');
   }
   await untilHealthy(hand, setup).catch(despite(advice.join('\n')));

@@ -4,7 +4,7 @@
 import { expect, test, vi } from 'vitest';
 import { repairTopology } from '../../../../../src/diagnosis/repair/repair';
 import { totalKeys } from '../../../../../src/topologies/backup/backup-layout';
-import { ownConnection } from '../../../../../src/topologies/nodes/node-handle';
+import { openDedicatedConnection } from '../../../../../src/topologies/nodes/node-handle';
 import { work } from '../../../../fixtures/fixture';
 import { SERVER, UserProject } from '../../../../fixtures/user-project';
 
@@ -20,7 +20,7 @@ async function writingTo(
   const { nodes } = await project.look(name);
   const node = nodes.find(({ container }) => container?.name === project.name(name));
   if (!node) throw new Error(`${name} was not found`);
-  using connection = ownConnection(project.monitor, node);
+  using connection = openDedicatedConnection(project.monitor, node);
   let acknowledged = 0;
   let isWriting = true;
   const writer = (async () => {

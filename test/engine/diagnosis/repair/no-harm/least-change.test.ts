@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
-import { type Failure, failureSentence } from '../../../../../src/core/model/failure';
+import { type Failure, formatFailure } from '../../../../../src/core/model/failure';
 import { render } from '../../../../../src/core/model/text';
 import { planRepairs } from '../../../../../src/diagnosis/repair/preview-repairs';
 import { repairTopology } from '../../../../../src/diagnosis/repair/repair';
@@ -57,7 +57,7 @@ test('the administrator is not put in place of a user whose password is unknown'
   const before = 'replicaof a 6379\nmasteruser sync\nmasterauth typo\n';
   const read = await start(project, USERS, before);
   await project.logIn('b', ADMIN);
-  const refusal = await project.repair('b').catch((error: Failure) => failureSentence(error));
+  const refusal = await project.repair('b').catch((error: Failure) => formatFailure(error));
   expect(refusal).toMatch(/No configuration file has credentials/);
   expect(await read()).toBe(before);
   expect(await project.cli('b', 'CONFIG', 'GET', 'masterauth')).toMatch(/typo$/);
@@ -94,7 +94,7 @@ test.each([
     const { mount } = await project.config('replicaof a 6379\n');
     await project.service('b', command, { mount: mount + mode });
     const { plans } = await planRepairs(project.app, (await project.look('b')).id, {});
-    const shown = plans.flatMap(({ plan }) => [...plan.givesUp, ...plan.steps.map(({ what }) => what)]);
+    const shown = plans.flatMap(({ plan }) => [...plan.costs, ...plan.steps.map(({ what }) => what)]);
     expect(shown.map((line) => render(line)).join()).toContain(reason);
     expect(shown.map((line) => render(line)).join()).not.toContain('saved');
     expect(await project.repair('b')).toContain(reason);
@@ -145,7 +145,7 @@ test('a sentinel gets a password that we were given if no other will do, and pla
   await project.logIn('master', { password: 'given' });
   const warning = `These sentinels store the password as plain text in their configuration files: ${project.name('s')}.`;
   const { plans } = await planRepairs(project.app, (await project.look('master')).id, {});
-  expect(plans.flatMap(({ plan }) => plan.givesUp.map((line) => render(line))).join()).toContain(warning);
+  expect(plans.flatMap(({ plan }) => plan.costs.map((line) => render(line))).join()).toContain(warning);
   expect(await project.repair('master')).toContain(warning);
   await project.says('s', '-p 26379 INFO sentinel', /status=ok/);
   expect(await file.read()).toMatch(/auth-pass main "?given/);

@@ -36,7 +36,7 @@ test.for<[JavaLibrary, ClientLibrary, string]>([
   'the advice for %s compiles with only its own imports',
   { timeout: 600_000 },
   async ([title, library, variables]) => {
-    const statements = [library.endpoint, library.leave, library.follow]
+    const statements = [library.endpoint, library.leaveOldMaster, library.followMaster]
       .flatMap((lines) => Object.values(lines ?? {}))
       .map((line) => `${withJavaImports(title, line).replace(/^\./m, 'options.')};`);
     const source = `class Main { void cure(Exception error, String masterName, ${variables}) {\n${statements.join('\n')}\n} }`;

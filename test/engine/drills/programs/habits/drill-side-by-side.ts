@@ -1,5 +1,5 @@
 import type { Cluster, Redis } from 'ioredis';
-import { startTopology } from '../../../../../src/cli/library/start-topology';
+import { startTopologyInProcess } from '../../../../../src/cli/library/start-topology';
 import type { ProgramResult } from '../../../../../src/cli/library-types';
 import { quickFailover } from '../../../../fixtures/fixture';
 import { dataClient, type Variables } from '../own-log';
@@ -47,7 +47,7 @@ export async function drillSideBySide<Started, Result>(
     if (step === 'Checking the written keys') to = Date.now();
   };
   const forward = seen === 'forwarded';
-  await using redis = await startTopology({ ...SHAPES[shape], image: IMAGE, forward, onStep });
+  await using redis = await startTopologyInProcess({ ...SHAPES[shape], image: IMAGE, forward, onStep });
   const over = new AbortController();
   try {
     const started = await start(redis.env, over.signal);

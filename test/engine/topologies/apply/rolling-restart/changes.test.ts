@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { Cancelled } from '../../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { checkRestart } from '../../../../../src/topologies/apply/rolling-restart/check-restart';
-import type { NodeChange } from '../../../../../src/topologies/apply/rolling-restart/restart-plan';
+import type { RestartChange } from '../../../../../src/topologies/apply/rolling-restart/restart-plan';
 import { rollingRestart } from '../../../../../src/topologies/apply/rolling-restart/rolling-restart';
 import {
   backupsOf,
@@ -19,9 +19,13 @@ const fixture = new Fixture();
 afterAll(() => fixture.dispose(), 60_000);
 
 const LONG = { timeout: 240_000 };
-const adding = (...add: string[]): NodeChange => ({ config: { remove: [], add } });
+const adding = (...add: string[]): RestartChange => ({ config: { remove: [], add } });
 
-async function expectRefusal(topology: TopologySnapshot, change: NodeChange, message: RegExp): Promise<void> {
+async function expectRefusal(
+  topology: TopologySnapshot,
+  change: RestartChange,
+  message: RegExp,
+): Promise<void> {
   const state = async (): Promise<unknown[]> => [
     (await pollTopology(fixture.monitor, topology.id))?.nodes.map(
       ({ answer }) => 'server' in answer && answer.server.runId,
@@ -74,7 +78,7 @@ test(
       'replication',
       { image: 'redis:8.0', replicas: 1, persistence: 'none' },
       async (topology) => {
-        const restart = async (change: NodeChange): Promise<number> =>
+        const restart = async (change: RestartChange): Promise<number> =>
           (await rollingRestart(fixture.monitor, topology.id, change, work())).restarted.length;
         const values = (name: string): Promise<string[]> =>
           Promise.all(
@@ -96,7 +100,7 @@ test(
 test('restores a node that does not start although the trial passed', { tags: ['core'], ...LONG }, () =>
   withTopology(fixture, 'replication', { replicas: 0, persistence: 'none' }, (topology) =>
     keepingData(fixture, topology, async () => {
-      const passed = { wayBack: undefined, notes: [], settings: new Map() };
+      const passed = { canDowngrade: undefined, notes: [], settings: new Map() };
       await expect(
         rollingRestart(fixture.monitor, topology.id, adding('io-threads many'), work(), passed),
       ).rejects.toThrow(/the old one was restored/);
@@ -122,7 +126,7 @@ test('a way back that it reports can be taken', { tags: ['release'], ...LONG }, 
     keepingData(fixture, topology, async () => {
       for (const image of ['valkey/valkey:9', 'valkey/valkey:9.1']) {
         const checked = await checkRestart(fixture.monitor, topology.id, { image }, work());
-        expect(checked.wayBack).toBe(true);
+        expect(checked.canDowngrade).toBe(true);
         expect(
           (await rollingRestart(fixture.monitor, topology.id, { image }, work(), checked)).restarted,
         ).toHaveLength(1);

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { containerOf } from '../../../../../src/core/model/topology';
+import { requireContainer } from '../../../../../src/core/model/topology';
 import { ApplyFixture, only } from '../../../../fixtures/apply-fixture';
 import { work } from '../../../../fixtures/fixture';
 
@@ -14,7 +14,7 @@ test('a restarted replica cannot be promoted until it was compared with its mast
     if (!node) return;
     const ask = ['redis-cli', '-p', `${node.port}`, 'CONFIG', 'GET', 'replica-priority'];
     priorities.push(
-      String(execFileSync('docker', ['exec', containerOf(node).name, ...ask])).split('\n')[1] ?? '',
+      String(execFileSync('docker', ['exec', requireContainer(node).name, ...ask])).split('\n')[1] ?? '',
     );
   });
   await fixture.apply(only({ extraConfig: ['databases 20'] }), operation);

@@ -36,7 +36,7 @@ function upgrade(
       const checking = work();
       const checked = await checkRestart(fixture.monitor, id, change, checking);
       expect(checking.steps.filter((step) => step.startsWith('Testing a downgrade'))).toHaveLength(1);
-      expect(checked.wayBack).toBe(false);
+      expect(checked.canDowngrade).toBe(false);
       const done = await rollingRestart(fixture.monitor, id, change, work(), checked);
       expect(done.notes).toEqual(checked.notes);
       return done;

@@ -2,7 +2,7 @@ import type { Login } from '../../../../../src/core/model/secrets';
 import type { NodeSnapshot } from '../../../../../src/core/model/snapshot';
 import type { EngineMonitor } from '../../../../../src/core/monitor/engine-monitor';
 import { NodeConnection } from '../../../../../src/core/redis/connection';
-import type { Reply } from '../../../../../src/core/redis/reply';
+import type { RedisReply } from '../../../../../src/core/redis/reply';
 
 /** A node's reply to a command of this user; errors are returned as text. @param login undefined: not logged in */
 export async function saysTo(
@@ -10,7 +10,7 @@ export async function saysTo(
   node: NodeSnapshot,
   login: Login | undefined,
   ...command: string[]
-): Promise<Reply> {
+): Promise<RedisReply> {
   const target = monitor.targetTo(node.id);
   if (!target) throw new Error(`no way to ${node.name}`);
   const connection = new NodeConnection({ ...target, login: async () => login });

@@ -1,10 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
-import { Migrations } from '../../../../../src/core/activity/running-migrations';
-import { exec } from '../../../../../src/core/docker/exec/exec';
+import { MigrationRegistry } from '../../../../../src/core/activity/running-migrations';
+import { execInContainer } from '../../../../../src/core/docker/exec/exec';
 import { topologyHealth } from '../../../../../src/core/model/health/topology-health';
 import type { Login } from '../../../../../src/core/model/secrets';
 import type { UserName } from '../../../../../src/core/model/spec';
-import { containerOf, observedRole, topologyStructure } from '../../../../../src/core/model/topology';
+import { observedRole, requireContainer, topologyStructure } from '../../../../../src/core/model/topology';
 import { runFailover } from '../../../../../src/topologies/failover/run-failover';
 import { cliCommand } from '../../../../../src/topologies/nodes/cli-command';
 import { removeTopology } from '../../../../../src/topologies/removal/remove-topology';
@@ -153,7 +153,7 @@ onServers('valkey/valkey:9.1', (image) => {
     const ways = ATOMIC.includes(image) ? (['keyByKey', 'atomic'] as const) : (['keyByKey'] as const);
     for (const method of ways) {
       const moves = [moveOf(master(fixture.get(id), 0), b, firstSlots(master(fixture.get(id), 0), 50))];
-      const result = await moveSlots(fixture.monitor, new Migrations(), id, moves, { method }, work());
+      const result = await moveSlots(fixture.monitor, new MigrationRegistry(), id, moves, { method }, work());
       expect(result).toMatchObject({ outcome: 'done', slotsMoved: 50, method });
     }
     expect(await harm(fixture, id, 2)).toEqual(UNHARMED);
@@ -196,7 +196,7 @@ testRows<[string]>([forRelease(['redis:7.0']), forRelease(['valkey/valkey:9.1'])
       await other.dispose();
     }
     for (const n of fixture.get(id).nodes) {
-      const asked = await exec(await fixture.engine(), containerOf(n).id, [
+      const asked = await execInContainer(await fixture.engine(), requireContainer(n).id, [
         ...cliCommand(n, false),
         'ACL',
         'WHOAMI',

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../../../../src/core/docker/volumes/volumes';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
-import { containerOf, sentinelsMaster } from '../../../../../src/core/model/topology';
+import { masterChosenBySentinels, requireContainer } from '../../../../../src/core/model/topology';
 import { totalKeys } from '../../../../../src/topologies/backup/backup-layout';
 import { deleteBackup } from '../../../../../src/topologies/backup/create-backup';
 import { runFailover } from '../../../../../src/topologies/failover/run-failover';
@@ -56,19 +56,19 @@ test('an earlier kill is no consent to lose the writes of a master whose contain
   await put(master, 10);
   await replicated(t);
   await killNodes(monitor, [master.id], work());
-  await fixture.see(t.id, 'the failover', 30_000, (now) => sentinelsMaster(now)?.id === replica.id);
+  await fixture.see(t.id, 'the failover', 30_000, (now) => masterChosenBySentinels(now)?.id === replica.id);
   await startNodes(monitor, [master.id], work());
   await waitUntilVerified(monitor, t.id, 60_000, work());
   await runFailover(monitor, t.id, master.id, work());
   await stopNodes(monitor, [replica.id], work());
   await put(master, 15);
-  await docker('rm', '-f', containerOf(master).name);
+  await docker('rm', '-f', requireContainer(master).name);
   await startNodes(monitor, [replica.id], work());
   expect(await priorityOf(replica)).toBe('0');
 });
 
 testRows<[string, (node: NodeSnapshot) => Promise<unknown>]>([
-  ['Docker has stopped', (node) => docker('stop', containerOf(node).name)],
+  ['Docker has stopped', (node) => docker('stop', requireContainer(node).name)],
   forRelease(['we have killed', (node) => killNodes(monitor, [node.id], work())]),
 ])(
   'a master that %s is backed up if its successor has lost most keys, whatever is proven',
@@ -78,7 +78,7 @@ testRows<[string, (node: NodeSnapshot) => Promise<unknown>]>([
     await put(master, 100);
     await replicated(t);
     await end(master);
-    await fixture.see(t.id, 'the failover', 30_000, (now) => sentinelsMaster(now)?.id === replica.id);
+    await fixture.see(t.id, 'the failover', 30_000, (now) => masterChosenBySentinels(now)?.id === replica.id);
     await fixture.run(replica, 'FLUSHALL');
     await put(replica, 49);
     await startNodes(monitor, [master.id], work());
@@ -94,7 +94,7 @@ test.each([
   const [master] = pairOf(t);
   await put(master, keys);
   await replicated(t);
-  await docker('kill', containerOf(master).name);
+  await docker('kill', requireContainer(master).name);
   const operation = work();
   await startNodes(monitor, [master.id], operation);
   expect(operation.steps.some((step) => step.startsWith('Comparing'))).toBe(isCompared);
@@ -106,7 +106,7 @@ test('after our kill under writes, the file of the master proves that it has all
   const [master] = pairOf(t);
   // A ping between its last reply and the kill would leave the proof 14 bytes short.
   await fixture.run(master, 'CONFIG', 'SET', 'repl-ping-replica-period', '3600', 'appendfsync', 'no');
-  const counter = new Counter(() => containerOf(master).publishedPort ?? Number.NaN);
+  const counter = new Counter(() => requireContainer(master).publishedPort ?? Number.NaN);
   await expect.poll(() => counter.acknowledged).toBeGreaterThan(100);
   await killNodes(monitor, [master.id], work());
   const acknowledged = await counter.stop();
@@ -123,7 +123,7 @@ test('a cluster replica is held back if its master has newer data in the volume 
   const [master, replica] = pairOf(t);
   await stopNodes(monitor, [replica.id], work());
   await fixture.run(master, 'SET', '{b}k', 'v');
-  await docker('rm', '-f', containerOf(master).name);
+  await docker('rm', '-f', requireContainer(master).name);
   await startNodes(monitor, [replica.id], work());
   const setting = 'cluster-replica-no-failover';
   expect(await fixture.run(replica, 'CONFIG', 'GET', setting)).toEqual([setting, 'yes']);

@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { readStopRecords } from '../../../../../src/core/docker/records/stop-records';
 import { Cancelled } from '../../../../../src/core/model/failure';
-import { sentinelViews } from '../../../../../src/core/model/health/node-health';
+import { allSentinelViews } from '../../../../../src/core/model/health/node-health';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render, type Text } from '../../../../../src/core/model/text';
-import { containerOf, sentinelsMaster } from '../../../../../src/core/model/topology';
-import { drill } from '../../../../../src/drills/drill/run-drill';
+import { masterChosenBySentinels, requireContainer } from '../../../../../src/core/model/topology';
+import { executeDrill } from '../../../../../src/drills/drill/run-drill';
 import { postponeFailover } from '../../../../../src/topologies/start-stop/holds';
 import {
   killNodes,
@@ -27,7 +27,7 @@ const IMAGE = 'redis:8.8';
 const { fixture, create, put, replicated } = topologiesPerTest();
 const { monitor } = fixture;
 const waits = async ({ id }: TopologySnapshot) =>
-  sentinelViews(await monitor.query(id)).map(({ view }) => view.downAfterMs);
+  allSentinelViews(await monitor.query(id)).map(({ view }) => view.downAfterMs);
 
 test('a pair in which only the replica saves keeps its keys through stop and start', { tags: ['core'] }, () =>
   replay('hand-made replication none+aof: add: stop 0+1, start 0+1', IMAGE),
@@ -54,7 +54,7 @@ testRows<[string, typeof stopNodes]>([['killed', killNodes], forRelease(['stoppe
     const t = await create('sentinel', IMAGE, { replicas: 1, ...quickFailover(1000) });
     for (let i = 0; i < 100; i++) await fixture.run(headOf(t), 'INCR', 'n');
     await end(monitor, [headOf(t).id], work());
-    await fixture.run(await fixture.see(t.id, 'the failover', 30_000, sentinelsMaster), 'INCR', 'n');
+    await fixture.run(await fixture.see(t.id, 'the failover', 30_000, masterChosenBySentinels), 'INCR', 'n');
     expect(await startNodes(monitor, [headOf(t).id], work())).toEqual([]);
   },
 );
@@ -90,7 +90,7 @@ test.each([
 ])('a node whose restart is canceled while it saves %s', async (_, msPerKey, error, isRunning) => {
   const t = await create('replication', IMAGE, { replicas: 0, persistence: 'rdb' });
   const docker = (...args: string[]) =>
-    run('docker', [...args, containerOf(headOf(t)).id], { timeoutMs: 30_000 });
+    run('docker', [...args, requireContainer(headOf(t)).id], { timeoutMs: 30_000 });
   await put(headOf(t), 100);
   await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', `${msPerKey}000`);
   const canceled = new AbortController();
@@ -108,8 +108,8 @@ test('sentinels fail over during the restart of a drill', async () => {
   const t = await create('sentinel', IMAGE, { replicas: 1, persistence: 'rdb', ...quickFailover(500) });
   await put(headOf(t), 100);
   await fixture.run(headOf(t), 'CONFIG', 'SET', 'rdb-key-save-delay', '50000');
-  await drill(monitor, t.id, headOf(t).id, 'restart', { ...work(), report: () => {} });
-  expect(sentinelsMaster(await monitor.query(t.id))?.id).toBe(replicasOf(t)[0]?.id);
+  await executeDrill(monitor, t.id, headOf(t).id, 'restart', { ...work(), report: () => {} });
+  expect(masterChosenBySentinels(await monitor.query(t.id))?.id).toBe(replicasOf(t)[0]?.id);
 });
 
 test.each([
@@ -169,13 +169,13 @@ testRows<[string, typeof restartNodes]>([['stop', stopNodes], forRelease(['resta
     await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', 'wrong');
     // It forgets its position, so only its keys tell that it has everything.
     await fixture.run(replica, 'CONFIG', 'REWRITE');
-    await run('docker', ['restart', containerOf(replica).id], { timeoutMs: 30_000 });
+    await run('docker', ['restart', requireContainer(replica).id], { timeoutMs: 30_000 });
     await monitor.relist();
     await expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String)).toBe(100);
     const pausesAtComparison: string[] = [];
     const step = (what: Text): void => {
       if (!render(what).startsWith('Comparing')) return;
-      const cli = ['exec', containerOf(headOf(t)).id, 'redis-cli', '-p', `${headOf(t).port}`];
+      const cli = ['exec', requireContainer(headOf(t)).id, 'redis-cli', '-p', `${headOf(t).port}`];
       const stats = String(execFileSync('docker', [...cli, 'INFO', 'commandstats']));
       pausesAtComparison.push(/client\|pause:calls=\d+/.exec(stats)?.[0] ?? 'none');
     };

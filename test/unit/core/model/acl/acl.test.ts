@@ -1,16 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { readUsersFile, sentinelPasswordLines, usersFile } from '../../../../../src/core/model/config/acl';
+import {
+  formatUsersFile,
+  parseUsersFile,
+  sentinelPasswordLines,
+} from '../../../../../src/core/model/config/acl';
 import type { ServerVersion } from '../../../../../src/core/model/images/server-version';
-import { loginAs, ownLogin, randomPassword } from '../../../../../src/core/model/secrets';
+import { adminLogin, loginAs, randomPassword } from '../../../../../src/core/model/secrets';
 import { defaultSpec, nodeCount, type Shape, type Spec } from '../../../../../src/core/model/spec';
 import { specProblems } from '../../../../../src/core/model/validate-spec';
-import { PASSWORD } from '../../../../../src/diagnosis/repair/plans/repair-step';
-import { withLogin } from '../../../../../src/diagnosis/repair/send-commands';
-import { newUsers } from '../../../../../src/topologies/create/new-secrets';
+import { PASSWORD_PLACEHOLDER } from '../../../../../src/diagnosis/repair/plans/repair-step';
+import { fillInLogin } from '../../../../../src/diagnosis/repair/send-commands';
+import { generateUserPasswords } from '../../../../../src/topologies/create/new-secrets';
 import { planTopology } from '../../../../../src/topologies/create/plan-topology';
 import { dataAuthLines, sentinelAuthLines } from '../../../../../src/topologies/create/server-config';
 import { exposureWarnings } from '../../../../../src/topologies/create/spec-summary';
-import { migrateAuth } from '../../../../../src/topologies/slots/migrate-keys';
+import { migrateAuthArgs } from '../../../../../src/topologies/slots/migrate-keys';
 
 const users = { admin: 'AdminWord', app: 'AppWord', replication: 'ReplWord', sentinel: 'SentWord' };
 const version = (product: ServerVersion['product'], major: number, minor: number): ServerVersion => ({
@@ -87,27 +91,31 @@ test('users stand in their file on every node, sentinels too, and a password wit
       addresses: Array.from({ length: nodeCount(spec('sentinel')) }, (_, i) => `10.0.0.${i + 2}`),
       randomId: () => '0'.repeat(40),
     }).nodes.map((n) => n.files.find((f) => f.name === '.topology-users')?.content);
-  expect(new Set(plan({ users }, {}))).toEqual(new Set([usersFile(users)]));
+  expect(new Set(plan({ users }, {}))).toEqual(new Set([formatUsersFile(users)]));
   expect(new Set(plan({ password: 'x' }, { auth: 'password' }))).toEqual(new Set([undefined]));
 });
 
 test('the file is read as it was written; one that lacks a user is none', () => {
-  expect(readUsersFile(usersFile(users))).toEqual(users);
-  expect(readUsersFile(usersFile(users).replace(/^sentinel .*\n/m, ''))).toBeUndefined();
-  expect(readUsersFile(usersFile(users).replace('AppWord', ''))).toBeUndefined();
+  expect(parseUsersFile(formatUsersFile(users))).toEqual(users);
+  expect(parseUsersFile(formatUsersFile(users).replace(/^sentinel .*\n/m, ''))).toBeUndefined();
+  expect(parseUsersFile(formatUsersFile(users).replace('AppWord', ''))).toBeUndefined();
 });
 
 test('who comes in as whom', () => {
-  expect(ownLogin({ users }, 'sentinel')).toEqual({ user: 'admin', password: 'AdminWord' });
-  expect(ownLogin({ password: 'x' }, 'master')).toEqual({ password: 'x' });
-  expect(ownLogin({ password: 'x' }, 'sentinel')).toEqual({ user: 'admin', password: 'x', isOptional: true });
+  expect(adminLogin({ users }, 'sentinel')).toEqual({ user: 'admin', password: 'AdminWord' });
+  expect(adminLogin({ password: 'x' }, 'master')).toEqual({ password: 'x' });
+  expect(adminLogin({ password: 'x' }, 'sentinel')).toEqual({
+    user: 'admin',
+    password: 'x',
+    isOptional: true,
+  });
   expect(loginAs({}, 'app')).toBeUndefined();
-  expect(migrateAuth({ user: 'admin', password: 'x' })).toEqual(['AUTH2', 'admin', 'x']);
-  expect(migrateAuth({ password: 'x' })).toEqual(['AUTH', 'x']);
+  expect(migrateAuthArgs({ user: 'admin', password: 'x' })).toEqual(['AUTH2', 'admin', 'x']);
+  expect(migrateAuthArgs({ password: 'x' })).toEqual(['AUTH', 'x']);
 });
 
 test('passwords of new users are long, and differ', () => {
-  const made = Object.values(newUsers());
+  const made = Object.values(generateUserPasswords());
   expect(new Set(made).size).toBe(4);
   for (const word of made) expect(word).toMatch(/^[A-Za-z0-9]{32}$/);
   expect(randomPassword(() => 0)).toBe('A'.repeat(32));
@@ -119,7 +127,7 @@ describe('a repair puts in who logs in', () => {
     sentinel: { password: 'plain' },
   };
   test('with the user before the password where there are users', () => {
-    expect(withLogin(['CONFIG', 'SET', 'masterauth', PASSWORD], logins)).toEqual([
+    expect(fillInLogin(['CONFIG', 'SET', 'masterauth', PASSWORD_PLACEHOLDER], logins)).toEqual([
       'CONFIG',
       'SET',
       'masteruser',
@@ -127,7 +135,7 @@ describe('a repair puts in who logs in', () => {
       'masterauth',
       'ReplWord',
     ]);
-    expect(withLogin(['SENTINEL', 'SET', 'orders', 'auth-pass', PASSWORD], logins)).toEqual([
+    expect(fillInLogin(['SENTINEL', 'SET', 'orders', 'auth-pass', PASSWORD_PLACEHOLDER], logins)).toEqual([
       'SENTINEL',
       'SET',
       'orders',
@@ -136,9 +144,9 @@ describe('a repair puts in who logs in', () => {
     ]);
   });
   test('and leaves other commands alone', () => {
-    expect(withLogin(['PING'], logins)).toEqual(['PING']);
+    expect(fillInLogin(['PING'], logins)).toEqual(['PING']);
     const nobody = { replication: undefined, sentinel: undefined };
-    expect(withLogin(['CONFIG', 'SET', 'masterauth', PASSWORD], nobody)).toBeUndefined();
+    expect(fillInLogin(['CONFIG', 'SET', 'masterauth', PASSWORD_PLACEHOLDER], nobody)).toBeUndefined();
   });
 });
 

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { parseServerAccess } from '../../../../../src/core/model/config/acl';
 import {
-  entranceWords,
-  type LoginFault,
-  loginFault,
-  type ServerAccess,
+  describeAuthRules,
+  findLoginProblem,
+  type LoginProblem,
+  type ServerAuthRules,
 } from '../../../../../src/core/model/observed/evidence';
 
 const HASH = `#${'5e88489'.padEnd(64, '0')}`;
 
-test.each<[string, readonly string[], ServerAccess]>([
+test.each<[string, readonly string[], ServerAuthRules]>([
   [
     'as installed',
     ['user default on nopass sanitize-payload ~* &* +@all'],
@@ -30,15 +30,15 @@ test.each<[string, readonly string[], ServerAccess]>([
   ['a default user without a password', ['user default on ~* +@all'], { unnamed: 'closed', users: [] }],
 ])('ACL LIST: %s', (_, lines, access) => {
   expect(parseServerAccess(lines)).toEqual(access);
-  expect(entranceWords(parseServerAccess(lines))).not.toContain('5e88489');
+  expect(describeAuthRules(parseServerAccess(lines))).not.toContain('5e88489');
 });
 
-const open: ServerAccess = { unnamed: 'open', users: ['default'] };
-const guarded: ServerAccess = { unnamed: 'password', users: undefined };
-const byName: ServerAccess = { unnamed: 'closed', users: ['app'] };
+const open: ServerAuthRules = { unnamed: 'open', users: ['default'] };
+const guarded: ServerAuthRules = { unnamed: 'password', users: undefined };
+const byName: ServerAuthRules = { unnamed: 'closed', users: ['app'] };
 const [nobody, nameless, app, other] = [undefined, { user: undefined }, { user: 'app' }, { user: 'other' }];
 
-test.each<[ServerAccess, { user: string | undefined } | undefined, LoginFault | undefined]>([
+test.each<[ServerAuthRules, { user: string | undefined } | undefined, LoginProblem | undefined]>([
   [open, nobody, undefined],
   [guarded, nobody, 'noPassword'],
   [guarded, nameless, undefined],
@@ -49,5 +49,5 @@ test.each<[ServerAccess, { user: string | undefined } | undefined, LoginFault | 
   [byName, app, undefined],
   [byName, other, 'unknownName'],
 ])('%j, for %j: %s', (access, login, fault) => {
-  expect(loginFault(access, login)).toBe(fault);
+  expect(findLoginProblem(access, login)).toBe(fault);
 });

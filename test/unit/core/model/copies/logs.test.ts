@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { endOf } from '../../../../../src/core/model/copies/copy';
-import { historyIn } from '../../../../../src/core/model/copies/read-log';
+import { endOfStream } from '../../../../../src/core/model/copies/copy';
+import { parseDataHistory } from '../../../../../src/core/model/copies/read-log';
 
 const second = (i: number) => Date.UTC(2026, 0, 1, 12, 0, 10 + i);
 const at = (replicationId: string, offset: number) => ({ replicationId, offset });
@@ -13,7 +13,7 @@ const logOf = (...lines: string[]) =>
         `2026-01-01T12:00:${10 + i}.004Z 1:${line[0]} 01 Jan 2026 20:00:${10 + i}.000 ${line.slice(2)}`,
     )
     .join('\n');
-const read = (...lines: string[]) => historyIn(logOf(...lines));
+const read = (...lines: string[]) => parseDataHistory(logOf(...lines));
 
 const start = (role: string, file?: string) => [
   `${role} * Server initialized`,
@@ -42,19 +42,19 @@ test.each([
   ['had its append-only file turned off', exit('M', SNAPSHOT), AOF, false],
   ['finds no file', exit('M'), undefined, false],
 ])('the log shows whether a master that %s still has all of its stream', (_, end, file, hasAll) => {
-  expect(read(...LEADS, ...end, ...start('M', file))?.reaches).toEqual(hasAll ? [endOf('x')] : []);
+  expect(read(...LEADS, ...end, ...start('M', file))?.reaches).toEqual(hasAll ? [endOfStream('x')] : []);
 });
 
 test('a stream that a restarted master begins includes the one before', () => {
   const again = "M * Replication backlog created, my new replication IDs are 'y' and '0000'";
   expect(read(...LEADS, ...exit('M'), ...start('M', AOF), again)?.links).toEqual([
-    { from: at('y', 0), to: endOf('x') },
+    { from: at('y', 0), to: endOfStream('x') },
   ]);
 });
 
 test.each([
-  ['stays a replica', [...exit('S'), ...start('S', AOF)], [endOf('x')]],
-  ['is killed', start('S', AOF), [endOf('x')]],
+  ['stays a replica', [...exit('S'), ...start('S', AOF)], [endOfStream('x')]],
+  ['is killed', start('S', AOF), [endOfStream('x')]],
   ['starts as a master', [...exit('S'), ...start('M', AOF)], []],
   ['is a master in any line', ['M # Accepting client connection: error'], []],
   ['drops its data for another synchronization', ['S * MASTER <-> REPLICA sync: Flushing old data'], []],
@@ -67,7 +67,7 @@ test.each([
       ...start('M', AOF),
       'S * Cluster state changed: ok',
     ],
-    [endOf('x')],
+    [endOfStream('x')],
   ],
   [
     'starts in a cluster, and serves slots',
@@ -85,7 +85,7 @@ test.each([
 });
 
 test('a master whose backlog was freed has writes outside its stream', () => {
-  expect(read(...LEADS)?.endsAt).toEqual([endOf('x')]);
+  expect(read(...LEADS)?.endsAt).toEqual([endOfStream('x')]);
   expect(read(...LEADS, 'M * Replication backlog freed after 3600 seconds')?.endsAt).toEqual([]);
 });
 
@@ -99,9 +99,9 @@ test('a former master tells where its stream has ended, and what continues it', 
     'S * Connection with primary lost.',
     'S * Connecting to PRIMARY c:6379',
   );
-  expect(history).toMatchObject({ source: 'b:6379', endsAt: [endOf('y')], linkedUntil: second(7) });
+  expect(history).toMatchObject({ source: 'b:6379', endsAt: [endOfStream('y')], linkedUntil: second(7) });
   expect(history?.links).toEqual([
-    { from: at('x', 50), to: endOf('x') },
+    { from: at('x', 50), to: endOfStream('x') },
     { from: at('y', 50), to: at('x', 50) },
   ]);
 });
@@ -114,11 +114,11 @@ test('the snapshot names the stream of a synchronization over an RDB channel, un
     'S * MASTER <-> REPLICA sync: receiving streamed RDB from master with EOF to disk',
     'S * MASTER <-> REPLICA sync: Finished with success',
   ];
-  expect(historyIn(logOf(...lines))?.endsAt).toEqual([]);
-  expect(historyIn(logOf(...lines), at('x', 7))?.endsAt).toEqual([endOf('x')]);
+  expect(parseDataHistory(logOf(...lines))?.endsAt).toEqual([]);
+  expect(parseDataHistory(logOf(...lines), at('x', 7))?.endsAt).toEqual([endOfStream('x')]);
   const promoted =
     'M * Setting secondary replication ID to x, valid up to offset: 21. New replication ID is y';
-  expect(historyIn(logOf(...lines, promoted), at('y', 90))?.links).toEqual([
+  expect(parseDataHistory(logOf(...lines, promoted), at('y', 90))?.links).toEqual([
     { from: at('y', 20), to: at('x', 20) },
   ]);
 });
@@ -135,7 +135,7 @@ test.each([
     ...lines,
     `M * ${count} of 2 replicas are in sync when shutting down.`,
   );
-  expect(history?.farewell).toMatchObject({ stream: 'x', replicas });
+  expect(history?.syncedShutdown).toMatchObject({ stream: 'x', replicas });
 });
 
 test('a log with only warnings tells nothing', () => {
@@ -161,5 +161,5 @@ test('the snapshot of an interrupted synchronization does not name the stream of
     'S * MASTER <-> REPLICA sync: Finished with success',
     'S * Trying a partial resynchronization (request x:51).',
   ];
-  expect(historyIn(logOf(...sync, ...between, ...sync), at('y', 7))?.links).toEqual([]);
+  expect(parseDataHistory(logOf(...sync, ...between, ...sync), at('y', 7))?.links).toEqual([]);
 });

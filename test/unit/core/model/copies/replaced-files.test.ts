@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { endOf, UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
+import { endOfStream, UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
 import { NO_HISTORY } from '../../../../../src/core/model/copies/data-history';
 import { stoppedCopy } from '../../../../../src/core/model/copies/examined-copy';
-import { descendsFrom } from '../../../../../src/core/model/copies/proofs';
+import { provablyHasAllWrites } from '../../../../../src/core/model/copies/proofs';
 
 const at = (replicationId: string, offset: number) => ({ replicationId, offset });
 
@@ -18,11 +18,11 @@ test.each([
       { kind: 'whole', at: 2000, wasMaster: true, wasEmptied: false, areFilesReplaced },
       {
         files: { kind: 'rdb', path: '', parts: [], content: 'unknown', changedAt: 1000, bytes: 1, position },
-        history: { ...NO_HISTORY, reaches: [endOf('x')], endsAt: [endOf('x')] },
+        history: { ...NO_HISTORY, reaches: [endOfStream('x')], endsAt: [endOfStream('x')] },
         stopRecord: undefined,
       },
     );
-    const replica = { ...UNKNOWN_COPY, reaches: [at('x', 300)], endsAt: [endOf('x')] };
-    expect(descendsFrom(master, replica, [])).toBe(hasAll);
+    const replica = { ...UNKNOWN_COPY, reaches: [at('x', 300)], endsAt: [endOfStream('x')] };
+    expect(provablyHasAllWrites(master, replica, [])).toBe(hasAll);
   },
 );

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { hasReached } from '../../../../../src/core/model/copies/proofs';
-import { copyInMemory } from '../../../../../src/core/model/copies/running-copy';
+import { hasReachedPosition } from '../../../../../src/core/model/copies/proofs';
+import { copyFromInfo } from '../../../../../src/core/model/copies/running-copy';
 import { parseInfo } from '../../../../../src/core/model/parse/info';
 
 const copyOf = (fields: Record<string, string>) =>
-  copyInMemory(new Map(Object.entries({ role: 'master', master_replid: 'y', ...fields })));
+  copyFromInfo(new Map(Object.entries({ role: 'master', master_replid: 'y', ...fields })));
 
 test.each([
   ['has a backlog', '1', '900', true],
@@ -18,7 +18,7 @@ test.each([
     repl_backlog_active: backlog,
     total_net_repl_input_bytes: received,
   });
-  expect(hasReached(copy, { replicationId: 'x', offset: 500 }, copy.links)).toBe(hasIt);
+  expect(hasReachedPosition(copy, { replicationId: 'x', offset: 500 }, copy.links)).toBe(hasIt);
 });
 
 test.each([
@@ -27,5 +27,5 @@ test.each([
   ['a search index', ['module:name=search,ver=1', 'search_number_of_indexes:1'], 'data'],
   ['an unknown module', ['module:name=redisgears_2,ver=1', 'module:name=bf,ver=1'], 'unknown'],
 ])('the content of a server without keys that has %s', (_, lines, content) => {
-  expect(copyInMemory(parseInfo(['role:master', ...lines].join('\r\n'))).content).toBe(content);
+  expect(copyFromInfo(parseInfo(['role:master', ...lines].join('\r\n'))).content).toBe(content);
 });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { endOf } from '../../../../../src/core/model/copies/copy';
+import { endOfStream } from '../../../../../src/core/model/copies/copy';
 import {
   boundsByRecord,
+  buildStopRecord,
   isSameStop,
-  markOf,
-  recordOfStop,
-  type Stopped,
+  type StopObservation,
+  stopFingerprintOf,
 } from '../../../../../src/core/model/copies/stop-record';
 
 const INFO = {
@@ -28,13 +28,13 @@ const file = (bytes: number, changedAt = 2, rewrittenAt = 1) => [
   { path: 'incr', bytes, changedAt },
 ];
 
-const noted = (more: Partial<Stopped> = {}, info: Record<string, string> = {}) => ({
+const noted = (more: Partial<StopObservation> = {}, info: Record<string, string> = {}) => ({
   ...{ node: 'n', container: 'c', startedAt: '' },
-  ...recordOfStop({
+  ...buildStopRecord({
     info: new Map(Object.entries({ ...INFO, ...info })),
     parts: file(200),
     isKilled: false,
-    earlier: undefined,
+    previousRecord: undefined,
     ...more,
   }),
 });
@@ -57,14 +57,16 @@ test.each([
 });
 
 test('only a clean stop of a master ends its stream where its file ends', () => {
-  expect(noted()).toMatchObject({ links: [{ from: POSITION, to: endOf('x') }], killedAt: undefined });
+  expect(noted()).toMatchObject({ links: [{ from: POSITION, to: endOfStream('x') }], killedAt: undefined });
   expect(noted({ isKilled: true })).toMatchObject({ links: [], killedAt: POSITION });
 });
 
 test('a master that has only appended since its last stop still has what it had then', () => {
   const again = { master_replid: 'y', master_repl_offset: '0', aof_current_size: '350' };
-  expect(noted({ parts: file(250, 3), earlier: noted() }, again).reaches).toContainEqual(POSITION);
-  expect(noted({ parts: file(250, 3, 3), earlier: noted() }, again).reaches).not.toContainEqual(POSITION);
+  expect(noted({ parts: file(250, 3), previousRecord: noted() }, again).reaches).toContainEqual(POSITION);
+  expect(noted({ parts: file(250, 3, 3), previousRecord: noted() }, again).reaches).not.toContainEqual(
+    POSITION,
+  );
 });
 
 test('the base part that a new server does not count is no further write', () => {
@@ -79,7 +81,9 @@ test.each([
   ['has a new container, and files that have grown', 'never', file(250, 3), true, false],
   ['has a new container, whose files cannot be read', 'never', undefined, true, false],
 ])('whether a note is about a node that %s', (_, startedAt, files, isNew, isAbout) => {
-  expect(isSameStop(markOf({ ...noted(), startedAt: 'then' }), { startedAt, files }, isNew)).toBe(isAbout);
+  expect(isSameStop(stopFingerprintOf({ ...noted(), startedAt: 'then' }), { startedAt, files }, isNew)).toBe(
+    isAbout,
+  );
 });
 
 test('what a file has gained since the last reply proves no further offset, as a script may have written only to the file', () => {

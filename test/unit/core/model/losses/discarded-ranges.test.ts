@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { Backup } from '../../../../../src/core/model/backup';
 import { findDiscardedRanges } from '../../../../../src/core/model/losses/discarded-ranges';
 import { parseReplicationLog, REPLICATION_LINE } from '../../../../../src/core/model/losses/replication-log';
-import type { Answer, DataAnswer } from '../../../../../src/core/model/snapshot';
+import type { DataAnswer, NodeAnswer } from '../../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../../src/core/model/spec';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const id = (letter: string): string => letter.repeat(40);
 
-const inStream = (answer: Answer, letter: string, former?: [string, number]): Answer => {
+const inStream = (answer: NodeAnswer, letter: string, former?: [string, number]): NodeAnswer => {
   const { replication } = answer as DataAnswer;
   const history = { replicationId: id(letter), former: former && { id: id(former[0]), until: former[1] } };
   return { ...(answer as DataAnswer), replication: { ...replication, ...history } };
@@ -37,7 +37,7 @@ const tooFar = (asked: number, last: number): string =>
 const otherId = (asked: string, own: string): string =>
   `Partial resynchronization not accepted: Replication ID mismatch (Replica asked for '${id(asked)}', my replication IDs are '${id(own)}' and '${id('0')}')`;
 
-function rangesOf(nodes: [Answer, string[]][], shape: Shape = 'sentinel', backups: Backup[] = []) {
+function rangesOf(nodes: [NodeAnswer, string[]][], shape: Shape = 'sentinel', backups: Backup[] = []) {
   const parse = (lines: string[]) =>
     parseReplicationLog(
       lines
@@ -80,7 +80,7 @@ test('an old master that then refuses its own replica is not taken for the heir'
 });
 
 test('a replica that was ahead of the promoted one shows what a crash has lost', () => {
-  const others: [Answer, string[]][] = [
+  const others: [NodeAnswer, string[]][] = [
     [inStream(master(), 'b', ['a', 101]), [...promoted('a', 101, 'b'), tooFar(401, 101)]],
     [inStream(replica(1), 'b'), resynced('a', 401)],
   ];
@@ -134,7 +134,7 @@ test('a cluster master that hands its slots to a node that was once its replica 
 test('without logs, a backup tells where a master stood, once that is a replica', () => {
   const ownWrites = { end: { replicationId: id('a'), offset: 500 }, after: [] };
   const backup = { topology: { id: 't' }, shards: [{ node: 'n0' }], ownWrites } as unknown as Backup;
-  const beside = (answer: Answer) =>
+  const beside = (answer: NodeAnswer) =>
     rangesOf(
       [
         [answer, []],

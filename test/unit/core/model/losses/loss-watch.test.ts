@@ -7,11 +7,11 @@ import type { DataLoss } from '../../../../../src/core/model/losses/data-loss';
 import { WriteHistory } from '../../../../../src/core/model/losses/write-history';
 import {
   parseInfo,
-  replicationFacts,
-  serverFacts,
-  writeCounters,
+  parseReplicationFacts,
+  parseServerFacts,
+  parseWriteCounters,
 } from '../../../../../src/core/model/parse/info';
-import type { Effects, NodeSnapshot } from '../../../../../src/core/model/snapshot';
+import type { NodeSnapshot, OperationEffects } from '../../../../../src/core/model/snapshot';
 import { render, text } from '../../../../../src/core/model/text';
 import { Store } from '../../../../../src/core/monitor/store';
 import { observed, topology } from '../../../../fixtures/offline/observed';
@@ -76,9 +76,9 @@ class Server {
           : '') +
         (this.hasReplicas ? 'slave0:ip=10.0.0.3,port=6380' : ''),
     );
-    const replication = replicationFacts(info);
+    const replication = parseReplicationFacts(info);
     if (!replication) throw new Error('no role');
-    const server = { ...serverFacts(info), writes: writeCounters(info, this.keys, this.commands) };
+    const server = { ...parseServerFacts(info), writes: parseWriteCounters(info, this.keys, this.commands) };
     return observed(this.number, {
       kind: 'data',
       at: Date.now(),
@@ -111,7 +111,7 @@ function write(seconds: number, perSecond: number, ...servers: Server[]): void {
 
 const told = (): string[] => losses.map((loss) => render(lossEntry(loss, 'sentinel').what));
 const soleWrites = () => store.get('t')?.nodes[0]?.soleWrites;
-const begin = (effects: Effects) => store.activities.begin('t', text('Working'), effects);
+const begin = (effects: OperationEffects) => store.runningOperations.begin('t', text('Working'), effects);
 
 function splitBrain(seconds = 10): void {
   write(5, 20, old);
@@ -195,7 +195,7 @@ describe('a master that goes on beside its heir', () => {
     splitBrain();
     const end = begin({});
     demote();
-    store.setSaved([earlier, backup('n0 before')]);
+    store.setBackups([earlier, backup('n0 before')]);
     end(true);
     poll();
     expect(told()).toEqual([
@@ -230,7 +230,7 @@ describe('a master that goes on beside its heir', () => {
     old.exitCode = 137;
     poll();
     expect(losses).toMatchObject([{ kind: 'crashed', wasSplit: true, writes: { least: 300 } }]);
-    store.setSaved([
+    store.setBackups([
       { name: 'kept', at: Date.now(), topology: { id: 't' }, shards: [{ node: 'n0' }] } as unknown as Backup,
     ]);
     poll();
@@ -451,8 +451,8 @@ test('wherever the polls and the fork fall, the range contains the writes after 
           writes = 0;
         }
         const lost = stream.slice(received.length).filter(({ isWrite }) => isWrite).length;
-        expect(history.after(fork).least).toBeLessThanOrEqual(lost);
-        expect(history.after(fork).most).toBeGreaterThanOrEqual(lost);
+        expect(history.writesAfter(fork).least).toBeLessThanOrEqual(lost);
+        expect(history.writesAfter(fork).most).toBeGreaterThanOrEqual(lost);
       },
     ),
   );

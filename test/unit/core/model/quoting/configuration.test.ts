@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { passwordIn } from '../../../../../src/core/model/config/directives';
-import { configString, configWord, configWords } from '../../../../../src/core/model/quoting';
+import { requirepassIn } from '../../../../../src/core/model/config/directives';
+import { configString, quoteConfigArg, splitConfigLine } from '../../../../../src/core/model/quoting';
 
 test('what is written as a word of a configuration file is one word in one line, and read back', async () => {
   await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.boolean(), (value, bare) => {
-      const line = `masterauth ${bare && value !== '' ? configWord(value) : configString(value)} end`;
+      const line = `masterauth ${bare && value !== '' ? quoteConfigArg(value) : configString(value)} end`;
       expect(line).not.toMatch(/[\n\r\0]/);
-      expect(configWords(line)).toEqual(['masterauth', value, 'end']);
+      expect(splitConfigLine(line)).toEqual(['masterauth', value, 'end']);
     }),
     { numRuns: 1000 },
   );
@@ -20,5 +20,5 @@ test.each([
   ["requirepass 'it\\'s \\n'", "it's \\n"],
   ['requirepass abc', 'abc'],
 ])('%s sets the password %j', (line, password) => {
-  expect(passwordIn(`port 1\n${line}\n`)).toBe(password);
+  expect(requirepassIn(`port 1\n${line}\n`)).toBe(password);
 });

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ConnectionInfo } from '../../../../../src/core/model/connection-info';
-import { CLIENTS } from '../../../../../src/topologies/connection-code/clients';
+import { CODE_GENERATORS } from '../../../../../src/topologies/connection-code/clients';
 import { HOSTILE } from './hostile-values';
 
 const SHAPES = ['replication', 'sentinel', 'cluster'] as const;
@@ -28,7 +28,9 @@ function info(shape: ConnectionInfo['shape'], name: string): ConnectionInfo {
 }
 
 const codeOf = (language: string) =>
-  CLIENTS.filter((client) => client.language === language).map(({ name, code }) => [name, code] as const);
+  CODE_GENERATORS.filter((client) => client.language === language).map(
+    ({ name, code }) => [name, code] as const,
+  );
 
 const DOUBLE = /"(?:[^"\\\n\r\u0085\u2028\u2029]|\\.)*"/g;
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { configWords } from '../../../../../src/core/model/quoting';
+import { splitConfigLine } from '../../../../../src/core/model/quoting';
 import { defaultSpec } from '../../../../../src/core/model/spec';
 import { render } from '../../../../../src/core/model/text';
 import { blueprintOf } from '../../../../../src/topologies/export/blueprint';
@@ -71,7 +71,7 @@ test.each(HOSTILE)('the script of commands takes %j for a name', (name) => {
   const after = (...before: string[]) =>
     said.filter((_, i) => before.every((word, j) => said[i - before.length + j] === word));
   expect(after('SENTINEL', 'CKQUORUM')).toEqual([name]);
-  const lines = readFileSync(configuration, 'utf8').split('\n').map(configWords);
+  const lines = readFileSync(configuration, 'utf8').split('\n').map(splitConfigLine);
   const aboutMaster = lines.filter(
     ([first, setting]) => first === 'sentinel' && !setting?.startsWith('sentinel-'),
   );
@@ -94,12 +94,12 @@ test.each(HOSTILE)('Compose and the servers take %j for a name', (name) => {
   expect(services).toHaveLength(3);
   for (const [service] of services) expect(service).toMatch(/^[a-z0-9][\w.-]*$/i);
   expect(services[0]?.[1].image.replaceAll('$$', '$')).toBe(name);
-  const lines = content('/sentinel.conf').trim().split('\n').map(configWords);
+  const lines = content('/sentinel.conf').trim().split('\n').map(splitConfigLine);
   const named = lines.filter(([directive]) => directive === 'sentinel');
   expect(named.map(([, what, whose]) => [what, whose])).toEqual(
     ['monitor', 'down-after-milliseconds', 'failover-timeout', 'parallel-syncs'].map((what) => [what, name]),
   );
-  const secret = content('secrets/sentinel.conf').trim().split('\n').map(configWords);
+  const secret = content('secrets/sentinel.conf').trim().split('\n').map(splitConfigLine);
   expect(secret.at(-1)).toEqual(['sentinel', 'auth-pass', name, '@PASSWORD@']);
 });
 

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { Answer } from '../../../../../src/core/model/snapshot';
+import type { NodeAnswer } from '../../../../../src/core/model/snapshot';
 import { ReplicationHistory } from '../../../../../src/core/monitor/history/history-recorder';
 import { Store } from '../../../../../src/core/monitor/store';
 import { HistoryFeed } from '../../../../../src/ui/core/panel/page-feed';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
-const at = (answer: Answer, ms: number): Answer => ({ ...answer, at: ms }) as Answer;
-const withId = (answer: Answer, replicationId: string): Answer =>
+const at = (answer: NodeAnswer, ms: number): NodeAnswer => ({ ...answer, at: ms }) as NodeAnswer;
+const withId = (answer: NodeAnswer, replicationId: string): NodeAnswer =>
   answer.kind === 'data'
-    ? ({ ...answer, replication: { ...answer.replication, replicationId } } as Answer)
+    ? ({ ...answer, replication: { ...answer.replication, replicationId } } as NodeAnswer)
     : answer;
 
 function setUp() {
@@ -21,7 +21,7 @@ function setUp() {
   return {
     store,
     history,
-    say(number: number, answer: Answer, ms: number) {
+    say(number: number, answer: NodeAnswer, ms: number) {
       now = ms;
       store.setNodes('t', [observed(number, answer.kind === 'data' ? at(answer, ms) : answer)]);
     },
@@ -76,13 +76,13 @@ test('a page is sent each point once; it is forgotten with its topology', () => 
   const { store, history, say } = setUp();
   const feed = new HistoryFeed(history);
   say(0, master(1000), 1000);
-  expect(Object.keys(feed.whole('t'))).toEqual(['t/n0']);
-  expect(feed.news('t')).toEqual({});
+  expect(Object.keys(feed.readAll('t'))).toEqual(['t/n0']);
+  expect(feed.readNew('t')).toEqual({});
   say(0, master(1500), 2000);
-  expect(feed.news('t')).toEqual({
+  expect(feed.readNew('t')).toEqual({
     't/n0': { opsPerSecond: { at: [2000], value: [0] }, bytesPerSecond: { at: [2000], value: [500] } },
   });
-  expect(feed.whole('t')['t/n0']?.opsPerSecond?.at).toEqual([1000, 2000]);
+  expect(feed.readAll('t')['t/n0']?.opsPerSecond?.at).toEqual([1000, 2000]);
   store.setTopologies([topology('replication', [observed(1, { kind: 'pending' })])]);
   expect(history.read('t')).toEqual({});
   history.dispose();

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import type { Answer, MasterFacts, ReplicaFacts } from '../../../../../src/core/model/snapshot';
+import type { MasterFacts, NodeAnswer, ReplicaFacts } from '../../../../../src/core/model/snapshot';
 import {
-  backlogReach,
+  backlogCoverageSeconds,
   behindBytes,
+  historySampleOf,
   offsetRate,
-  resumption,
-  sampleOf,
-  silentSeconds,
+  predictResync,
+  secondsSinceContact,
 } from '../../../../../src/core/monitor/history/replication-history';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
-type Data = Extract<Answer, { kind: 'data' }>;
-const facts = <T>(answer: Answer, change: Partial<T> = {}): T =>
+type Data = Extract<NodeAnswer, { kind: 'data' }>;
+const facts = <T>(answer: NodeAnswer, change: Partial<T> = {}): T =>
   ({ ...(answer as Data).replication, ...change }) as T;
-const withFacts = (answer: Answer, change: Partial<ReplicaFacts>): Answer =>
-  ({ ...answer, replication: { ...(answer as Data).replication, ...change } }) as Answer;
+const withFacts = (answer: NodeAnswer, change: Partial<ReplicaFacts>): NodeAnswer =>
+  ({ ...answer, replication: { ...(answer as Data).replication, ...change } }) as NodeAnswer;
 
 describe('the rate of a master', () => {
   const mark = (replicationId: string, offset: number, at: number) => ({ replicationId, offset, at });
@@ -36,8 +36,8 @@ describe('how far a replica is behind', () => {
     const nodes = [observed(0, master(1000, [[1, 900]])), observed(1, replica(0))];
     const t = topology('replication', nodes);
     expect(behindBytes(nodes[1] as never, t)).toBe(100);
-    expect(silentSeconds(nodes[1] as never, t)).toBe(0);
-    expect(sampleOf(nodes[1] as never, t, undefined)).toEqual({
+    expect(secondsSinceContact(nodes[1] as never, t)).toBe(0);
+    expect(historySampleOf(nodes[1] as never, t, undefined)).toEqual({
       lagBytes: 100,
       lagSeconds: 0,
       bytesPerSecond: Number.NaN,
@@ -50,38 +50,38 @@ describe('how far a replica is behind', () => {
     const other = observed(1, withFacts(replica(0, 'down'), { replicationId: 'y' }));
     const m = observed(0, master(1000));
     expect(behindBytes(down, topology('replication', [m, down]))).toBe(900);
-    expect(silentSeconds(down, topology('replication', [m, down]))).toBe(12);
+    expect(secondsSinceContact(down, topology('replication', [m, down]))).toBe(12);
     expect(behindBytes(other, topology('replication', [m, other]))).toBeNaN();
   });
   test('unknown when the master does not answer, or the link never was', () => {
     const r = observed(1, withFacts(replica(0, 'down'), { linkDownSeconds: -1 }));
     const t = topology('replication', [observed(0, { kind: 'notRunning', since: 1 }), r]);
     expect(behindBytes(r, t)).toBeNaN();
-    expect(silentSeconds(r, t)).toBeNaN();
+    expect(secondsSinceContact(r, t)).toBeNaN();
   });
 });
 
 describe('the backlog', () => {
   const m = facts<MasterFacts>(master(10_000), { backlogSize: 1000, backlogHeld: 800 });
   test('reaches as long as the present rate needs to fill it', () => {
-    expect(backlogReach(m, 100)).toBe(10);
-    expect(backlogReach(m, 100, 400)).toBe(6);
-    expect(backlogReach(m, 100, 4000)).toBe(0);
-    expect(backlogReach(m, 0)).toBe(Number.POSITIVE_INFINITY);
-    expect(backlogReach(m, Number.NaN)).toBeUndefined();
-    expect(backlogReach({ ...m, backlogSize: 0 }, 100)).toBeUndefined();
+    expect(backlogCoverageSeconds(m, 100)).toBe(10);
+    expect(backlogCoverageSeconds(m, 100, 400)).toBe(6);
+    expect(backlogCoverageSeconds(m, 100, 4000)).toBe(0);
+    expect(backlogCoverageSeconds(m, 0)).toBe(Number.POSITIVE_INFINITY);
+    expect(backlogCoverageSeconds(m, Number.NaN)).toBeUndefined();
+    expect(backlogCoverageSeconds({ ...m, backlogSize: 0 }, 100)).toBeUndefined();
   });
   test('holds the next byte of a replica that may resume', () => {
     const r = (offset: number, replicationId = 'x') =>
       facts<ReplicaFacts>(replica(0, 'down'), { offset, replicationId });
-    expect(resumption(r(9500), m)).toBe('partial');
-    expect(resumption(r(9200), m)).toBe('partial');
-    expect(resumption(r(9199), m)).toBe('full');
-    expect(resumption(r(10_001), m)).toBe('full');
-    expect(resumption(r(9500, 'old'), m)).toBe('full');
+    expect(predictResync(r(9500), m)).toBe('partial');
+    expect(predictResync(r(9200), m)).toBe('partial');
+    expect(predictResync(r(9199), m)).toBe('full');
+    expect(predictResync(r(10_001), m)).toBe('full');
+    expect(predictResync(r(9500, 'old'), m)).toBe('full');
     const after = { ...m, former: { id: 'old', until: 9600 } };
-    expect(resumption(r(9599, 'old'), after)).toBe('partial');
-    expect(resumption(r(9600, 'old'), after)).toBe('full');
-    expect(resumption(r(9500, 'older'), after)).toBe('full');
+    expect(predictResync(r(9599, 'old'), after)).toBe('partial');
+    expect(predictResync(r(9600, 'old'), after)).toBe('full');
+    expect(predictResync(r(9500, 'older'), after)).toBe('full');
   });
 });

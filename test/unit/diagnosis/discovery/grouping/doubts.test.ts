@@ -1,18 +1,21 @@
 import { expect, test } from 'vitest';
-import { existing } from '../../../../../src/core/model/failure';
+import { requireExisting } from '../../../../../src/core/model/failure';
 import type { Repair } from '../../../../../src/core/model/rules/remedy';
 import { countSlots, type SlotRange } from '../../../../../src/core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { render } from '../../../../../src/core/model/text';
-import { discoveredTopology } from '../../../../../src/diagnosis/discovery/grouping/discovered-topology';
+import { toDiscoveredTopology } from '../../../../../src/diagnosis/discovery/grouping/discovered-topology';
 import { doubtAbout } from '../../../../../src/diagnosis/discovery/grouping/doubts';
 import { groupServers } from '../../../../../src/diagnosis/discovery/grouping/group-servers';
-import type { LiveAnswer, ServerRecord } from '../../../../../src/diagnosis/discovery/grouping/sighting';
+import type {
+  ContainerObservation,
+  LiveAnswer,
+} from '../../../../../src/diagnosis/discovery/grouping/sighting';
 import { planRepair } from '../../../../../src/diagnosis/repair/plans/plan-repair';
 import { clusterNode, master, replica, row, sentinel, server } from '../servers';
 
 /** The topologies of these servers, by the names of their nodes. */
-function topologiesOf(servers: readonly ServerRecord[]): Record<string, TopologySnapshot> {
+function topologiesOf(servers: readonly ContainerObservation[]): Record<string, TopologySnapshot> {
   const groups = groupServers(servers);
   const context = { engine: '', previous: undefined, answerOf: () => undefined, now: 0 };
   return Object.fromEntries(
@@ -21,18 +24,21 @@ function topologiesOf(servers: readonly ServerRecord[]): Record<string, Topology
         .map(({ id }) => id)
         .sort()
         .join();
-      return [name, discoveredTopology(group, { id: name, name, doubt: doubtAbout(group, groups) }, context)];
+      return [
+        name,
+        toDiscoveredTopology(group, { id: name, name, doubt: doubtAbout(group, groups) }, context),
+      ];
     }),
   );
 }
 
 /** `allowed`, or why not. */
 function answerTo(repair: Repair, topology: TopologySnapshot | undefined): string {
-  const planned = planRepair(repair, existing(topology), new Map());
+  const planned = planRepair(repair, requireExisting(topology), new Map());
   return planned.kind === 'cannot' ? render(planned.why) : 'allowed';
 }
 
-function loneNode(i: number, slots: SlotRange[], configEpoch = 0): ServerRecord {
+function loneNode(i: number, slots: SlotRange[], configEpoch = 0): ContainerObservation {
   const ip = `172.17.0.${i + 1}`;
   const told = clusterNode(`id${i}`, [{ id: `id${i}`, ip, port: 6379, slots, configEpoch }]);
   if (told.kind !== 'data' || !told.cluster) throw new Error('no cluster node');
@@ -59,7 +65,7 @@ test('the nodes of an interrupted creation are one topology on the default bridg
 test('a lone cluster node with some slots gets no others until the user says that it is complete', () => {
   const node = loneNode(1, [[0, 99]]);
   expect(answerTo(COVER, topologiesOf([node]).n1)).toContain('only a part');
-  expect(answerTo(COVER, topologiesOf([{ ...node, together: 'n1' }]).n1)).toBe('allowed');
+  expect(answerTo(COVER, topologiesOf([{ ...node, explicitGroupKey: 'n1' }]).n1)).toBe('allowed');
 });
 
 test('a lone cluster node with all slots, or with none and no neighbor, is no question', () => {
@@ -68,17 +74,19 @@ test('a lone cluster node with all slots, or with none and no neighbor, is no qu
 });
 
 test('what the user put together is one topology without a question, even if a container is stopped', () => {
-  const stopped = server(row('n3', '172.17.0.9', { state: 'exited' }), undefined, { asleep: true });
+  const stopped = server(row('n3', '172.17.0.9', { state: 'exited' }), undefined, {
+    notRunSinceDiscovery: true,
+  });
   const servers = [loneNode(1, [[0, 99]]), loneNode(2, []), stopped].map((one) => ({
     ...one,
-    together: 'x',
+    explicitGroupKey: 'x',
   }));
   expect(topologiesOf(servers)).toEqual({
     'n1,n2,n3': expect.not.objectContaining({ doubt: expect.anything() }),
   });
 });
 
-const inProject = (name: string, ip: string, told: LiveAnswer): ServerRecord =>
+const inProject = (name: string, ip: string, told: LiveAnswer): ContainerObservation =>
   server(row(name, ip, { rawLabels: { 'com.docker.compose.project': 'shop' } }), told);
 
 test.each([

@@ -1,15 +1,18 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { addressesOf } from '../../../../../src/diagnosis/discovery/grouping/addressed-topology';
+import { memberAddressesOf } from '../../../../../src/diagnosis/discovery/grouping/addressed-topology';
 import { doubtAbout } from '../../../../../src/diagnosis/discovery/grouping/doubts';
-import { type Group, groupServers } from '../../../../../src/diagnosis/discovery/grouping/group-servers';
 import {
-  type AddressRecord,
-  idsIn,
+  groupServers,
+  type ServerGroup,
+} from '../../../../../src/diagnosis/discovery/grouping/group-servers';
+import {
+  type AddressObservation,
+  type ContainerObservation,
   kindOfAnswer,
   type LiveAnswer,
-  type ServerRecord,
-  type Sighting,
+  type ServerObservation,
+  serverIdsIn,
 } from '../../../../../src/diagnosis/discovery/grouping/sighting';
 import {
   CONTAINER_PACKAGINGS,
@@ -69,10 +72,10 @@ const rowOf = ({ name, network, project, services }: Container) =>
     rawLabels: project ? { 'com.docker.compose.project': project } : {},
   });
 
-function expectEachServerOnce(groups: readonly Group<Sighting>[], { services }: Setup): void {
-  expect(groups.map(({ members }) => members.map(({ told }) => told?.server.runId).sort())).toEqual([
-    services.map(runIdOf).sort(),
-  ]);
+function expectEachServerOnce(groups: readonly ServerGroup<ServerObservation>[], { services }: Setup): void {
+  expect(
+    groups.map(({ members }) => members.map(({ liveAnswer }) => liveAnswer?.server.runId).sort()),
+  ).toEqual([services.map(runIdOf).sort()]);
   expect(groups[0]?.missing).toEqual([]);
 }
 
@@ -85,10 +88,10 @@ test('however containers package a working setup, it is one topology with each s
       const { setup, containers } = inContainers(shape, packaging, 'redis', SITE);
       const answer = (service: Service) => answerOf(service, setup, pick(serversOf(setup), keys[0]));
       const sighting = (
-        where: ServerRecord['row'],
+        where: ContainerObservation['row'],
         service: Service,
         startsServer: boolean,
-      ): ServerRecord => ({
+      ): ContainerObservation => ({
         ...server(where, answer(service), { port: service.port, startsServer }),
         id: `${where.facts.name}:${service.port}`,
       });
@@ -111,25 +114,25 @@ function dialed(
   host: string,
   port: number,
   told: LiveAnswer | undefined,
-  change: Partial<AddressRecord> = {},
-): AddressRecord {
+  change: Partial<AddressObservation> = {},
+): AddressObservation {
   const name = `${host}:${port}`;
   return {
     ...{
       id: name,
       name,
       port,
-      place: { host, port },
+      address: { host, port },
       addresses: [name],
       isSeed: false,
-      told,
+      liveAnswer: told,
       lastAnswer: told,
     },
     answer: told ?? { kind: 'unreachable', since: 0, reason: 'route', cause: 'no route' },
     kind: told ? kindOfAnswer(told) : 'data',
-    ids: told ? idsIn(told) : [],
-    before: undefined,
-    together: 'named',
+    ids: told ? serverIdsIn(told) : [],
+    lastTopologyId: undefined,
+    explicitGroupKey: 'named',
     ...change,
   };
 }
@@ -139,7 +142,9 @@ test('whichever server a named address leads to, each server is there once, and 
     const setup = onLoopbackAliases(shape, SITE);
     const answer = (service: Service) => answerOf(service, setup, pick(serversOf(setup), keys[0]));
     const seed = dialed('localhost', 1, answer(pick(setup.services, keys[1])), { isSeed: true, isShared });
-    const announced = setup.services.map((one) => dialed(one.ip, one.port, answer(one), { before: 'named' }));
+    const announced = setup.services.map((one) =>
+      dialed(one.ip, one.port, answer(one), { lastTopologyId: 'named' }),
+    );
     const groups = groupServers(shuffled([seed, ...announced], keys));
     expectEachServerOnce(groups, setup);
     expect(groups[0]?.members.includes(seed)).toBe(!isShared);
@@ -173,7 +178,7 @@ test('an address that has moved to the new master no longer stands for the old o
   });
   const follower = dialed('10.0.0.3', 6379, replica('vip', 6379, { replicationId: 'new' }), { isSeed: true });
   const [group] = groupServers([head, former, follower]);
-  expect(group && [head, former].map((one) => addressesOf(one, group))).toEqual([
+  expect(group && [head, former].map((one) => memberAddressesOf(one, group))).toEqual([
     ['10.0.0.2:6379', 'vip:6379'],
     ['10.0.0.1:6379'],
   ]);

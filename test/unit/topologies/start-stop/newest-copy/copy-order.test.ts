@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
 import { CopyOrder } from '../../../../../src/topologies/start-stop/newest-copy/copy-order';
 import {
-  type Comparison,
-  keyOf,
-  type Member,
+  type ComparisonResult,
+  questionKeyOf,
+  type ShardMember,
 } from '../../../../../src/topologies/start-stop/newest-copy/shard';
 import { pickOne, randomNumbers } from '../../../../lab/random';
 
@@ -13,7 +13,7 @@ test('of two generated copies, at most one is ahead of the other', () => {
   const pick = <T>(...among: T[]) => pickOne(among, random()) as T;
   const time = () => pick(undefined, 1000, 9000, 10_000, 20_000);
   const positions = () => pick([], [], [{ replicationId: pick('x', 'y'), offset: pick(7, 21) }]);
-  const member = (id: string, other: string): Member => ({
+  const member = (id: string, other: string): ShardMember => ({
     id,
     state: pick('running', 'stopped'),
     follows: pick(undefined, other),
@@ -36,10 +36,10 @@ test('of two generated copies, at most one is ahead of the other', () => {
   let ordered = 0;
   for (let round = 0; round < 20_000; round++) {
     const [a, b] = [member('a', 'b'), member('b', 'a')];
-    const answers = new Map<string, Comparison>();
+    const answers = new Map<string, ComparisonResult>();
     for (const about of ['equal', 'commands', 'keys'] as const) {
-      answers.set(keyOf({ about, node: 'a', of: 'b' }), pick(true, false));
-      answers.set(keyOf({ about, node: 'b', of: 'a' }), pick(true, false));
+      answers.set(questionKeyOf({ about, node: 'a', of: 'b' }), pick(true, false));
+      answers.set(questionKeyOf({ about, node: 'b', of: 'a' }), pick(true, false));
     }
     const order = new CopyOrder({ members: [a, b], answers });
     const ahead = [order.isAhead(a, b), order.isAhead(b, a)].filter(Boolean).length;

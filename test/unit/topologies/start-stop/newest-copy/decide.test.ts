@@ -1,12 +1,12 @@
 // What the model in every-state.test.ts leaves out: nodes that do not respond, open slots, files that a kill has cut short, and writable replicas.
 import { expect, test } from 'vitest';
-import { type Copy, UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
-import { decide } from '../../../../../src/topologies/start-stop/newest-copy/decide';
-import type { Action } from '../../../../../src/topologies/start-stop/newest-copy/decision';
+import { type DataCopy, UNKNOWN_COPY } from '../../../../../src/core/model/copies/copy';
+import { decideShardAction } from '../../../../../src/topologies/start-stop/newest-copy/decide';
+import type { ShardAction } from '../../../../../src/topologies/start-stop/newest-copy/decision';
 import {
-  type Comparison,
-  keyOf,
-  type Member,
+  type ComparisonResult,
+  questionKeyOf,
+  type ShardMember,
 } from '../../../../../src/topologies/start-stop/newest-copy/shard';
 
 const hints = {
@@ -16,14 +16,14 @@ const hints = {
   isAppendOnly: false,
   hasReplicated: false,
 };
-const copy = (content: Copy['content'], kind: Copy['kind'] = 'whole'): Copy => ({
+const copy = (content: DataCopy['content'], kind: DataCopy['kind'] = 'whole'): DataCopy => ({
   ...UNKNOWN_COPY,
   kind,
   content,
   keys: content === 'data' || content === 'unknown' ? 10 : 0,
   hints,
 });
-const master = (more: Partial<Member> = {}): Member => ({
+const master = (more: Partial<ShardMember> = {}): ShardMember => ({
   id: 'm',
   state: 'running',
   copy: copy('data'),
@@ -31,18 +31,23 @@ const master = (more: Partial<Member> = {}): Member => ({
   afterStop: { keepsData: false, follows: undefined },
   ...more,
 });
-const replica = (more: Partial<Member> = {}) => master({ id: 'r', follows: 'm', ...more });
+const replica = (more: Partial<ShardMember> = {}) => master({ id: 'r', follows: 'm', ...more });
 const silent = { state: 'silent', copy: UNKNOWN_COPY, follows: undefined } as const;
 const wiped = { state: 'stopped', copy: copy('blank', 'stale') } as const;
 const saves = { afterStop: { keepsData: true, follows: undefined } };
 
 /** No comparison finds anything in common. */
-const outcome = (kind: Action['kind'], node: string, ...members: Member[]): string[] =>
+const outcome = (kind: ShardAction['kind'], node: string, ...members: ShardMember[]): string[] =>
   outcomeIf([], kind, node, ...members);
 
 /** @param found the comparisons that succeed */
-function outcomeIf(found: string[], kind: Action['kind'], node: string, ...members: Member[]): string[] {
-  const answers = new Map<string, Comparison>();
+function outcomeIf(
+  found: string[],
+  kind: ShardAction['kind'],
+  node: string,
+  ...members: ShardMember[]
+): string[] {
+  const answers = new Map<string, ComparisonResult>();
   const shard = {
     shape: 'sentinel',
     members,
@@ -52,10 +57,15 @@ function outcomeIf(found: string[], kind: Action['kind'], node: string, ...membe
     answers,
   } as const;
   for (;;) {
-    const decision = decide(shard, { kind, node, nodes: [node], acceptsLoss: false } as Action);
+    const decision = decideShardAction(shard, {
+      kind,
+      node,
+      nodes: [node],
+      acceptsLoss: false,
+    } as ShardAction);
     if (!('question' in decision))
       return [...decision.losses, ...decision.steps].map((one) => `${one.kind} ${one.node}`);
-    const key = keyOf(decision.question);
+    const key = questionKeyOf(decision.question);
     answers.set(key, found.includes(`${key}: alike`) ? 'alike' : found.includes(key));
   }
 }
@@ -92,7 +102,7 @@ test('without logs, a replica that differs is held back at a stop, and backed up
   ]);
 });
 
-const stopped = (more: Partial<Copy> = {}): Partial<Member> => ({
+const stopped = (more: Partial<DataCopy> = {}): Partial<ShardMember> => ({
   state: 'stopped',
   copy: { ...copy('unknown'), ...more },
 });

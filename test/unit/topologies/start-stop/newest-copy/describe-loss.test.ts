@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { render } from '../../../../../src/core/model/text';
-import { describeLoss } from '../../../../../src/topologies/start-stop/newest-copy/decision';
+import { describeShardLoss } from '../../../../../src/topologies/start-stop/newest-copy/decision';
 
 test('the advice to start both nodes together says that the later master may stay, and where the data is then', () => {
-  const { next } = describeLoss({ kind: 'overwritten', node: 'old', other: 'promoted' }, (id) => id);
+  const { next } = describeShardLoss({ kind: 'overwritten', node: 'old', other: 'promoted' }, (id) => id);
   expect(render(next)).toMatch(
     /^Stop promoted first.* promoted has been master.* may stay.* data of old .*backup/,
   );

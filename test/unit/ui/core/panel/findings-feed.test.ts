@@ -10,12 +10,12 @@ const two = changed(replication(), { n2: answering(master()) });
 
 test('a page is told of findings when they are others than it has, and of their end', () => {
   let now: readonly Finding[] = [];
-  const { feed, news } = feedOf('findings', { findings: { ...NO_RECORDS.findings, of: () => now } });
+  const { feed, news } = feedOf('findings', { findings: { ...NO_RECORDS.findings, findingsOf: () => now } });
   expect(news()?.findings).toBeUndefined();
   now = evaluateNow(two, 1);
   expect(news()?.findings).toBe(now);
   expect(news()?.findings).toBeUndefined();
-  feed.forget();
+  feed.reset();
   expect(news()?.findings).toBe(now);
   now = [];
   expect(news()?.findings).toEqual([]);

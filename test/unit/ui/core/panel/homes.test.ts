@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { homesOn } from '../../../../../src/ui/core/panel/panels';
+import { createPanelBackends } from '../../../../../src/ui/core/panel/panels';
 import { NO_RECORDS } from '../../../../fixtures/offline/no-records';
 import { on, put, sessionsWith } from '../../../../fixtures/offline/unreachable-sessions';
 
@@ -7,7 +7,7 @@ test('a panel’s home is the engine that has its topology, or else the current 
   const sessions = sessionsWith('a', 'b');
   const [current, a] = sessions.all;
   put(a, on('t1', 'c1'));
-  const homes = homesOn(sessions, NO_RECORDS.migrations);
+  const homes = createPanelBackends(sessions, NO_RECORDS.migrations);
   expect(homes.of('t1')).toMatchObject({ monitor: a?.monitor, records: { history: a?.history } });
   expect(homes.of('t2').monitor).toBe(current?.monitor);
   // After a reload: none of them can be reached, which is their state and no error of the panel.

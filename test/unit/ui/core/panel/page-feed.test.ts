@@ -4,7 +4,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/mod
 import { defaultSpec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
 import type { EngineStatus } from '../../../../../src/core/monitor/store';
-import { diff, forPage, PageFeed } from '../../../../../src/ui/core/panel/page-feed';
+import { diffPageSnapshots, PageFeed, toPageSnapshot } from '../../../../../src/ui/core/panel/page-feed';
 import { NO_RECORDS } from '../../../../fixtures/offline/no-records';
 
 const ready: EngineStatus = { kind: 'ready', name: 'default', version: '20.10' };
@@ -58,16 +58,16 @@ const seen = (nodes: readonly NodeSnapshot[] | undefined, engine: EngineStatus =
 });
 
 test('a page is never given the spec', () => {
-  expect(forPage(topology([a]))).not.toHaveProperty('spec');
+  expect(toPageSnapshot(topology([a]))).not.toHaveProperty('spec');
 });
 
 test('nothing changed: nothing to send, even when the revision moved on', () => {
-  expect(diff(topology([a, b]), topology([a, b], 9))).toBeUndefined();
+  expect(diffPageSnapshots(topology([a, b]), topology([a, b], 9))).toBeUndefined();
 });
 
 test('only nodes that are other objects are sent; the order names all', () => {
   const later = { ...b, answer: { kind: 'notRunning', since: 5 } as const };
-  expect(diff(topology([a, b]), topology([a, later], 2))).toEqual({
+  expect(diffPageSnapshots(topology([a, b]), topology([a, later], 2))).toEqual({
     revision: 2,
     name: 'orders',
     shape: 'replication',
@@ -78,19 +78,25 @@ test('only nodes that are other objects are sent; the order names all', () => {
 });
 
 test('a node that went, came or moved changes the order', () => {
-  expect(diff(topology([a, b]), topology([a]))).toMatchObject({ nodes: [], order: ['t1/a'] });
-  expect(diff(topology([a]), topology([a, b]))).toMatchObject({ nodes: [b], order: ['t1/a', 't1/b'] });
-  expect(diff(topology([a, b]), topology([b, a]))).toMatchObject({ nodes: [], order: ['t1/b', 't1/a'] });
+  expect(diffPageSnapshots(topology([a, b]), topology([a]))).toMatchObject({ nodes: [], order: ['t1/a'] });
+  expect(diffPageSnapshots(topology([a]), topology([a, b]))).toMatchObject({
+    nodes: [b],
+    order: ['t1/a', 't1/b'],
+  });
+  expect(diffPageSnapshots(topology([a, b]), topology([b, a]))).toMatchObject({
+    nodes: [],
+    order: ['t1/b', 't1/a'],
+  });
 });
 
 test('the frame alone may change', () => {
   const making = { ...topology([a]), state: 'creating' as const };
-  expect(diff(making, topology([a]))).toMatchObject({ state: 'complete', nodes: [] });
+  expect(diffPageSnapshots(making, topology([a]))).toMatchObject({ state: 'complete', nodes: [] });
 });
 
 test('a page is hydrated first, then updated, and hydrated again when it begins anew', () => {
   const feed = new PageFeed(() => ({ Stop: '停止' }), NO_RECORDS);
-  const [first, ...rest] = feed.next(seen([a, b]));
+  const [first, ...rest] = feed.nextMessages(seen([a, b]));
   expect(first).toMatchObject({
     kind: 'hydrate',
     engineName: 'default',
@@ -99,25 +105,25 @@ test('a page is hydrated first, then updated, and hydrated again when it begins 
   });
   expect(first?.kind === 'hydrate' && first.snapshot).not.toHaveProperty('spec');
   expect(rest).toEqual([]);
-  expect(feed.next(seen([a, b]))).toEqual([]);
-  expect(feed.next(seen([{ ...a }, b])).map((m) => m.kind)).toEqual(['update']);
-  feed.forget();
-  expect(feed.next(seen([a, b])).map((m) => m.kind)).toEqual(['hydrate']);
+  expect(feed.nextMessages(seen([a, b]))).toEqual([]);
+  expect(feed.nextMessages(seen([{ ...a }, b])).map((m) => m.kind)).toEqual(['update']);
+  feed.reset();
+  expect(feed.nextMessages(seen([a, b])).map((m) => m.kind)).toEqual(['hydrate']);
 });
 
 test('gone is said once, only when the list is known; a topology that returns is hydrated', () => {
   const feed = new PageFeed(() => ({}), NO_RECORDS);
-  expect(feed.next(seen(undefined, ready, false))).toEqual([]);
-  expect(feed.next(seen(undefined)).map((m) => m.kind)).toEqual(['gone']);
-  expect(feed.next(seen(undefined))).toEqual([]);
-  expect(feed.next(seen([a])).map((m) => m.kind)).toEqual(['hydrate']);
+  expect(feed.nextMessages(seen(undefined, ready, false))).toEqual([]);
+  expect(feed.nextMessages(seen(undefined)).map((m) => m.kind)).toEqual(['gone']);
+  expect(feed.nextMessages(seen(undefined))).toEqual([]);
+  expect(feed.nextMessages(seen([a])).map((m) => m.kind)).toEqual(['hydrate']);
 });
 
 test('engine trouble comes with its cause, while it lasts, and its end is told once', () => {
   const feed = new PageFeed(() => ({}), NO_RECORDS);
-  expect(feed.next(seen([a], broken)).map((m) => m.kind)).toEqual(['hydrate', 'engine']);
-  expect(feed.next(seen([a], broken))).toEqual([]);
-  const [told] = feed.next(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine');
+  expect(feed.nextMessages(seen([a], broken)).map((m) => m.kind)).toEqual(['hydrate', 'engine']);
+  expect(feed.nextMessages(seen([a], broken))).toEqual([]);
+  const [told] = feed.nextMessages(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine');
   expect(told).toEqual({ kind: 'engine', trouble: undefined });
-  expect(feed.next(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine')).toEqual([]);
+  expect(feed.nextMessages(seen([{ ...a }], ready)).filter((m) => m.kind === 'engine')).toEqual([]);
 });

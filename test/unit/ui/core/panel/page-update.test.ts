@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseToPage } from '../../../../../src/protocol';
-import { diff } from '../../../../../src/ui/core/panel/page-feed';
+import { diffPageSnapshots } from '../../../../../src/ui/core/panel/page-feed';
 import { cluster, hundredNodes } from '../../../../page/snapshots/cluster';
 
 test('a node’s view of the cluster is sent only when it changed', () => {
@@ -16,7 +16,7 @@ test('a node’s view of the cluster is sent only when it changed', () => {
           },
     ),
   };
-  const sent = diff(before, after)?.nodes.map((n) =>
+  const sent = diffPageSnapshots(before, after)?.nodes.map((n) =>
     n.answer.kind === 'data' ? n.answer.cluster : undefined,
   );
   expect(sent?.[0]).toMatchObject({ state: 'ok' });
@@ -29,7 +29,7 @@ test('a second of a hundred nodes is a message of less than 120 KB', () => {
     ...before,
     nodes: before.nodes.map((n) => (n.answer.kind === 'data' ? { ...n, answer: { ...n.answer, at: 1 } } : n)),
   };
-  const size = JSON.stringify(diff(before, after)).length;
+  const size = JSON.stringify(diffPageSnapshots(before, after)).length;
   process.stdout.write(`update of 100 nodes: ${size} bytes\n`);
   expect(size).toBeLessThan(120_000);
 });

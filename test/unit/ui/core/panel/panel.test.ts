@@ -10,7 +10,7 @@ import { text } from '../../../../../src/core/model/text';
 import { Store } from '../../../../../src/core/monitor/store';
 import { type PageCall, parseToPage } from '../../../../../src/protocol';
 import { PageFailure } from '../../../../../src/ui/core/panel/panel';
-import { homesOn, Panels } from '../../../../../src/ui/core/panel/panels';
+import { createPanelBackends, DashboardPanels } from '../../../../../src/ui/core/panel/panels';
 import { env, fakePanel, l10n, openedPanels, restoring, Uri } from '../../../../fixtures/offline/fake-vscode';
 import { NO_RECORDS } from '../../../../fixtures/offline/no-records';
 import { offlineMonitor } from '../../../../fixtures/offline/offline-monitor';
@@ -43,14 +43,14 @@ const topology: TopologySnapshot = {
   revision: 1,
 };
 
-function setUp(runPageCall = vi.fn(async () => {}), homes?: ReturnType<typeof homesOn>) {
+function setUp(runPageCall = vi.fn(async () => {}), homes?: ReturnType<typeof createPanelBackends>) {
   const store = new Store();
   store.setEngine({ kind: 'ready', name: 'default', version: '1' });
   store.setTopologies([topology]);
   const monitor = offlineMonitor({
     store,
     now: () => 5,
-    attention: vi.fn(),
+    setViewing: vi.fn(),
     connect: vi.fn(async () => ({}) as Engine),
   });
   const log = { ...silentLog, warn: vi.fn(), error: vi.fn() };
@@ -64,7 +64,7 @@ function setUp(runPageCall = vi.fn(async () => {}), homes?: ReturnType<typeof ho
     get: (key: string) => kept.get(key),
     update: async (key: string, value: unknown) => void kept.set(key, value),
   };
-  const panels = new Panels(
+  const panels = new DashboardPanels(
     { extensionUri, workspaceState } as never,
     homes ?? { of: () => home, find, onChange: () => () => {} },
     runPageCall,
@@ -124,10 +124,10 @@ test('a hidden panel asks for nothing and is sent nothing; shown again it is hyd
   const { panels, store, monitor } = setUp();
   panels.open('t1');
   const panel = only(openedPanels);
-  expect(monitor.attention).toHaveBeenLastCalledWith('panel:t1', 't1');
+  expect(monitor.setViewing).toHaveBeenLastCalledWith('panel:t1', 't1');
   panel.say({ kind: 'ready' });
   panel.turn(false);
-  expect(monitor.attention).toHaveBeenLastCalledWith('panel:t1', undefined);
+  expect(monitor.setViewing).toHaveBeenLastCalledWith('panel:t1', undefined);
   store.setTopologies([{ ...topology, state: 'creating' }]);
   vi.advanceTimersByTime(500);
   expect(panel.sent).toHaveLength(1);
@@ -135,7 +135,7 @@ test('a hidden panel asks for nothing and is sent nothing; shown again it is hyd
   panel.say({ kind: 'ready' });
   expect(panel.sent.map((m) => m.kind)).toEqual(['hydrate', 'hydrate']);
   panel.dispose();
-  expect(monitor.attention).toHaveBeenLastCalledWith('panel:t1', undefined);
+  expect(monitor.setViewing).toHaveBeenLastCalledWith('panel:t1', undefined);
 });
 
 test('every call is answered: done, failed with remedies that the page can run, given up, or broken', async () => {
@@ -266,7 +266,7 @@ test('a panel is restored after a reload, and connects; one without a topology i
 test('a dashboard moves to the engine that has its topology, also if that is reached later', async () => {
   const sessions = sessionsWith('other');
   const [current, other] = sessions.all;
-  const { panels } = setUp(undefined, homesOn(sessions, NO_RECORDS.migrations));
+  const { panels } = setUp(undefined, createPanelBackends(sessions, NO_RECORDS.migrations));
   const panel = fakePanel('orders');
   await restoring.serializer?.deserializeWebviewPanel(panel, { topologyId: 't1' });
   const shown = () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nameWithin } from '../../../../../src/core/model/node-names';
+import { shortNodeName } from '../../../../../src/core/model/node-names';
 import { topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
 import { replication } from '../../../../fixtures/offline/broken';
 
@@ -26,5 +26,5 @@ test.each([
   [LONG, LONG],
   ['redis-1', 'redis-1'],
 ])('only the topology’s name is dropped from %s', (name, shown) => {
-  expect(nameWithin({ name }, { name: LONG })).toBe(shown);
+  expect(shortNodeName({ name }, { name: LONG })).toBe(shown);
 });

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { TreeView } from 'vscode';
 import { silentLog } from '../../../../../src/core/model/log';
-import { RowKeeper } from '../../../../../src/ui/core/tree/tree-view';
+import { TreeStateRestorer } from '../../../../../src/ui/core/tree/tree-view';
 import { EventEmitter } from '../../../../fixtures/offline/fake-vscode';
 
 /** A view whose selected row has just been displaced. A real editor cannot be made to refresh late. */
@@ -21,7 +21,7 @@ function displacedRow(id: string) {
     onDidExpandElement: new EventEmitter().event,
     onDidCollapseElement: new EventEmitter().event,
   };
-  new RowKeeper(view as unknown as TreeView<string>, displaced.event, silentLog);
+  new TreeStateRestorer(view as unknown as TreeView<string>, displaced.event, silentLog);
   select(id);
   displaced.fire([id]);
   return { view, select };

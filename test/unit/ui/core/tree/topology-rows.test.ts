@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../../src/core/model/snapshot';
 import { evaluateNow } from '../../../../../src/diagnosis/findings/evaluate-rules';
-import { type Row, topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
+import { type TreeRow, topologyRow } from '../../../../../src/ui/core/tree/topology-rows';
 import {
   answering,
   changed,
@@ -74,7 +74,7 @@ test('the replica that takes over says so', () => {
   expect(shard?.children[1]?.view.spoken).toContain('taking over');
 });
 
-const outline = ({ children }: Row): string[] =>
+const outline = ({ children }: TreeRow): string[] =>
   children.flatMap((row) => [row.view.label, ...outline(row).map((line) => `-${line}`)]);
 
 test.each<[string, NodeSnapshot[], string[]]>([

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Answer, NodeSnapshot } from '../../../../../src/core/model/snapshot';
+import type { NodeAnswer, NodeSnapshot } from '../../../../../src/core/model/snapshot';
 import { TopologyTree } from '../../../../../src/ui/core/tree/topology-tree';
 import { executed, registered } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
@@ -79,7 +79,7 @@ test('writes send no row', async () => {
 });
 
 test('the seconds that replicas have been without their master send no row', async () => {
-  const downFor = (linkDownSeconds: number): Answer => {
+  const downFor = (linkDownSeconds: number): NodeAnswer => {
     const answer = replica(0, 'down');
     if (answer.kind !== 'data' || answer.replication.role !== 'replica') throw new Error('no replica');
     return { ...answer, replication: { ...answer.replication, linkDownSeconds } };

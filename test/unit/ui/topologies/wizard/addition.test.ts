@@ -3,7 +3,7 @@ import { Cancelled, Failure } from '../../../../../src/core/model/failure';
 import { defaultSpec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
 import { planAddition } from '../../../../../src/topologies/scaling/plan-addition';
-import type { NamedAddition } from '../../../../../src/topologies/scaling/scaling';
+import type { AdditionInput } from '../../../../../src/topologies/scaling/scaling';
 import { askForReplica, askForShard } from '../../../../../src/ui/topologies/wizard/addition';
 import { beginShowing, input, inputsShown } from '../../../../fixtures/offline/fake-vscode';
 import { master, observed, replica, topology, view } from '../../../../fixtures/offline/observed';
@@ -18,7 +18,7 @@ const cluster = {
   spec: defaultSpec('cluster', 't', 'redis:8'),
 };
 
-async function propose({ of, replicas = 0 }: NamedAddition) {
+async function propose({ of, replicas = 0 }: AdditionInput) {
   const free = { addresses: ['10.0.0.8', '10.0.0.9'], ports: [7006, 7007], machines: [] };
   const plan = planAddition(cluster, of ? { kind: 'replica', of } : { kind: 'shard', replicas }, free);
   if (plan.kind === 'cannot') throw new Failure(plan.why);

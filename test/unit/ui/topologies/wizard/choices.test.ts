@@ -6,30 +6,35 @@ import { render } from '../../../../../src/core/model/text';
 import { imageProblem, specProblems } from '../../../../../src/core/model/validate-spec';
 import { generatePassword } from '../../../../../src/topologies/create/new-secrets';
 import {
-  describeCost,
   describeSize,
+  describeSizeRequirements,
+  SUGGESTED_SIZES,
   sizeOf,
   sizeWarnings,
-  summary,
-  usualSizes,
+  summarizeSpec,
   withSize,
 } from '../../../../../src/topologies/create/spec-summary';
-import { firstDraft, namesInUse, withNumber, withShape } from '../../../../../src/ui/topologies/wizard/draft';
+import {
+  initialDraft,
+  namesInUse,
+  withNumber,
+  withShape,
+} from '../../../../../src/ui/topologies/wizard/draft';
 import {
   imageChoices,
+  localFirst,
   looksLikeServer,
-  presentFirst,
 } from '../../../../../src/ui/topologies/wizard/name-image';
 import { portProblem } from '../../../../../src/ui/topologies/wizard/options';
-import { wholeNumber } from '../../../../../src/ui/topologies/wizard/prompt';
+import { parseWholeNumber } from '../../../../../src/ui/topologies/wizard/prompt';
 
 const shapes: Shape[] = ['replication', 'sentinel', 'cluster'];
 
 describe('sizes', () => {
   test.each(shapes)('every usual size of a %s may be created, and the first is the default', (shape) => {
     const spec = defaultSpec(shape, 'orders', 'redis:8.0');
-    expect(usualSizes[shape][0]).toEqual(sizeOf(spec));
-    for (const size of usualSizes[shape]) {
+    expect(SUGGESTED_SIZES[shape][0]).toEqual(sizeOf(spec));
+    for (const size of SUGGESTED_SIZES[shape]) {
       const errors = specProblems(withSize(spec, size), []).filter((p) => p.severity === 'error');
       expect(errors).toEqual([]);
     }
@@ -38,7 +43,7 @@ describe('sizes', () => {
   test('are told in words, with what they cost', () => {
     const spec = defaultSpec('sentinel', 's', 'redis');
     expect(render(describeSize(sizeOf(spec)))).toBe('1 master, 2 replicas, 3 sentinels');
-    expect(render(describeCost(spec))).toBe('6 containers · quorum 2');
+    expect(render(describeSizeRequirements(spec))).toBe('6 containers · quorum 2');
     expect(render(describeSize({ shape: 'cluster', masters: 3, replicasPerMaster: 1 }))).toBe(
       '3 masters, 1 replica each',
     );
@@ -103,7 +108,7 @@ describe('images', () => {
     const choices = imageChoices(['docker.io/library/redis:7.2', 'valkey/valkey:9']);
     const local = choices.filter((choice) => choice.local).map(({ image }) => image);
     expect(local).toEqual(['valkey/valkey:9', 'redis:7.2']);
-    expect(presentFirst(choices).map(({ image }) => image)).toEqual([
+    expect(localFirst(choices).map(({ image }) => image)).toEqual([
       ...local,
       ...OFFICIAL_IMAGES.filter((image) => !local.includes(image)),
     ]);
@@ -196,7 +201,7 @@ describe('names', () => {
 
   test('another shape brings its own sizes, but keeps what the user chose', () => {
     const taken = ['demo'];
-    const first = firstDraft(taken);
+    const first = initialDraft(taken);
     expect(first.spec.name).toBe('demo-2');
     expect(withShape(first, 'cluster').spec.name).toBe('demo-2');
     const own = {
@@ -219,9 +224,9 @@ describe('names', () => {
 
 describe('numbers and ports', () => {
   test('only whole numbers are numbers', () => {
-    expect(wholeNumber(' 12 ')).toBe(12);
+    expect(parseWholeNumber(' 12 ')).toBe(12);
     for (const typed of ['', '-1', '1.5', '1e3', 'x', '9999999999'])
-      expect(wholeNumber(typed)).toBeUndefined();
+      expect(parseWholeNumber(typed)).toBeUndefined();
   });
 
   test('sentinels keep off the data nodes’ ports', () => {
@@ -243,7 +248,7 @@ test('the summary names everything that will be made', () => {
     maxmemoryMb: 64,
     extraConfig: ['hz 20'],
   };
-  expect(render(summary(spec))).toBe(
+  expect(render(summarizeSpec(spec))).toBe(
     'redis:8.0 · ports 6379–6381, sentinels 26379–26381 · no password · append-only file · 64 MB per node · 1 extra line',
   );
 });

@@ -1,14 +1,14 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { Cancelled, Failure } from '../../../../../src/core/model/failure';
-import type { MachineFacts } from '../../../../../src/core/model/machines';
+import type { SwarmMachineInfo } from '../../../../../src/core/model/machines';
 import type { AbsentMachine } from '../../../../../src/core/model/snapshot';
 import type { Spec } from '../../../../../src/core/model/spec';
 import { text } from '../../../../../src/core/model/text';
 import { passwordStep } from '../../../../../src/ui/topologies/wizard/access';
-import { firstDraft } from '../../../../../src/ui/topologies/wizard/draft';
-import { askInTurn } from '../../../../../src/ui/topologies/wizard/prompt';
-import type { Correction } from '../../../../../src/ui/topologies/wizard/wizard';
-import { SUMMARY_STEP, wizardSteps } from '../../../../../src/ui/topologies/wizard/wizard';
+import { initialDraft } from '../../../../../src/ui/topologies/wizard/draft';
+import { askSteps } from '../../../../../src/ui/topologies/wizard/prompt';
+import type { WizardCorrection } from '../../../../../src/ui/topologies/wizard/wizard';
+import { SUMMARY_STEP_INDEX, wizardSteps } from '../../../../../src/ui/topologies/wizard/wizard';
 import { beginShowing, input, inputsShown } from '../../../../fixtures/offline/fake-vscode';
 
 const moved = (spec: Spec): Spec =>
@@ -20,9 +20,9 @@ interface Around {
   images?: string[];
   machines?: string[];
   absentMachines?: readonly AbsentMachine[];
-  machineFacts?: readonly MachineFacts[];
+  machineFacts?: readonly SwarmMachineInfo[];
   ports?: (spec: Spec) => Promise<Spec>;
-  correction?: Correction;
+  correction?: WizardCorrection;
 }
 
 async function run({ correction, ...around }: Around = {}) {
@@ -38,9 +38,9 @@ async function run({ correction, ...around }: Around = {}) {
     withFreePorts: around.ports ?? (async (spec: Spec) => spec),
     holderOfPorts: async () => undefined,
   };
-  const sequence = { title: 'Create Topology', first: correction && SUMMARY_STEP };
+  const sequence = { title: 'Create Topology', firstStep: correction && SUMMARY_STEP_INDEX };
   const steps = wizardSteps(surroundings, correction);
-  const draft = await askInTurn(sequence, steps, correction?.draft ?? firstDraft(taken));
+  const draft = await askSteps(sequence, steps, correction?.draft ?? initialDraft(taken));
   if (!draft) throw new Error('went back from the first step');
   return draft;
 }
@@ -239,12 +239,12 @@ test('a typed password is preselected and kept when its question is opened again
 });
 
 test('a misspelled configuration line is named while it is typed, and can be corrected with all answers kept', async () => {
-  const { spec } = firstDraft([]);
+  const { spec } = initialDraft([]);
   const draft = {
     spec: { ...spec, name: 'shop', extraConfig: ['maxmemory-polcy noeviction'] },
     password: undefined,
   };
-  const done = run({ correction: { draft, wrong: 'lines' } });
+  const done = run({ correction: { draft, invalidAnswer: 'lines' } });
   (await next()).choose('maxmemory-polcy');
   const line = await next();
   line.type('maxmemory-polcy allkeys-lru');
@@ -326,9 +326,12 @@ test('an image of the user’s own is checked and used', async () => {
 });
 
 test('after an image could not be had, only the image is asked again, and Enter takes one that is there', async () => {
-  const draft = { ...firstDraft([]), password: 'x' };
+  const draft = { ...initialDraft([]), password: 'x' };
   const spec = { ...draft.spec, name: 'shop', image: 'redis:8' };
-  const done = run({ images: ['redis:7.2'], correction: { draft: { ...draft, spec }, wrong: 'image' } });
+  const done = run({
+    images: ['redis:7.2'],
+    correction: { draft: { ...draft, spec }, invalidAnswer: 'image' },
+  });
   const images = await next();
   expect([images.step, images.buttons.length]).toEqual([undefined, 1]);
   expect(images.items[0]).toMatchObject({ label: '$(package) redis:7.2', description: 'on this engine' });
@@ -373,7 +376,7 @@ test('the master name and the clients of a Sentinel topology are among the optio
 test.each(['No password', 'Generate a password'])(
   'the chosen machines are kept after “%s”',
   async (label) => {
-    const done = askInTurn({ title: 'Options' }, [passwordStep], { ...firstDraft([]), machines: ['two'] });
+    const done = askSteps({ title: 'Options' }, [passwordStep], { ...initialDraft([]), machines: ['two'] });
     (await next()).choose(label);
     expect((await done)?.machines).toEqual(['two']);
   },

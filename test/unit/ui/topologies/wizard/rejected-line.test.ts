@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Failure } from '../../../../../src/core/model/failure';
 import { render, text } from '../../../../../src/core/model/text';
-import { misspelling, rejectedLine } from '../../../../../src/topologies/create/rejected-line';
+import { findRejectedLine, suggestSpelling } from '../../../../../src/topologies/create/rejected-line';
 
 const SPEC = {
   name: 'shop',
@@ -11,7 +11,7 @@ const SPEC = {
 const exited = (why: string): Failure => new Failure(text('shop-6379: its server exited'), { why });
 
 test('a line that the server quotes is named, with the setting that is probably meant', () => {
-  const failure = rejectedLine(
+  const failure = findRejectedLine(
     exited(">>> 'maxmemory-polcy allkeys-lru' Bad directive or wrong number of arguments"),
     SPEC,
   );
@@ -19,16 +19,16 @@ test('a line that the server quotes is named, with the setting that is probably 
     'rejects the configuration line “maxmemory-polcy allkeys-lru”',
   );
   expect(failure?.next && render(failure.next)).toContain('Did you mean “maxmemory-policy”?');
-  const value = rejectedLine(exited(">>> 'appendfsync often' argument(s) must be one of"), SPEC);
+  const value = findRejectedLine(exited(">>> 'appendfsync often' argument(s) must be one of"), SPEC);
   expect(value?.why).toContain('must be one of');
 });
 
 test('other exits are not blamed on the user’s lines', () => {
-  expect(rejectedLine(exited(">>> 'tls-port 6379' Bad directive"), SPEC)).toBeUndefined();
-  expect(rejectedLine(exited('out of memory'), SPEC)).toBeUndefined();
+  expect(findRejectedLine(exited(">>> 'tls-port 6379' Bad directive"), SPEC)).toBeUndefined();
+  expect(findRejectedLine(exited('out of memory'), SPEC)).toBeUndefined();
 });
 
 test.each(['hz 20', 'HZ 20', '# maxmemory-polcy', '', 'search-timeout 5', 'mine.size 1'])(
   '“%s” is no misspelling',
-  (line) => expect(misspelling(line)).toBeUndefined(),
+  (line) => expect(suggestSpelling(line)).toBeUndefined(),
 );
